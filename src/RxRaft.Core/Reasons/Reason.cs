@@ -12,6 +12,12 @@ public abstract record Reason
     /// <summary>The node runs with a setting that works but is not recommended.</summary>
     public sealed record SettingsWarning(string Warning) : Reason;
 
+    /// <summary>The node found a problem that needs an operator.</summary>
+    public sealed record AlarmRaised(Alarm Alarm) : Reason;
+
+    /// <summary>The problem of an alarm has ended.</summary>
+    public sealed record AlarmCleared(AlarmKind Kind) : Reason;
+
     /// <summary>The election timeout passed without a message from a leader, so the node starts a campaign (§3.4).</summary>
     /// <param name="Leader">The last known leader of the term.</param>
     /// <param name="TimeSinceContact">

@@ -8,6 +8,8 @@ internal static class ReasonText
         Reason.Started r =>
             $"{r.Self} started in {r.CurrentTerm}, voted for {TextFormat.Node(r.VotedFor)}, last log entry {r.LastLog}",
         Reason.SettingsWarning r => $"Warning: {r.Warning}",
+        Reason.AlarmRaised r => $"Alarm {r.Alarm.Kind}: {r.Alarm.Message}",
+        Reason.AlarmCleared r => $"Alarm {r.Kind} ended",
         Reason.LeaderTimedOut r =>
             $"No message from {FormatLeader(r.Leader)} for {TextFormat.Milliseconds(r.TimeSinceContact)}",
         Reason.CampaignUndecided r => $"Campaign for {r.Term} ended without a leader: "

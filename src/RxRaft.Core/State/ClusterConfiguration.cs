@@ -28,6 +28,15 @@ public abstract record ClusterConfiguration
     /// </summary>
     public static readonly ClusterConfiguration Empty = new Simple(Set<NodeId>(), Set<NodeId>());
 
+    /// <summary>What the cluster has agreed on besides its members. Equality ignores it.</summary>
+    public ClusterMetadata Metadata { get; internal init; } = ClusterMetadata.Empty;
+
+    /// <summary>Whether both configurations have the same voters and learners.</summary>
+    public virtual bool Equals(ClusterConfiguration? other) => EqualityContract == other?.EqualityContract;     // the cases add their sets
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => 0;
+
     /// <summary>Whether the configuration has no members, like <see cref="Empty"/>.</summary>
     public bool IsEmpty => this is Simple { Voters.IsEmpty: true };
 

@@ -75,6 +75,9 @@ public sealed record NodeState(
             .ResetElectionDeadline();
     }
 
+    /// <summary>The active alarms, oldest first. They are not persistent.</summary>
+    public Seq<Alarm> Alarms { get; init; } = [];
+
     /// <summary>The configuration in force: the latest one in the log (§4.1).</summary>
     public ClusterConfiguration Configuration => Log.Configuration;
 

@@ -13,6 +13,9 @@ internal static class EventLogLevels
     {
         Reason.MessageIgnored or Reason.EntriesAppended or Reason.FollowerMatched or Reason.CommitAdvanced => LogLevel.Trace,
 
+        Reason.AlarmRaised => LogLevel.Error,
+        Reason.AlarmCleared => LogLevel.Information,
+
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,
 
         Reason.Started or Reason.LeaderTimedOut or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaseGained

@@ -13,6 +13,8 @@ public class ReasonTextTests
         { new Started(S1, T(4), Some(S2), At(3, 7)), "S1 started in T4, voted for S2, last log entry T3#7" },
         { new Started(S1, T(0), None, LogPosition.Zero), "S1 started in T0, voted for none, last log entry T0#0" },
         { new SettingsWarning("careful"), "Warning: careful" },
+        { new AlarmRaised(new(AlarmKind.IdentityRejected, "wrong disk")), "Alarm IdentityRejected: wrong disk" },
+        { new AlarmCleared(AlarmKind.IdentityRejected), "Alarm IdentityRejected ended" },
         { new LeaderTimedOut(S2, Ms(212.34)), "No message from leader S2 for 212.34 ms" },
         { new LeaderTimedOut(None, Ms(1_000)), "No message from a leader for 1000.0 ms" },
         {

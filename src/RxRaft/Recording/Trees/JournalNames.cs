@@ -6,7 +6,7 @@ namespace RxRaft.Recording;
 /// <summary>The names that journals use for the records of a node's state, their fields and their order.</summary>
 /// <remarks>
 /// They are part of the journal format and never change, even if the types and properties are renamed: a recorded
-/// digest of the state covers them. A new field gets a new row, last in its record.
+/// digest of the state covers them. A new field gets a new row, last in its record, and one in <see cref="AddedFields"/>.
 /// </remarks>
 internal static class JournalNames
 {
@@ -18,11 +18,25 @@ internal static class JournalNames
     public static (string Name, PropertyInfo Property)[] GetFields(Type record) =>
         System.Array.ConvertAll(FindRow(record).Fields, field => (field.Name, record.GetProperty(field.Property)!));
 
+    /// <summary>Whether a field is left out: it was added later, and has its default value.</summary>
+    public static bool IsOmitted(PropertyInfo field, object? value) =>
+        AddedFields.TryGetValue((field.DeclaringType!, field.Name), out var defaultValue) && Equals(defaultValue, value);
+
     private static Row FindRow(Type record) => Rows.TryGetValue(record, out var row)
         ? row
         : throw new NotSupportedException($"{record} cannot be part of a journal: {nameof(JournalNames)} has no row for it");
 
     private sealed record Row(string Name, params (string Property, string Name)[] Fields);
+
+    /// <summary>
+    /// The fields that older journals lack, with their default values. They are written only with another value, so that the digests
+    /// in those journals stay valid. They must be init-only properties, not constructor parameters.
+    /// </summary>
+    private static readonly Dictionary<(Type Record, string Property), object?> AddedFields = new()
+    {
+        [(typeof(ClusterConfiguration), nameof(ClusterConfiguration.Metadata))] = ClusterMetadata.Empty,
+        [(typeof(NodeState), nameof(NodeState.Alarms))] = Seq<Alarm>(),
+    };
 
     private static readonly Dictionary<Type, Row> Rows = new()
     {
@@ -45,7 +59,22 @@ internal static class JournalNames
             (nameof(NodeState.Compaction), "Compaction"),
             (nameof(NodeState.ForwardedRequests), "Relayed"),
             (nameof(NodeState.Randomness), "Randomness"),
-            (nameof(NodeState.Settings), "Settings")),
+            (nameof(NodeState.Settings), "Settings"),
+            (nameof(NodeState.Alarms), "Alarms")),
+        [typeof(Alarm)] = new("Alarm",
+            (nameof(Alarm.Kind), "Kind"),
+            (nameof(Alarm.Message), "Message")),
+        [typeof(ClusterMetadata)] = new("ClusterMetadata",
+            (nameof(ClusterMetadata.LibraryLevel), "LibraryLevel"),
+            (nameof(ClusterMetadata.Identity), "Identity"),
+            (nameof(ClusterMetadata.Timeouts), "Timeouts"),
+            (nameof(ClusterMetadata.Disks), "Disks"),
+            (nameof(ClusterMetadata.Removed), "Removed")),
+        [typeof(Timeouts)] = new("Timeouts",
+            (nameof(Timeouts.MinElectionTimeout), "MinElectionTimeout"),
+            (nameof(Timeouts.MaxElectionTimeout), "MaxElectionTimeout"),
+            (nameof(Timeouts.HeartbeatInterval), "HeartbeatInterval"),
+            (nameof(Timeouts.ClockDriftBound), "ClockDriftBound")),
         [typeof(Snapshot)] = new("Snapshot",
             (nameof(Snapshot.LastIncluded), "Last"),
             (nameof(Snapshot.Configuration), "Configuration"),
@@ -55,11 +84,13 @@ internal static class JournalNames
             (nameof(LogPosition.Index), "Index")),
         [typeof(ClusterConfiguration.Simple)] = new("Simple",
             (nameof(ClusterConfiguration.Simple.Voters), "Voters"),
-            (nameof(ClusterConfiguration.Simple.Learners), "Learners")),
+            (nameof(ClusterConfiguration.Simple.Learners), "Learners"),
+            (nameof(ClusterConfiguration.Metadata), "Metadata")),
         [typeof(ClusterConfiguration.Joint)] = new("Joint",
             (nameof(ClusterConfiguration.Joint.OldVoters), "Old"),
             (nameof(ClusterConfiguration.Joint.NewVoters), "New"),
-            (nameof(ClusterConfiguration.Joint.Learners), "Learners")),
+            (nameof(ClusterConfiguration.Joint.Learners), "Learners"),
+            (nameof(ClusterConfiguration.Metadata), "Metadata")),
         [typeof(Role.Follower)] = new("Follower",
             (nameof(Role.Follower.LeaderId), "LeaderId")),
         [typeof(Role.PreCandidate)] = new("PreCandidate",

@@ -38,8 +38,10 @@ internal sealed class RecordCodec : TreeCodec
         var tree = new Tree();
         foreach (var (name, property) in fields)
         {
+            var field = property.GetValue(value);
+            if (JournalNames.IsOmitted(property, field)) continue;
             tree.Names.Add(name);
-            tree.Items.Add(For(property.PropertyType).Write(property.GetValue(value)));
+            tree.Items.Add(For(property.PropertyType).Write(field));
         }
 
         return tree;

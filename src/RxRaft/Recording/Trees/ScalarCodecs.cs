@@ -23,7 +23,9 @@ internal static class ScalarCodecs
     };
 
     /// <summary>Returns the codec of a type; null if the type is not written as a single text.</summary>
-    public static TreeCodec? Find(Type type) => Codecs.GetValueOrDefault(type);
+    public static TreeCodec? Find(Type type) => type.IsEnum
+        ? new ScalarCodec<Enum>(value => value.ToString("D"), text => (Enum)Enum.Parse(type, text))
+        : Codecs.GetValueOrDefault(type);
 
     private static ScalarCodec<T> CreateNumberCodec<T>(Func<string, IFormatProvider, T> parse) where T : IFormattable =>
         new(

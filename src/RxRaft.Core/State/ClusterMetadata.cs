@@ -1,0 +1,63 @@
+namespace RxRaft.Protocol;
+
+/// <summary>What a cluster has agreed on besides its members. It is part of each configuration, and so replicated like them.</summary>
+/// <param name="LibraryLevel">
+/// The version of the formats that all members understand. The log contains only kinds of entries of this level or a lower one.
+/// </param>
+/// <param name="Identity">Distinguishes the cluster from others with the same name.</param>
+/// <param name="Timeouts">The timeouts that all members use, whatever their own settings are.</param>
+/// <param name="Disks">The disk of each voter. Votes and acknowledgements from another disk do not count.</param>
+/// <param name="Removed">
+/// All nodes that were ever removed from the cluster or from its voters. Only an operator can add or promote them again.
+/// </param>
+public sealed record ClusterMetadata(
+    int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<NodeId, DiskId> Disks, Set<NodeId> Removed)
+{
+    /// <summary>The highest library level that this version of RxRaft understands.</summary>
+    public const int MaxLibraryLevel = 2;
+
+    /// <summary>The metadata of library level 1, which has no identity, agreed timeouts or disks.</summary>
+    public static readonly ClusterMetadata Empty = new(LibraryLevel: 1, ClusterIdentity.None, default, [], []);
+
+    /// <summary>Whether the library level is 1, so that the other properties have no meaning.</summary>
+    public bool IsEmpty => LibraryLevel == 1;
+
+    /// <summary>The approximate size in bytes.</summary>
+    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count;
+
+    /// <summary>Whether a node is a voter with another disk than this one.</summary>
+    internal bool HasOtherDisk(NodeId node, DiskId disk) => Disks.Find(node).IfNone(disk) != disk;
+}
+
+/// <summary>The random number that a cluster draws when it is founded. It never changes.</summary>
+/// <param name="Value">0 if there is none yet. Odd if the cluster began at library level 1, otherwise even.</param>
+public readonly record struct ClusterIdentity(ulong Value)
+{
+    /// <summary>The identity of blank storage, and of a cluster at library level 1.</summary>
+    public static readonly ClusterIdentity None;
+
+    /// <summary>Returns 16 hexadecimal digits, or <c>none</c>.</summary>
+    public override string ToString() => this == None ? "none" : TextFormat.Invariant($"{Value:x16}");
+
+    /// <summary>Creates the identity of a new cluster.</summary>
+    internal static ClusterIdentity ForNewCluster(ulong random) => new((random | 2) & ~1UL);
+
+    /// <summary>Creates the identity of a cluster that leaves library level 1.</summary>
+    internal static ClusterIdentity ForUpgradedCluster(ulong random) => new(random | 1);
+
+    /// <summary>
+    /// Whether logs with these identities can belong to one cluster. Only an upgraded cluster has members with a log but no
+    /// identity: those that have not received it yet.
+    /// </summary>
+    internal bool Matches(ClusterIdentity other) => this == other || (this == None && other.IsUpgraded) || (other == None && IsUpgraded);
+
+    private bool IsUpgraded => (Value & 1) == 1;
+}
+
+/// <summary>The random number that identifies the storage of a node. Storage that was wiped gets a new one.</summary>
+/// <param name="Value">Any number.</param>
+public readonly record struct DiskId(ulong Value)
+{
+    /// <summary>Returns 16 hexadecimal digits.</summary>
+    public override string ToString() => TextFormat.Invariant($"{Value:x16}");
+}

@@ -1,0 +1,29 @@
+namespace RxRaft.Protocol;
+
+/// <summary>The settings on which the nodes of a cluster must agree, because leases and elections depend on them.</summary>
+/// <param name="MinElectionTimeout">See <see cref="ProtocolSettings.MinElectionTimeout"/>.</param>
+/// <param name="MaxElectionTimeout">See <see cref="ProtocolSettings.MaxElectionTimeout"/>.</param>
+/// <param name="HeartbeatInterval">See <see cref="ProtocolSettings.HeartbeatInterval"/>.</param>
+/// <param name="ClockDriftBound">See <see cref="ProtocolSettings.ClockDriftBound"/>.</param>
+/// <remarks>§6.4.1.</remarks>
+public readonly record struct Timeouts(
+    TimeSpan MinElectionTimeout, TimeSpan MaxElectionTimeout, TimeSpan HeartbeatInterval, double ClockDriftBound)
+{
+    /// <summary>Returns a text like <c>election timeout 150.0 ms to 300.0 ms, heartbeat 50.0 ms, clock drift 0.05</c>.</summary>
+    public override string ToString() =>
+        $"election timeout {TextFormat.Milliseconds(MinElectionTimeout)} to {TextFormat.Milliseconds(MaxElectionTimeout)}, "
+        + TextFormat.Invariant($"heartbeat {TextFormat.Milliseconds(HeartbeatInterval)}, clock drift {ClockDriftBound}");
+
+    /// <summary>Returns the timeouts of some settings.</summary>
+    internal static Timeouts From(ProtocolSettings settings) =>
+        new(settings.MinElectionTimeout, settings.MaxElectionTimeout, settings.HeartbeatInterval, settings.ClockDriftBound);
+
+    /// <summary>Returns the settings with these timeouts.</summary>
+    internal ProtocolSettings ApplyTo(ProtocolSettings settings) => settings with
+    {
+        MinElectionTimeout = MinElectionTimeout,
+        MaxElectionTimeout = MaxElectionTimeout,
+        HeartbeatInterval  = HeartbeatInterval,
+        ClockDriftBound    = ClockDriftBound,
+    };
+}
