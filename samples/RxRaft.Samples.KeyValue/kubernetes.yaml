@@ -40,7 +40,7 @@ metadata:
   name: keyvalue
 spec:
   serviceName: keyvalue
-  replicas: 3                         # more need --join and a change of members: not by scaling alone
+  replicas: 3                         # for more, first add them to --cluster and --clients below
   podManagementPolicy: Parallel       # the first would wait for a quorum before there are two
   selector:
     matchLabels: { app: keyvalue }

@@ -43,6 +43,9 @@ public abstract record Effect
         Term CurrentTerm, Option<NodeId> VotedFor, Option<Snapshot> Snapshot, LogPosition Base, LogIndex LastKeptIndex,
         Seq<LogEntry> Entries, LogPosition LastLog) : Effect
     {
+        /// <summary>Replaces the stored <see cref="PersistentState.Metadata"/>; null if that stays as it is.</summary>
+        public NodeMetadata? Metadata { get; init; }
+
         /// <summary>Whether this write can be merged into the write before it.</summary>
         public bool CanBeMerged => Snapshot.IsNone;
 
@@ -57,6 +60,7 @@ public abstract record Effect
             return next with
             {
                 Snapshot = Snapshot,
+                Metadata = next.Metadata ?? Metadata,
                 Base = Snapshot.IsSome ? Base : next.Base,
                 LastKeptIndex = LogIndex.Min(LastKeptIndex, next.LastKeptIndex),
                 Entries = keptCount <= 0
@@ -80,7 +84,15 @@ public abstract record Effect
     /// <param name="Length">Length in bytes; 0 only for an empty snapshot.</param>
     /// <remarks>§5.1.</remarks>
     public sealed record SendSnapshotChunk(
-        NodeId To, Term Term, Round Round, Snapshot Snapshot, long Offset, int Length) : Effect;
+        NodeId To, Term Term, Round Round, Snapshot Snapshot, long Offset, int Length) : Effect
+    {
+        /// <summary>The <see cref="RaftMessage.Sender"/> of the message.</summary>
+        public NodeInfo? Sender { get; init; }
+
+        /// <summary>Creates the message from the bytes that were read.</summary>
+        public RaftMessage.InstallSnapshot ToMessage(ReadOnlyMemory<byte> data) =>
+            new(Term, Round, Snapshot, Offset, data) { Sender = Sender };
+    }
 
     /// <summary>Appends a chunk received from the leader to an incoming snapshot.</summary>
     /// <param name="Snapshot">The incoming snapshot. A chunk with offset 0 starts it again from the beginning.</param>

@@ -36,6 +36,10 @@ public abstract record Input
     /// <param name="Requests">Each ends in an <see cref="Effect.ServeReads"/> or an <see cref="Effect.Answer"/>.</param>
     public sealed record Read(Seq<RequestId> Requests) : Input;
 
+    /// <summary>An operator requests a new cluster without the listed members that do not answer.</summary>
+    /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
+    public sealed record Bootstrap(RequestId Request) : Input;
+
     /// <summary>An operator requests a membership change. Only the leader accepts it.</summary>
     /// <param name="Request">
     /// Ends in an <see cref="Effect.Answer"/>. Other nodes do not forward it: they answer

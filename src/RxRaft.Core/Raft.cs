@@ -4,15 +4,36 @@ namespace RxRaft.Protocol;
 public static class Raft
 {
     /// <summary>Creates the first state of a node, and its first effects.</summary>
+    /// <param name="self">The id of this node.</param>
+    /// <param name="listedMembers">
+    /// The nodes with which a blank node bootstraps a cluster, or which it asks to be added. Empty to wait for an operator.
+    /// </param>
+    /// <param name="settings">Must be valid, see <see cref="ProtocolSettings.FindProblems()"/>.</param>
+    /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
+    /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
+    /// <exception cref="InvariantViolationException">The log has a higher library level than this version understands.</exception>
+    public static Transition Boot(
+        NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId)
+    {
+        Require(recovered.Log.Configuration.Metadata.LibraryLevel <= ClusterMetadata.MaxLibraryLevel,
+            "a node understands the library level of its log; this one needs a newer version of RxRaft");
+
+        var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered);
+        return ReportStart(state).Then(Identification.OnStart, listedMembers, recovered.Metadata, startId)
+            .WithDerivedEffects(before: GetRecoveredState(state, recovered));
+    }
+
+    /// <summary>Creates the first state of a node at library level 1: plain Raft, for models and tests.</summary>
+    /// <remarks>
+    /// The node trusts its configuration, its settings and every sender. It does not detect other clusters, lost storage or different
+    /// timeouts, so use the overload with a start id in production.
+    /// </remarks>
     /// <inheritdoc cref="NodeState.Boot"/>
     public static Transition Boot(
         NodeId self, ClusterConfiguration configuration, ProtocolSettings settings, PersistentState recovered)
     {
         var state = NodeState.Boot(self, configuration, settings, recovered);
-        var started = new Reason.Started(self, state.CurrentTerm, state.VotedFor, state.LastLog);
-        var warnings = settings.Warnings.Map(Reason (warning) => new Reason.SettingsWarning(warning));
-        return new Transition(state, [], started.Cons(warnings).Strict())
-            .WithDerivedEffects(before: GetRecoveredState(state, recovered));
+        return ReportStart(state).WithDerivedEffects(before: GetRecoveredState(state, recovered));
     }
 
     /// <summary>Processes one input. This is a pure function, defined for every state and input.</summary>
@@ -28,7 +49,7 @@ public static class Raft
             Require(input.At >= state.Now, "time never goes backwards");
 
             var now = input.At == state.Now ? state : state with { Now = input.At };
-            var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
+            var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state).Then(Identification.AfterStep, state);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }
@@ -36,6 +57,13 @@ public static class Raft
         {
             throw violation.WithContext(state, input);
         }
+    }
+
+    private static Transition ReportStart(NodeState state)
+    {
+        var started = new Reason.Started(state.Self, state.CurrentTerm, state.VotedFor, state.LastLog);
+        var warnings = state.Settings.Warnings.Map(Reason (warning) => new Reason.SettingsWarning(warning));
+        return new(state, [], started.Cons(warnings).Strict());
     }
 
     /// <summary>Returns the state before the start: the log as it is in storage, and nothing applied.</summary>
@@ -49,11 +77,12 @@ public static class Raft
     private static Transition ApplyInput(NodeState state, Input input) => input switch
     {
         Input.Tick => OnTick(state),
-        Input.Receive(var from, var message) => OnMessage(state, from, message),
+        Input.Receive(var from, var message) => Identification.CheckSender(state, from, message, OnMessage),
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
         Input.Propose(var proposals) => Proposals.OnPropose(state, proposals),
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
+        Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.Applied(var index) => Compaction.OnApplied(state, index),
@@ -62,7 +91,7 @@ public static class Raft
     };
 
     private static Transition OnTick(NodeState state) =>
-        state.Now < state.NextDeadline ? state.ToTransition() : OnDeadline(state);
+        state.Now < state.RoleDeadline ? state.ToTransition() : OnDeadline(state);
 
     private static Transition OnDeadline(NodeState state) => state.Role switch
     {
@@ -72,13 +101,17 @@ public static class Raft
         Role.Leader leader => LeaderLifecycle.OnHeartbeatDue(state, leader),
         Role.Candidate candidate when state.Now < state.ElectionDeadline => Election.ResendVoteRequests(state, candidate),
         Role.Follower or Role.PreCandidate or Role.Candidate =>
-            PreVotePhase.OnElectionTimeout(state).Then(LeadershipTransfer.ExpireTransfer),
+            AgreedTimeouts.UseAgreed(state).Then(PreVotePhase.OnElectionTimeout).Then(LeadershipTransfer.ExpireTransfer),
         _ => throw Unreachable.Case(state.Role),
     };
 
     private static Transition OnMessage(NodeState state, NodeId from, RaftMessage message)
     {
         Require(message.Term.Value < ulong.MaxValue, "a term is below the largest 64-bit number");
+
+        if (state.Identity is null && message.IsAboutIdentity) return state.ToTransition();             // unknown at library level 1
+        if (message is RaftMessage.Discover discover) return Discovery.OnDiscover(state, from, discover);
+        if (message is RaftMessage.DiscoverReply discovered) return Discovery.OnDiscoverReply(state, from, discovered);
 
         // A pre-vote never changes the receiver's term (§9.6).
         if (message is RaftMessage.PreVote preVote) return PreVotePhase.OnPreVote(state, from, preVote);
@@ -106,6 +139,7 @@ public static class Raft
         RaftMessage.Forward request => Proposals.OnForward(state, from, request),
         RaftMessage.ForwardReply reply => Proposals.OnForwardReply(state, from, reply),
         RaftMessage.PreVote => throw Unreachable.Case(message),         // OnMessage handles it for every term
+        RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected => throw Unreachable.Case(message),
         _ => throw Unreachable.Case(message),
     };
 }

@@ -32,6 +32,9 @@ internal static class TextFormat
 
     public static string Name(RaftMessage message) => message switch
     {
+        RaftMessage.Discover => "Discover",
+        RaftMessage.DiscoverReply => "Discover reply",
+        RaftMessage.SenderRejected => "SenderRejected",
         RaftMessage.PreVote => "PreVote",
         RaftMessage.PreVoteReply => "PreVote reply",
         RaftMessage.RequestVote => "RequestVote",

@@ -37,16 +37,32 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     /// </remarks>
     internal Transition WithDerivedEffects(NodeState before)
     {
+        var effects = State.Identity is { } identity ? AddSender(Effects, identity.Info) : Effects;
         var persist = CreatePersist(before);
         var committed = GetCommittedEntries(before);
         var applyEffects = CreateApplyEffects(before, committed);
-        if (persist.IsNone && applyEffects.IsEmpty) return this;
+        if (persist.IsNone && applyEffects.IsEmpty) return this with { Effects = effects };
 
         var forwarded = Protocol.Proposals.RemoveApplied(State.ForwardedRequests, committed);
         return new(
             ReferenceEquals(forwarded, State.ForwardedRequests) ? State : State with { ForwardedRequests = forwarded },
-            SortByStage(Effects, persist, applyEffects),
+            SortByStage(effects, persist, applyEffects),
             Reasons);
+    }
+
+    /// <summary>Sets <see cref="RaftMessage.Sender"/>. The frequent messages have it from their creation, which saves a copy.</summary>
+    private static Seq<Effect> AddSender(Seq<Effect> effects, NodeInfo sender)
+    {
+        Effect[]? changed = null;
+        for (var i = 0; i < effects.Count; i++)
+        {
+            if (effects[i] is Effect.Send { Message.Sender: null } send)
+                (changed ??= [.. effects])[i] = send with { Message = send.Message with { Sender = sender } };
+            else if (effects[i] is Effect.SendSnapshotChunk chunk)
+                (changed ??= [.. effects])[i] = chunk with { Sender = sender };
+        }
+
+        return changed?.AsSeq() ?? effects;
     }
 
     /// <summary>Sorts by <see cref="EffectStage"/>. Effects of the same stage keep their order.</summary>
@@ -73,7 +89,9 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     private Option<Effect> CreatePersist(NodeState before)
     {
         var sameLog = ReferenceEquals(State.Log, before.Log);
-        if (sameLog && State.CurrentTerm == before.CurrentTerm && State.VotedFor.IsSameAs(before.VotedFor)) return None;
+        var metadata = ReferenceEquals(State.Identity?.Stored, before.Identity?.Stored) ? null : State.Identity?.Stored;
+        var sameVote = State.CurrentTerm == before.CurrentTerm && State.VotedFor.IsSameAs(before.VotedFor);
+        if (sameLog && sameVote && metadata is null) return None;
 
         var lastKeptIndex = sameLog
             ? State.Log.LastIndex
@@ -81,7 +99,10 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         var snapshot = ReferenceEquals(State.Snapshot, before.Snapshot) ? Option<Snapshot>.None : State.Snapshot;
         return new Effect.Persist(
             State.CurrentTerm, State.VotedFor, snapshot, State.Log.Base, lastKeptIndex,
-            State.Log.EntriesAfter(lastKeptIndex), State.LastLog);
+            State.Log.EntriesAfter(lastKeptIndex), State.LastLog)
+        {
+            Metadata = metadata,
+        };
     }
 
     /// <summary>

@@ -35,7 +35,9 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     internal static Option<string> FindProblem(NodeState state, TimeSpan currentWrite, RaftHealthOptions options)
     {
         var unappliedEntries = NodeGauges.CountUnappliedEntries(state);
-        return state.LeaderId.IsNone ? $"{state.Self} has no leader in {state.CurrentTerm}"
+        var joinProblem = state.Identity?.Discovery.Problem is { Length: > 0 } problem ? $": {problem}" : "";
+        return state.LeaderId.IsNone ? $"{state.Self} has no leader in {state.CurrentTerm}{joinProblem}"
+            : joinProblem != "" ? $"{state.Self} is waiting to join{joinProblem}"
             : unappliedEntries > options.MaxUnappliedEntries
                 ? TextFormat.Invariant(
                     $"{state.Self} has {unappliedEntries} unapplied entries, more than {options.MaxUnappliedEntries}")

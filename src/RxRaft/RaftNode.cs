@@ -16,7 +16,7 @@ public class RaftNode : IAsyncDisposable
 
     private protected NodeRuntime Runtime { get; }
 
-    /// <summary>Starts a member of a new cluster, or restarts a node from its storage.</summary>
+    /// <summary>Starts a node. On blank storage it bootstraps a cluster with the listed members, or joins theirs.</summary>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is required.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
     public static RaftNode Start(RaftNodeOptions options) => Run(RequireConfiguration(options));
@@ -107,6 +107,21 @@ public class RaftNode : IAsyncDisposable
     /// Number of messages that were dropped because the transport does not know their sender, or because they carried this node's own id.
     /// </summary>
     public long RejectedMessageCount => Runtime.RejectedMessageCount;
+
+    /// <summary>
+    /// Creates a new, empty cluster without the listed members that do not answer. Any data on these members is given up: they are
+    /// rejected until their storage is wiped, and then join by themselves. Not needed if all members run.
+    /// </summary>
+    /// <returns>
+    /// <see cref="RequestOutcome.Done"/> when this node has stored the first configuration, after waiting at least 2 s for missing
+    /// members. <see cref="RequestOutcome.Rejected"/> if a member that answers is not blank or has a lower id than this node, or if
+    /// no majority of <see cref="RaftNodeOptions.InitialConfiguration"/> answers.
+    /// </returns>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; the cluster may still be created.</exception>
+    /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
+    /// <remarks>§4.4. This is a decision of an operator. Never call it at every start: lost disks would become an empty cluster.</remarks>
+    public Task<RequestOutcome> BootstrapAsync(CancellationToken cancellationToken = default) =>
+        Runtime.SubmitOperatorRequest(request => new Input.Bootstrap(request), cancellationToken);
 
     /// <summary>
     /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on empty storage,

@@ -1,4 +1,5 @@
 using System.Reactive.Concurrency;
+using System.Security.Cryptography;
 using System.Threading.Tasks;
 
 namespace RxRaft;
@@ -16,12 +17,13 @@ public sealed record RaftNodeOptions
     public required IStorage Storage { get; init; }
 
     /// <summary>
-    /// The first members of the cluster, including this node; the same at every member. <see cref="RaftNode.Start(RaftNodeOptions)"/>
-    /// requires it, but uses it only on empty storage: later the members come from the log. A node that joins ignores it.
+    /// The members of the cluster, including this node; required by <see cref="RaftNode.Start(RaftNodeOptions)"/>. If all of them answer,
+    /// have blank storage and list the same members, they bootstrap a new cluster. If some already belong to a cluster, its leader adds
+    /// this node, unless it was removed before. The list never removes a member.
     /// </summary>
     public ClusterConfiguration? InitialConfiguration { get; init; }
 
-    /// <summary>Timeouts and limits, the same at every node; by default <see cref="ProtocolSettings.Default"/>.</summary>
+    /// <summary>Timeouts and limits; by default <see cref="ProtocolSettings.Default"/>.</summary>
     public ProtocolSettings Settings { get; init; } = ProtocolSettings.Default;
 
     /// <summary>
@@ -46,6 +48,12 @@ public sealed record RaftNodeOptions
     internal Func<Func<Effect, IObservable<Input>>, Func<Effect, IObservable<Input>>> InterceptEffects { get; init; } =
         static perform => perform;
 
+    /// <summary>Whether the node behaves like the first version of RxRaft, for tests of clusters with both versions.</summary>
+    internal bool IsAtLibraryLevel1 { get; init; }
+
+    /// <summary>The random number of this start, if a simulation draws it.</summary>
+    internal ulong? StartId { get; init; }
+
     /// <summary>Observes the node from its first step on, for metrics, traces and logs.</summary>
     internal INodeTelemetry? Telemetry { get; init; }
 
@@ -66,6 +74,21 @@ public sealed record RaftNodeOptions
         (Threads?.Invoke(requests)
             ?? (Scheduler is null ? RaftNodeThreads.CreateDedicated(Id, requests) : RaftNodeThreads.ForScheduler(Scheduler)))
         .WithSynchronousContinuations(AllowSynchronousContinuations);
+
+    /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
+    /// <remarks>
+    /// A fixed seed must not repeat it, not even on wiped storage. In virtual time, where runs must be repeatable, the time of the start
+    /// takes the place of fresh randomness.
+    /// </remarks>
+    internal ulong DrawStartId(PersistentState recovered) => StartId ?? (Scheduler is null or LocalScheduler
+        ? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))
+        : Randomness.Combine(
+            Randomness.For(Settings.Seed ?? 0, Id).State, (ulong)Scheduler.Now.UtcTicks, recovered.Metadata?.Info.StartId ?? 0));
+
+    /// <summary>Creates the node's first transition.</summary>
+    internal Transition Boot(PersistentState recovered, ulong startId) => IsAtLibraryLevel1
+        ? Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered)
+        : Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered, startId);
 
     /// <summary>Checks all options, and returns them with a random seed if none was given.</summary>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>

@@ -9,7 +9,7 @@ namespace RxRaft.Protocol;
 public static class RaftPipeline
 {
     /// <summary>Runs a node until the subscription is disposed, or until it fails with the exception that halted the node.</summary>
-    /// <param name="boot">The first transition, from <see cref="Raft.Boot"/>. Observers see it first.</param>
+    /// <param name="boot">The first transition, from <c>Raft.Boot</c>. Observers see it first.</param>
     /// <param name="inputs">Inputs from outside the node, from any thread. Their times are set here.</param>
     /// <param name="perform">
     /// Performs one effect when subscribed to, emits the resulting inputs, and completes when the effect is done. Effects are performed

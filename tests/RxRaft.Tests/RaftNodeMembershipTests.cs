@@ -200,4 +200,32 @@ public sealed class RaftNodeMembershipTests
         node.Membership.Subscribe(configuration => configurations.Add($"{configuration}"));
         return configurations;
     }
+
+    [Fact]
+    public void Node_with_a_fixed_seed_does_not_get_old_results_after_it_lost_its_storage()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var id = new NodeId(4);
+
+        for (var run = 1; run <= 2; run++)
+        {
+            var node = RaftNode.Join(new()
+            {
+                Id = id,
+                Transport = cluster.Network.Connect(id),
+                Storage = new InMemoryStorage(),
+                Settings = NodeHarness.SeededSettings,
+                Scheduler = cluster.Scheduler,
+            }, ListStateMachine.Instance);
+
+            // The request for a session is pending while the node applies the one from its first run.
+            var added = cluster.Leader.AddMemberAsync(id);
+            while (node.State.LeaderId.IsNone) cluster.Scheduler.AdvanceBy(1);
+
+            Assert.Equal(run, cluster.GetResult(node.ProposeAsync($"run {run}")));
+            cluster.GetResult(added);
+            cluster.GetResult(cluster.Leader.RemoveMemberAsync(id));
+            node.StopImmediately();
+        }
+    }
 }

@@ -194,6 +194,7 @@ public sealed class RaftNodeTests
         {
             Id = new NodeId(1),
             InitialConfiguration = configuration ?? Configuration,
+            IsAtLibraryLevel1 = true,       // the test plays the other nodes, with plain Raft messages
             Transport = network.Connect(new NodeId(1)),
             Storage = storage,
             Settings = NodeHarness.SeededSettings,

@@ -77,14 +77,14 @@ internal static class ClusterProgram
                 .ConfigureAwait(false);
     }
 
-    /// <summary>Waits until two nodes, which are a quorum, report the same leader.</summary>
+    /// <summary>Waits until all nodes report the same leader, so that clients can use any of them.</summary>
     private static async Task WaitForLeaderAsync(Seq<ChildNodeProcess> children, Option<string> password)
     {
         using var timer = new PeriodicTimer(ReadyCheckInterval);
         while (true)
         {
             var leaders = await Task.WhenAll(children.Map(child => GetLeaderAsync(child, password))).ConfigureAwait(false);
-            if (leaders.Where(leader => leader.Length > 0).GroupBy(leader => leader).Any(group => group.Count() > 1)) return;
+            if (leaders.All(leader => leader.Length > 0 && leader == leaders[0])) return;
             await timer.WaitForNextTickAsync().ConfigureAwait(false);
         }
     }
@@ -105,8 +105,8 @@ internal static class ClusterProgram
     }
 
     /// <summary>
-    /// Requires the data of all nodes or of none. A node that has lost its data has forgotten its vote, and could elect a
-    /// second leader in the same term.
+    /// Requires the data of all nodes or of none. A node that has lost its data would be rejected by the others, and
+    /// the cluster would never be ready.
     /// </summary>
     private static Option<string> FindDirectoryProblem(ClusterOptions options)
     {

@@ -10,6 +10,38 @@ public abstract record RaftMessage
     /// <summary>The sender's current term; in a <see cref="PreVoteReply"/>, the newer of both nodes' terms.</summary>
     public Term Term { get; init; }
 
+    /// <summary>The sender's cluster, disk and timeouts; null at library level 1. A transport must deliver it with the message.</summary>
+    public NodeInfo? Sender { get; init; }
+
+    /// <summary>Whether the message may pass between different clusters. Its term then has no meaning for the receiver.</summary>
+    internal bool IsAboutIdentity => this is Discover or DiscoverReply or SenderRejected;
+
+    /// <summary>Asks whether the receiver belongs to a cluster, and a leader to add the sender.</summary>
+    /// <param name="Term">The sender's term. The receiver ignores it.</param>
+    /// <param name="IsBlank">Whether the sender has neither a log nor a leader.</param>
+    /// <param name="ListedMembers">The members with which the sender was started. Empty if it only announces a restart.</param>
+    /// <param name="Reached">The nodes that have answered the sender recently.</param>
+    /// <remarks>§4.4.</remarks>
+    public sealed record Discover(Term Term, bool IsBlank, ClusterConfiguration ListedMembers, Set<NodeId> Reached) : RaftMessage(Term);
+
+    /// <summary>The reply to a <see cref="Discover"/>.</summary>
+    /// <param name="Term">The sender's term. The receiver ignores it.</param>
+    /// <param name="StartId">The <see cref="NodeInfo.StartId"/> of the request.</param>
+    /// <param name="IsBlank">Whether the sender has neither a log nor a leader.</param>
+    /// <param name="ListedMembers">The members with which the sender was started.</param>
+    /// <param name="FirstConfiguration">The sender's <see cref="NodeMetadata.FirstConfiguration"/>.</param>
+    public sealed record DiscoverReply(
+        Term Term, ulong StartId, bool IsBlank, ClusterConfiguration ListedMembers, ClusterConfiguration FirstConfiguration)
+        : RaftMessage(Term);
+
+    /// <summary>Reports that a message was rejected because of its <see cref="Sender"/>. It has no reply.</summary>
+    /// <param name="Term">The sender's term. The receiver ignores it.</param>
+    /// <param name="Cause">What is wrong.</param>
+    /// <param name="Subject">
+    /// The rejected sender. With <see cref="SenderRejectionCause.EarlierStart"/>, the latest known start of its disk instead.
+    /// </param>
+    public sealed record SenderRejected(Term Term, SenderRejectionCause Cause, NodeInfo Subject) : RaftMessage(Term);
+
     /// <summary>
     /// Requests a pre-vote: would the receiver vote for the sender in the next term? Does not change the receiver's state.
     /// </summary>

@@ -71,7 +71,7 @@ internal static class FollowerReplication
             .Then(Reply, leader, request, new AppendResult.Success(request.LastIndex));
 
     private static Transition Reply(NodeState state, NodeId leader, AppendEntries request, AppendResult result) =>
-        state.Send(leader, new AppendEntriesReply(state.CurrentTerm, request.Round, result));
+        state.Send(leader, new AppendEntriesReply(state.CurrentTerm, request.Round, result) { Sender = state.Identity?.Info });
 
     /// <summary>Whether the node has received nothing from any leader so far.</summary>
     private static bool HasNoData(NodeState state) => state.HasNeverJoined && state.LastLog == LogPosition.Zero;

@@ -59,6 +59,11 @@ internal static class Membership
         return state.Answer(change.Request, isCommitted ? new RequestOutcome.Done() : new RequestOutcome.Unknown());
     }
 
+    /// <summary>Whether the leader could append a configuration now, and has no request of an operator to finish.</summary>
+    public static bool IsIdle(NodeState state, Leader leader) =>
+        leader.Requests is { Change.IsNone: true, Transfer.IsNone: true } && state.Configuration is Simple
+        && !HasUncommittedConfiguration(state) && state.CommitIndex >= leader.TermStartIndex;
+
     private static bool HasUncommittedConfiguration(NodeState state) => state.Log.ConfigurationIndex > state.CommitIndex;
 
     private static Transition ContinueChange(NodeState state, Leader leader, Simple current, PendingMembershipChange change)
@@ -86,8 +91,10 @@ internal static class Membership
     /// <summary>
     /// Appends a configuration, which is in force at the leader immediately. New members receive it with the entry.
     /// </summary>
-    private static Transition AppendConfiguration(NodeState state, ClusterConfiguration configuration)
+    /// <param name="metadata">By default, it follows from the change of the members.</param>
+    public static Transition AppendConfiguration(NodeState state, ClusterConfiguration members, ClusterMetadata? metadata = null)
     {
+        var configuration = members with { Metadata = metadata ?? MetadataUpdates.GetMetadataFor(state, members) };
         var position = new LogPosition(state.CurrentTerm, state.Log.LastIndex.Next);
         var log = state.Log.Append(Seq1(new LogEntry(position, new Payload.Configure(configuration))));
         return (state with { Log = log, Role = UpdateFollowers((Leader)state.Role, state, configuration) })
@@ -109,7 +116,7 @@ internal static class Membership
     /// vote. And it may lack at most <see cref="Limits.MaxPromotionLag"/> committed entries. Uncommitted entries do not
     /// count, because the voters may lack them, too.
     /// </remarks>
-    private static bool HasCaughtUp(NodeState state, Leader leader, NodeId node) =>
+    public static bool HasCaughtUp(NodeState state, Leader leader, NodeId node) =>
         leader.Followers.Find(node).Case is FollowerProgress.Replicate { MatchIndex: var matchIndex }
         && matchIndex >= state.Log.ConfigurationIndex
         && state.CommitIndex.Value <= matchIndex.Value + (ulong)state.Settings.Limits.MaxPromotionLag;

@@ -77,7 +77,9 @@ internal static class Replication
         if (reply.Round <= follower.LastAnsweredRound) return Ignore(IgnoreCause.EarlierRound);
         if (follower is FollowerProgress.Excluded) return Ignore(IgnoreCause.SenderExcluded);
         if (reply.Result is AppendResult.NeverJoined && state.Configuration.IsVoter(from))
-            return state.WithReason(new Reason.FollowerExcluded(from, follower.MatchIndex));
+            return state.Configuration.Metadata.IsEmpty
+                ? state.WithReason(new Reason.FollowerExcluded(from, follower.MatchIndex))
+                : state.ToTransition();         // it has the right disk, and is about to store the first configuration
 
         var progress = ProgressTracker.ApplyReply(state, follower, reply);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
@@ -148,7 +150,7 @@ internal static class Replication
             FollowerProgress.Excluded when before is not FollowerProgress.Excluded => state
                 .WithReason(new Reason.FollowerExcluded(follower, before.MatchIndex)),
             FollowerProgress.Probe or FollowerProgress.Replicate or FollowerProgress.Install or FollowerProgress.Excluded =>
-                ReportIfMatched(state, follower, before, after),
+                ReportIfMatched(state, follower, before, after).Then(MetadataUpdates.UpdateIfIdle),
             _ => throw Unreachable.Case(after),
         };
     }
@@ -230,5 +232,8 @@ internal static class Replication
 
     private static AppendEntries CreateAppend(NodeState state, Round round, LogPosition prevLog, Seq<LogEntry> entries) =>
         new(state.CurrentTerm, round, prevLog, entries,
-            LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count));
+            LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count))
+        {
+            Sender = state.Identity?.Info,
+        };
 }

@@ -56,6 +56,7 @@ internal static class Terms
                 state.WithReason(new Reason.MessageIgnored(from, message, IgnoreCause.EarlierTerm)),
 
             RaftMessage.PreVote => throw Unreachable.Case(message),     // Raft handles it for every term
+            RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected => throw Unreachable.Case(message),
             _ => throw Unreachable.Case(message),
         };
     }

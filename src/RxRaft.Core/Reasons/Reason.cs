@@ -18,6 +18,23 @@ public abstract record Reason
     /// <summary>The problem of an alarm has ended.</summary>
     public sealed record AlarmCleared(AlarmKind Kind) : Reason;
 
+    /// <summary>The node stored the first configuration of a new cluster (§4.4).</summary>
+    public sealed record ClusterBootstrapped(ClusterIdentity Identity, ClusterConfiguration Configuration) : Reason;
+
+    /// <summary>The node can neither bootstrap a cluster nor take its place in one yet. Reported when the cause changes.</summary>
+    public sealed record WaitingToJoin(string Problem) : Reason;
+
+    /// <summary>The node rejects another one. Reported at most once a minute for each.</summary>
+    public sealed record NodeRejected(NodeId Node, SenderRejectionCause Cause) : Reason;
+
+    /// <summary>The cluster has committed a higher library level. Older versions of RxRaft can no longer be members.</summary>
+    public sealed record LibraryLevelRaised(int Level, ClusterIdentity Identity) : Reason;
+
+    /// <summary>The node uses other timeouts from now on (§6.4.1).</summary>
+    /// <param name="Timeouts">Those of the cluster.</param>
+    /// <param name="Configured">Those with which the node was started.</param>
+    public sealed record TimeoutsChanged(Timeouts Timeouts, Timeouts Configured) : Reason;
+
     /// <summary>The election timeout passed without a message from a leader, so the node starts a campaign (§3.4).</summary>
     /// <param name="Leader">The last known leader of the term.</param>
     /// <param name="TimeSinceContact">

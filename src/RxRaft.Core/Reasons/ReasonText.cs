@@ -10,6 +10,12 @@ internal static class ReasonText
         Reason.SettingsWarning r => $"Warning: {r.Warning}",
         Reason.AlarmRaised r => $"Alarm {r.Alarm.Kind}: {r.Alarm.Message}",
         Reason.AlarmCleared r => $"Alarm {r.Kind} ended",
+        Reason.ClusterBootstrapped r => $"Cluster {r.Identity} bootstrapped: {r.Configuration}",
+        Reason.WaitingToJoin r => $"Waiting to join a cluster: {r.Problem}",
+        Reason.NodeRejected r => $"{r.Node} rejected: {Format(r.Cause)}",
+        Reason.LibraryLevelRaised r => TextFormat.Invariant($"Library level raised to {r.Level}; the cluster's identity is {r.Identity}"),
+        Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"
+            + (r.Timeouts == r.Configured ? "" : $". This node's own settings apply when all voters have them: {r.Configured}"),
         Reason.LeaderTimedOut r =>
             $"No message from {FormatLeader(r.Leader)} for {TextFormat.Milliseconds(r.TimeSinceContact)}",
         Reason.CampaignUndecided r => $"Campaign for {r.Term} ended without a leader: "
@@ -82,6 +88,20 @@ internal static class ReasonText
         StepDownCause.QuorumLost c => $"no quorum answered for {TextFormat.Milliseconds(c.Duration)}",
         StepDownCause.Removed => "it is no longer a voter",
         StepDownCause.StorageStalled c => $"its storage completed no write for {TextFormat.Milliseconds(c.Duration)}",
+        _ => throw Unreachable.Case(cause),
+    };
+
+    public static string Format(SenderRejectionCause cause) => cause switch
+    {
+        SenderRejectionCause.OtherCluster =>
+            "its storage belongs to another cluster with the same name; stop the nodes of the cluster that you do not want to keep",
+        SenderRejectionCause.OtherDisk =>
+            "its storage was wiped or restored, or a second node has its id; make sure that only one runs, then remove it and add it again",
+        SenderRejectionCause.EarlierStart =>
+            "its storage is a copy or was restored from a backup, and may lack acknowledged entries; remove it and add it again",
+        SenderRejectionCause.Removed => "it was removed from the cluster, and returns only if an operator adds it",
+        SenderRejectionCause.OldVersion =>
+            "its messages do not name its cluster and disk; update its version of RxRaft, or let its transport deliver RaftMessage.Sender",
         _ => throw Unreachable.Case(cause),
     };
 

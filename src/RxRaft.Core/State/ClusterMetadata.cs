@@ -29,7 +29,7 @@ public sealed record ClusterMetadata(
     internal bool HasOtherDisk(NodeId node, DiskId disk) => Disks.Find(node).IfNone(disk) != disk;
 }
 
-/// <summary>The random number that a cluster draws when it is founded. It never changes.</summary>
+/// <summary>The random number that a cluster draws when it is bootstrapped. It never changes.</summary>
 /// <param name="Value">0 if there is none yet. Odd if the cluster began at library level 1, otherwise even.</param>
 public readonly record struct ClusterIdentity(ulong Value)
 {

@@ -19,6 +19,9 @@ public readonly record struct MonotonicTime(TimeSpan SinceStart) : IComparable<M
     /// <summary>Returns the earlier of two times.</summary>
     public static MonotonicTime Min(MonotonicTime left, MonotonicTime right) => left < right ? left : right;
 
+    /// <summary>Returns the later of two times.</summary>
+    public static MonotonicTime Max(MonotonicTime left, MonotonicTime right) => left > right ? left : right;
+
     /// <summary>Returns the time after a duration has passed.</summary>
     public static MonotonicTime operator +(MonotonicTime time, TimeSpan duration) => new(time.SinceStart + duration);
 

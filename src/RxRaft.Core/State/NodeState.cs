@@ -28,7 +28,7 @@ namespace RxRaft.Protocol;
 /// <param name="Compaction">The snapshots that are being taken or received.</param>
 /// <param name="ForwardedRequests">The pending requests of this node's clients that need the leader.</param>
 /// <param name="Randomness">The random number generator, mainly for election timeouts.</param>
-/// <param name="Settings">The operator's settings.</param>
+/// <param name="Settings">The operator's settings, with the timeouts that the cluster has agreed on.</param>
 public sealed record NodeState(
     NodeId Self,
     Term CurrentTerm,
@@ -84,6 +84,12 @@ public sealed record NodeState(
     /// <summary>The snapshot that replaces the beginning of the log.</summary>
     public Snapshot Snapshot => Log.Snapshot;
 
+    /// <summary>The node's cluster, disk and peers; null if it was started at library level 1.</summary>
+    public IdentityState? Identity { get; init; }
+
+    /// <summary>Whether the node has neither a log nor a leader, so that it can become part of any cluster.</summary>
+    public bool IsBlank => LastLog == LogPosition.Zero && HasNeverJoined && LeaderId.IsNone;
+
     /// <summary>Whether the node has never been a member of a cluster. It then waits for a leader and does not vote.</summary>
     public bool HasNeverJoined => Log.Configuration.IsEmpty;
 
@@ -94,7 +100,7 @@ public sealed record NodeState(
     public LogPosition LastLog => Log.Last;
 
     /// <summary>Whether this node's own vote counts.</summary>
-    public bool IsVoter => Configuration.IsVoter(Self);
+    public bool IsVoter => IsVoterIn(Configuration);
 
     /// <summary>
     /// Whether the node may start an election: it is a voter, or the configuration that removes it is not committed yet.
@@ -104,7 +110,7 @@ public sealed record NodeState(
     /// because the remaining members may lack that entry. It does not count its own vote.
     /// </remarks>
     internal bool CanCampaign => IsVoter || (Log.ConfigurationIndex > CommitIndex
-        && Log.ConfigurationAt(Log.ConfigurationIndex.Previous).IsVoter(Self));
+        && IsVoterIn(Log.ConfigurationAt(Log.ConfigurationIndex.Previous)));
 
     /// <summary>
     /// Whether the node has been removed from the cluster, according to its own log. A node that is about to become a member is
@@ -123,7 +129,10 @@ public sealed record NodeState(
     };
 
     /// <summary>The time at which the node needs its next <see cref="Input.Tick"/>.</summary>
-    public MonotonicTime NextDeadline => Role switch
+    public MonotonicTime NextDeadline => MonotonicTime.Min(RoleDeadline, Identity?.NextDeadline ?? MonotonicTime.Never);
+
+    /// <summary>The next deadline of the node's role.</summary>
+    internal MonotonicTime RoleDeadline => Role switch
     {
         Role.Follower or Role.PreCandidate => ElectionDeadline,
         Role.Candidate candidate => MonotonicTime.Min(ElectionDeadline, candidate.RetryDeadline),
@@ -150,7 +159,7 @@ public sealed record NodeState(
     public Option<MonotonicTime> LeaseEnd =>
         Role is Role.Leader { IsConfirmed: true } leader
         && (leader.Requests.LastTransferRound == Round.Zero || GetQuorumRound(leader) > leader.Requests.LastTransferRound)
-            ? Some(leader.LastQuorumContact + Settings.LeaseDuration)
+            ? Some(leader.LastQuorumContact + GetLeaseDuration(leader))
             : None;
 
     /// <summary>Returns the latest round that a quorum has answered. The leader itself answers every round at once.</summary>
@@ -181,7 +190,7 @@ public sealed record NodeState(
     /// within the minimum election timeout, or may have received one just before it started.
     /// </summary>
     /// <remarks>§4.2.3. A leader that has lost its quorum steps down at <see cref="GetQuorumDeadline"/>.</remarks>
-    internal bool WithholdsVote => Role is Role.Leader || Now < LastLeaderContact + Settings.MinElectionTimeout;
+    internal bool WithholdsVote => Role is Role.Leader || Now < LastLeaderContact + Settings.MinElectionTimeout || Now < PromiseEnd;
 
     /// <summary>
     /// Whether the request belongs to a leadership transfer that the leader has not aborted. If so, the node may vote although
@@ -205,7 +214,7 @@ public sealed record NodeState(
     /// Whether the node started less than the minimum election timeout ago. A leader may then still hold a lease that depends on
     /// a reply from before the start.
     /// </summary>
-    internal bool HasJustStarted => Now < MonotonicTime.Zero + Settings.MinElectionTimeout;
+    internal bool HasJustStarted => Now < MonotonicTime.Zero + Settings.MinElectionTimeout || Now < PromiseEnd;
 
     /// <summary>
     /// Whether the node has received no message from a leader since it started. <see cref="LastLeaderContact"/> is then the
@@ -226,6 +235,16 @@ public sealed record NodeState(
     internal (MonotonicTime Deadline, Randomness Next) DrawElectionDeadline()
     {
         var (timeout, next) = Randomness.NextBetween(Settings.MinElectionTimeout, Settings.MaxElectionTimeout);
-        return (Now + timeout, next);
+
+        // A candidate votes for itself, so it has to keep its promise, too.
+        return (MonotonicTime.Max(Now + timeout, PromiseEnd + (timeout - Settings.MinElectionTimeout)), next);
     }
+
+    private MonotonicTime PromiseEnd => Identity?.PromiseEnd ?? MonotonicTime.Zero;
+
+    private TimeSpan GetLeaseDuration(Role.Leader leader) =>
+        Identity is { TimeoutChange: var change } && leader.LastQuorumContact <= change.At ? change.LeaseDuration : Settings.LeaseDuration;
+
+    private bool IsVoterIn(ClusterConfiguration configuration) =>
+        configuration.IsVoter(Self) && (Identity is null || !configuration.Metadata.HasOtherDisk(Self, Identity.Info.Disk));
 }

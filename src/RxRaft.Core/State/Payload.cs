@@ -11,7 +11,8 @@ public abstract record Payload
         Noop => 0,
         Command command => command.Bytes.Length,
         OpenSession => 0,
-        Configure configure => 16 * configure.Configuration.Members.Count,     // 8 bytes for each id; a member may be in two sets
+        Configure configure => // 8 bytes for each id; a member may be in two sets
+            16 * configure.Configuration.Members.Count + configure.Configuration.Metadata.Size,
         _ => throw Unreachable.Case(this),
     };
 
@@ -70,5 +71,13 @@ public abstract record Payload
     /// <summary>A configuration. It is in force from the moment it is appended to the log.</summary>
     /// <param name="Configuration">The new configuration.</param>
     /// <remarks>§4.1.</remarks>
-    public sealed record Configure(ClusterConfiguration Configuration) : Payload;
+    public sealed record Configure(ClusterConfiguration Configuration) : Payload
+    {
+        /// <summary>Whether both have the same members and the same metadata.</summary>
+        public bool Equals(Configure? other) =>
+            other is not null && Configuration == other.Configuration && Configuration.Metadata == other.Configuration.Metadata;
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => Configuration.GetHashCode();
+    }
 }

@@ -1,6 +1,9 @@
 namespace RxRaft;
 
-/// <summary>The settings of the Raft algorithm. All nodes of a cluster should use the same ones.</summary>
+/// <summary>
+/// The settings of the Raft algorithm. The <see cref="Timeouts"/> belong to the cluster: new ones apply when all voters have been started
+/// with them. The other settings may differ between nodes.
+/// </summary>
 /// <param name="MinElectionTimeout">
 /// The shortest time that a follower waits for a message from the leader before it starts an election. For this time after a
 /// message from the leader, it also votes for no candidate (§4.2.3). Leases last almost as long.

@@ -16,6 +16,9 @@ internal static class EventLogLevels
         Reason.AlarmRaised => LogLevel.Error,
         Reason.AlarmCleared => LogLevel.Information,
 
+        Reason.NodeRejected or Reason.WaitingToJoin => LogLevel.Warning,
+        Reason.ClusterBootstrapped or Reason.LibraryLevelRaised or Reason.TimeoutsChanged => LogLevel.Information,
+
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,
 
         Reason.Started or Reason.LeaderTimedOut or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaseGained

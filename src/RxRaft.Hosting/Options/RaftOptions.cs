@@ -33,7 +33,7 @@ public sealed class RaftOptions
     /// </summary>
     public Dictionary<string, string> Peers { get; } = [];
 
-    /// <summary>Whether this node joins an existing cluster. With a new storage it waits until the leader adds it.</summary>
+    /// <summary>Whether a blank node waits until an operator adds it, instead of bootstrapping a cluster or asking to join.</summary>
     public bool Join { get; set; }
 
     /// <summary>

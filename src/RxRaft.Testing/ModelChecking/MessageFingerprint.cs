@@ -24,6 +24,8 @@ internal static class MessageFingerprint
             RaftMessage.ReadIndex m => fingerprint.AddWord(10UL).AddWord(m.Round.Value),
             RaftMessage.ReadIndexReply m => fingerprint.AddWord(11UL).AddWord(m.Round.Value)
                 .AddWord(m.Index.Match(index => index.Value + 1, () => 0UL)),
+            RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected =>
+                throw Unreachable.Case(message.Body),           // the model has library level 1
             RaftMessage.Forward m => fingerprint.AddWord(12UL)
                 .AddOrdered(m.Proposals, static (builder, proposal) => builder.AddRequestId(proposal.Request)),
             RaftMessage.ForwardReply m => fingerprint.AddWord(13UL).AddRequestId(m.Request).AddWord(GetNumber(m.Outcome)),

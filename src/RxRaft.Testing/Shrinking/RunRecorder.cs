@@ -82,11 +82,16 @@ public sealed class RunRecorder
         var (node, persistentState) = (nodes[started.Node], ObservedCluster.GetDurableState(started.Node));
         var state = started.Transition.State;
         var preparedState = ReferenceEquals(persistentState, node.PersistentState) ? Option<PersistentState>.None : persistentState;
-        if (persistentState.Log.Configuration.IsEmpty)                        // otherwise the node uses the persisted configuration
+        int? backupNumber = preparedState.IsSome && node.Backups.TryGetValue(new(persistentState), out var number) ? number : null;
+        if (node.PersistentState.Metadata is not null) node.Backups[new(node.PersistentState)] = NextEventNumber;
+        if (state.Identity is { } identity) node.InitialConfiguration = identity.Discovery.ListedMembers;
+        else if (persistentState.Log.Configuration.IsEmpty)                        // otherwise the node uses the persisted configuration
             node.InitialConfiguration = state.HasNeverJoined ? None : Some(state.Configuration);
         node.PersistentState    = persistentState;
         node.CurrentEventNumber = Add(new ScheduleEvent.NodeStart(
-            NextEventNumber, started.At, started.Node, node.InitialConfiguration, state.Settings, preparedState));
+            NextEventNumber, started.At, started.Node, node.InitialConfiguration,
+            state.Identity?.Info.ConfiguredTimeouts.ApplyTo(state.Settings) ?? state.Settings, backupNumber is null ? preparedState : None,
+            state.Identity?.Info.StartId, backupNumber));
         RecordSentMessages(started.Node, started.Transition);
     }
 
@@ -122,7 +127,7 @@ public sealed class RunRecorder
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),
-            Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership =>
+            Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };
@@ -156,6 +161,9 @@ public sealed class RunRecorder
         public required PersistentState PersistentState { get; set; }
 
         public Option<ClusterConfiguration> InitialConfiguration { get; set; }
+
+        /// <summary>The content of the storage before each start, with the number of that start.</summary>
+        public Dictionary<ReferenceKey, int> Backups { get; } = [];
 
         /// <summary>Number of the event that the node is processing; -1 if the schedule does not contain it.</summary>
         public int CurrentEventNumber { get; set; } = -1;

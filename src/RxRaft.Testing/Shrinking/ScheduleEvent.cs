@@ -22,9 +22,13 @@ public abstract record ScheduleEvent
     /// <param name="InitialConfiguration">The first configuration of the cluster; none if the node is to be added later.</param>
     /// <param name="Settings">Protocol settings, including the seed of the timeouts.</param>
     /// <param name="PreparedState">A new content of the node's storage; none to keep the existing one.</param>
+    /// <param name="StartId">The random number of this start; null for a node at library level 1.</param>
+    /// <param name="BackupNumber">
+    /// The number of an earlier start of the node, if it gets back the storage that it had before that one.
+    /// </param>
     public sealed record NodeStart(
         int Number, TimeSpan At, NodeId Node, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
-        Option<PersistentState> PreparedState) : ScheduleEvent(Number, At, Node);
+        Option<PersistentState> PreparedState, ulong? StartId = null, int? BackupNumber = null) : ScheduleEvent(Number, At, Node);
 
     /// <summary>The node crashes, and loses everything except its persistent state.</summary>
     /// <param name="IsWriteCompleted">Whether the pending write becomes durable before the crash.</param>

@@ -27,6 +27,7 @@ internal sealed class ScheduleRunner : IClusterView
         nodes = toMap(schedule.Nodes.Map(node => (node, new ScheduledNode(
             node, schedule.ClockRates[node], step, () => Now, scheduler, RecordEvent,
             (origin, to, message) => RecordSentMessage(origin, node, to, message)))).Strict());
+        foreach (var (node, start) in schedule.FirstStarts) nodes[node].KeepBootstrapOf(start);
     }
 
     public ulong Seed => schedule.Seed;
@@ -59,14 +60,19 @@ internal sealed class ScheduleRunner : IClusterView
     NodeState IClusterView.GetState(NodeId node) =>
         FindState(node).IfNone(() => throw new InvalidOperationException($"{node} is not running"));
 
-    /// <summary>Returns whether the node has lost its storage, and has not received a configuration since.</summary>
-    public bool HasLostStorage(NodeId node) => nodesWithLostStorage.Contains(node) && GetDurableState(node).Log.Configuration.IsEmpty;
+    /// <summary>Returns whether the node has lost its storage, and has not been added again since.</summary>
+    public bool HasLostStorage(NodeId node) =>
+        (nodesWithLostStorage.Contains(node) && GetDurableState(node).Log.Configuration.IsEmpty)
+        || FindState(node).Exists(state => state.Identity is { Info.Disk: var disk }
+            && Nodes.Exists(other => GetDurableState(other).Log.Configuration.Metadata.HasOtherDisk(node, disk)));
 
     /// <summary>Creates an event that starts a node as it last started, with its current storage.</summary>
     /// <remarks>A node that has not started yet starts as in the original run.</remarks>
     public ScheduleEvent.NodeStart CreateRestart(NodeId node)
     {
-        var start = lastStarts.TryGetValue(node, out var last) ? last with { PreparedState = None } : schedule.FirstStarts[node];
+        var start = lastStarts.TryGetValue(node, out var last)
+            ? last with { PreparedState = None, BackupNumber = null }
+            : schedule.FirstStarts[node];
         return start with { Number = NextEventNumber, At = Now };
     }
 

@@ -17,6 +17,7 @@ internal sealed class ScheduledNode(
     Action<SimulationEvent> recordEvent, Action<MessageOrigin, NodeId, RaftMessage> sendMessage) : IDisposable
 {
     private readonly Dictionary<ReferenceKey, MessageOrigin> messageOrigins = [];
+    private readonly Dictionary<int, PersistentState> backups = [];         // the storage before each start
     private readonly Queue<LogIndex> pendingApplies = new();
     private readonly Queue<(LogPosition LastIncluded, ClusterConfiguration Configuration)> pendingSnapshots = new();
     private Option<(Effect.Persist Write, IObserver<Unit> Completion)> pendingWrite;
@@ -37,6 +38,12 @@ internal sealed class ScheduledNode(
     public MonotonicTime Clock => MonotonicTime.Zero + TimeSpan.FromTicks((long)((getNow() - startedAt).Ticks * clockRate));
 
     public bool HoldsLease => IsRunning && state!.LeaseEnd.Exists(end => end > Clock);
+
+    /// <summary>Gives the node the storage of a bootstrapped cluster, because a part of a run may lack its first start.</summary>
+    public void KeepBootstrapOf(ScheduleEvent.NodeStart firstStart)
+    {
+        if (firstStart.PreparedState.Case is PersistentState { Metadata: not null } prepared) ReplaceStorage(prepared);
+    }
 
     /// <summary>Applies an event, and returns true. Skips an event that is not possible now, and returns false.</summary>
     /// <param name="scheduleEvent">The event.</param>
@@ -75,10 +82,14 @@ internal sealed class ScheduledNode(
 
     private bool Start(ScheduleEvent.NodeStart start)
     {
-        if (start.PreparedState.Case is PersistentState prepared)
-            (PersistentState, snapshotStore) = (prepared, new InMemorySnapshots(CreateZeroedSnapshot(prepared.Log.Snapshot), None, None));
+        backups[start.Number] = PersistentState;
+        var replacement = start.BackupNumber is { } number ? backups.GetValueOrDefault(number) : start.PreparedState.Case;
+        if (replacement is PersistentState prepared) ReplaceStorage(prepared);
         (startedAt, inputs, state) = (getNow(), new Subject<Input>(), null);
-        var boot = Raft.Boot(id, start.InitialConfiguration.IfNone(ClusterConfiguration.Empty), start.Settings, PersistentState);
+        var members = start.InitialConfiguration.IfNone(ClusterConfiguration.Empty);
+        var boot = start.StartId is { } startId
+            ? Raft.Boot(id, members, start.Settings, PersistentState, NodeDeployment.FindPredictedStartId(PersistentState) ?? startId)
+            : Raft.Boot(id, members, start.Settings, PersistentState);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>(),
             Observable.Never<Proposal>());
@@ -87,6 +98,9 @@ internal sealed class ScheduledNode(
             .Subscribe(OnTransition, Halt);
         return true;
     }
+
+    private void ReplaceStorage(PersistentState content) =>
+        (PersistentState, snapshotStore) = (content, new InMemorySnapshots(CreateZeroedSnapshot(content.Log.Snapshot), None, None));
 
     private bool Crash(bool isWriteCompleted)
     {
@@ -186,7 +200,7 @@ internal sealed class ScheduledNode(
     private void SendSnapshotChunk(Effect.SendSnapshotChunk chunk, MessageOrigin origin) =>
         snapshotStore.Read(chunk.Snapshot, chunk.Offset, chunk.Length).IfSome(data => sendMessage(
             origin, chunk.To,
-            new RaftMessage.InstallSnapshot(chunk.Term, chunk.Round, chunk.Snapshot, chunk.Offset, data)));
+            chunk.ToMessage(data)));
 
     private static StoredSnapshot CreateZeroedSnapshot(Snapshot snapshot) => new(snapshot, new byte[snapshot.Size]);
 }

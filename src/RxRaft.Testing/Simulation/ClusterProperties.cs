@@ -11,6 +11,8 @@ internal sealed class ClusterProperties(IClusterView cluster)
 {
     private Map<Term, NodeId> leaders = [];
     private Map<(NodeId, Term), NodeId> votes = [];
+    private Set<(NodeId, Term)> candidates = [];
+    private readonly Dictionary<NodeId, NodeInfo> lastSenders = [];
     private readonly Dictionary<LogPosition, (LogPosition Previous, Payload Payload)> entries = [];
     private readonly Dictionary<LogIndex, LogPosition> committed = [];
     private readonly Dictionary<Term, LogPosition> lastCommitted = [];      // by the term of the node that committed it
@@ -25,6 +27,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
         switch (currentEvent)
         {
             case SimulationEvent.Started(_, var node, var transition):
+                ForgetVotesIfStorageWasReplaced(transition.State);
                 transition.State.VotedFor.IfSome(candidate => CheckOneVotePerTerm(node, transition.State.CurrentTerm, candidate));
                 CheckLogMatching(transition.State, after: LogIndex.Zero);
                 CheckStateMachineSafety(transition.State, after: LogIndex.Zero);
@@ -40,6 +43,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 break;
 
             case SimulationEvent.Sent(_, var from, var to, var message):
+                if (message.Sender is { } sender) lastSenders[from] = sender;
                 if (message is RaftMessage.RequestVote) CheckOneVotePerTerm(from, message.Term, candidate: from);
                 if (message is RaftMessage.RequestVoteReply { VoteGranted: true })
                     CheckOneVotePerTerm(from, message.Term, candidate: to);
@@ -87,7 +91,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
 
         var isCandidate = candidate == voter.Self
             ? voter.Role is Role.Candidate or Role.Leader
-            : votes.Find((candidate, voter.CurrentTerm)).Exists(vote => vote == candidate);
+            : candidates.Contains((candidate, voter.CurrentTerm));
         Require("Votes go to candidates of the term", isCandidate,
             () => $"{voter.Self} has a vote for {candidate} in {voter.CurrentTerm}, but {candidate} is no candidate there");
     }
@@ -98,6 +102,17 @@ internal sealed class ClusterProperties(IClusterView cluster)
         Require("One vote per term", votes.Find((node, term)).ForAll(other => other == candidate),
             () => $"{node} voted for {votes[(node, term)]} and for {candidate} in {term}");
         votes = votes.AddOrUpdate((node, term), candidate);
+        if (node == candidate) candidates = candidates.AddOrUpdate((node, term));
+    }
+
+    /// <summary>
+    /// A node cannot remember votes that are not in its storage. The other nodes must not count it, which Election Safety checks.
+    /// </summary>
+    private void ForgetVotesIfStorageWasReplaced(NodeState started)
+    {
+        if (started.Identity?.Info is { } info && lastSenders.TryGetValue(started.Self, out var last)
+            && (info.Disk != last.Disk || info.StartCount <= last.StartCount))
+            votes = votes.Filter((key, _) => key.Item1 != started.Self);
     }
 
     /// <summary>Leader Append-Only: a leader never overwrites or deletes entries of its own log (§3.5).</summary>

@@ -4,7 +4,7 @@ namespace RxRaft.Testing;
 /// <remarks>
 /// The format is a simple one, not that of the real transport: a frame with 4 bytes for the length, 1 for the kind and 8
 /// each for sender and receiver; then 8 bytes for every number, 1 for every flag or case, 4 for every count, and the bytes
-/// of the commands.
+/// of the commands. <see cref="RaftMessage.Sender"/> and <see cref="ClusterMetadata"/> are not counted.
 /// </remarks>
 public static class MessageSize
 {
@@ -16,6 +16,9 @@ public static class MessageSize
     /// <summary>Returns the size of a message with its frame, in bytes.</summary>
     public static int GetBytes(RaftMessage message) => FrameBytes + NumberBytes + message switch
     {
+        RaftMessage.Discover request => FlagBytes + GetBytes(request.ListedMembers) + 4 + NumberBytes * request.Reached.Count,
+        RaftMessage.DiscoverReply reply => NumberBytes + FlagBytes + GetBytes(reply.ListedMembers) + GetBytes(reply.FirstConfiguration),
+        RaftMessage.SenderRejected => FlagBytes + 4 * NumberBytes,
         RaftMessage.PreVote => NumberBytes + PositionBytes,
         RaftMessage.PreVoteReply => NumberBytes + FlagBytes,
         RaftMessage.RequestVote => PositionBytes + FlagBytes + NumberBytes,

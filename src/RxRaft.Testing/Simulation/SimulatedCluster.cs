@@ -92,14 +92,30 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Returns the time until a moment on a running node's own clock; negative when the moment has passed.</summary>
     public TimeSpan GetRemainingTime(NodeId node, MonotonicTime until) => until - nodesById[node].LocalTime;
 
-    /// <summary>Replaces what is stored on a node that is not running.</summary>
+    /// <summary>Sets what is stored on a node before its first start.</summary>
     /// <param name="node">The node.</param>
     /// <param name="recovered">
-    /// The state that the node recovers when it starts. <see cref="PersistentState.Empty"/> clears the storage.
+    /// The state that the node recovers when it starts. It keeps its place in a bootstrapped cluster.
     /// </param>
     /// <param name="snapshot">The bytes of the snapshot in that state, if it has one.</param>
     public void InitializeStorage(NodeId node, PersistentState recovered, ReadOnlyMemory<byte> snapshot = default) =>
-        nodesById[node].InitializeStorage(recovered, snapshot);
+        nodesById[node].InitializeStorage(nodesById[node].Deployment.AddBootstrap(recovered), snapshot);
+
+    /// <summary>Copies what is durable in the storage of a node, running or not.</summary>
+    public StorageBackup BackUpStorage(NodeId node) => nodesById[node].Storage.BackUp();
+
+    /// <summary>Replaces the storage of a node that is not running by a backup, or by <see cref="StorageBackup.Blank"/>.</summary>
+    public void RestoreStorage(NodeId node, StorageBackup backup) => nodesById[node].RestoreStorage(backup);
+
+    /// <summary>Sets the <see cref="RaftNodeOptions.InitialConfiguration"/> for the next starts of a node.</summary>
+    public void SetListedMembers(NodeId node, ClusterConfiguration members) => nodesById[node].Deployment.ListedMembers = members;
+
+    /// <summary>Sets the timeouts in the settings for the next starts of a node.</summary>
+    public void SetTimeouts(NodeId node, Timeouts timeouts) =>
+        nodesById[node].Deployment.Settings = timeouts.ApplyTo(nodesById[node].Deployment.Settings);
+
+    /// <summary>Ends <see cref="ClusterOrigin.LibraryLevel1"/> for a node, from its next start on.</summary>
+    public void Upgrade(NodeId node) => nodesById[node].Deployment.IsAtLibraryLevel1 = false;
 
     /// <summary>
     /// Clears the storage of a node that is not running. From then on the node starts without an initial configuration, and
@@ -177,6 +193,12 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     internal bool HasPendingCrash => Nodes.Exists(node => nodesById[node].Storage.HasPendingCrash);
 
     internal PersistentState GetDurableState(NodeId node) => nodesById[node].Storage.DurableState;
+
+    /// <summary>Whether all first members have a configuration in their storage, or had one when this was read before.</summary>
+    internal bool HasBootstrapped =>
+        field |= options.Configuration.Members.ForAll(member => !GetDurableState(member).Log.Configuration.IsEmpty);
+
+    internal SimulatedClusterOptions Options => options;
 
     internal double GetClockRate(NodeId node) => nodesById[node].ClockRate;
 

@@ -9,6 +9,9 @@ public sealed record SimulatedClusterOptions
     /// <summary>Further nodes that run but are not members until they are added to the cluster. By default none.</summary>
     public Set<NodeId> NewMembers { get; init; } = [];
 
+    /// <summary>How the cluster begins. By default <see cref="ClusterOrigin.Bootstrapped"/>.</summary>
+    public ClusterOrigin Origin { get; init; }
+
     /// <summary>The seed of all random numbers in the simulation. By default 1.</summary>
     public ulong Seed { get; init; } = 1;
 
@@ -19,7 +22,7 @@ public sealed record SimulatedClusterOptions
 
     /// <summary>
     /// Changes <see cref="Settings"/> for single nodes, for example to simulate a change of settings node by node. By default
-    /// all nodes have the same. Only <see cref="ProtocolSettings.Limits"/> may differ safely.
+    /// all nodes have the same.
     /// </summary>
     public Func<NodeId, ProtocolSettings, ProtocolSettings> CustomizeSettings { get; init; } = (_, settings) => settings;
 

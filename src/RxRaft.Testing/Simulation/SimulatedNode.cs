@@ -16,7 +16,6 @@ internal sealed class SimulatedNode
     private readonly PausingScheduler processScheduler;
     private readonly DriftingScheduler clockScheduler;
     private IStopwatch stopwatch;
-    private Option<ClusterConfiguration> initialConfiguration;
     private NodeRun currentRun = new();
 
     /// <summary>Creates a node that is not running.</summary>
@@ -36,15 +35,18 @@ internal sealed class SimulatedNode
     {
         (this.id, this.options, this.network, this.random) = (id, options, network, random);
         (this.getNow, this.publishEvent, this.onEffectStarting) = (getNow, publishEvent, onEffectStarting);
-        initialConfiguration = options.NewMembers.Contains(id) ? None : Some(options.Configuration);
+        Deployment = new(id, options);
         var maxDeviation = options.MaxClockDrift / 2;
         processScheduler = new PausingScheduler(scheduler);
         ClockRate = random.NextBetween(1 - maxDeviation, 1 + maxDeviation);
         clockScheduler = new DriftingScheduler(processScheduler, ClockRate);
         stopwatch = clockScheduler.StartStopwatch();
         Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
-        State = CreateState(Settings);
+        Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);
+        State = CreateState(Deployment.Settings);
     }
+
+    public NodeDeployment Deployment { get; }
 
     public SimulatedStorage Storage { get; }
 
@@ -60,25 +62,29 @@ internal sealed class SimulatedNode
     /// <summary>Time on the node's clock since its last start.</summary>
     public MonotonicTime LocalTime => MonotonicTime.Zero + stopwatch.Elapsed;
 
-    private ProtocolSettings Settings => options.CustomizeSettings(id, options.Settings);
-
     public void InitializeStorage(PersistentState recovered, ReadOnlyMemory<byte> snapshot)
     {
         ThrowIfRunning();
         Storage.Initialize(recovered, snapshot);
-        State = CreateState(Settings);
+        State = CreateState(Deployment.Settings);
+    }
+
+    public void RestoreStorage(StorageBackup backup)
+    {
+        InitializeStorage(backup.State, backup.Snapshot);
+        Deployment.StorageReplacements++;
     }
 
     public void WipeStorage()
     {
-        initialConfiguration = None;
-        InitializeStorage(PersistentState.Empty, default);
+        Deployment.ListedMembers = null;
+        RestoreStorage(StorageBackup.Blank);
     }
 
     public void Start()
     {
         ThrowIfRunning();
-        var settings = Settings with { Seed = random.NextUInt64() };
+        var settings = Deployment.Settings with { Seed = random.NextUInt64() };
         stopwatch = clockScheduler.StartStopwatch();
         State = CreateState(settings);
         var run = currentRun = new NodeRun();
@@ -86,7 +92,9 @@ internal sealed class SimulatedNode
             new()
             {
                 Id                   = id,
-                InitialConfiguration = initialConfiguration.IfNoneUnsafe((ClusterConfiguration?)null),
+                InitialConfiguration = Deployment.ListedMembers,
+                IsAtLibraryLevel1    = Deployment.IsAtLibraryLevel1,
+                StartId              = Deployment.IsAtLibraryLevel1 ? settings.Seed : Deployment.GetStartId(Storage.DurableState),
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
@@ -145,7 +153,7 @@ internal sealed class SimulatedNode
     }
 
     private NodeState CreateState(ProtocolSettings settings) =>
-        NodeState.Boot(id, initialConfiguration.IfNone(ClusterConfiguration.Empty), settings, Storage.Recover());
+        NodeState.Boot(id, ClusterConfiguration.Empty, settings, Storage.Recover());
 
     private void OnTransition(Transition transition, bool isFirst)
     {

@@ -24,6 +24,9 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         snapshotStore = new InMemorySnapshots(new StoredSnapshot(recovered.Log.Snapshot, snapshot), None, None);
     }
 
+    /// <summary>Copies everything that is durable.</summary>
+    public StorageBackup BackUp() => new(DurableState, snapshotStore.Current.Bytes);
+
     public PersistentState Recover() => DurableState;
 
     public IObservable<Unit> Persist(Effect.Persist change) => Observable.Create<Unit>(observer =>

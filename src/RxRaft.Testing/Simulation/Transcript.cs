@@ -27,6 +27,9 @@ public static class Transcript
     /// <summary>Describes a message in one line, such as <c>AppendEntries T4 R12, after T3#7, 2 entries, commit index #7</c>.</summary>
     public static string Describe(RaftMessage message) => $"{TextFormat.Name(message)} {message.Term}" + message switch
     {
+        RaftMessage.Discover m => m.ListedMembers.IsEmpty ? ", restarted" : $", listed {m.ListedMembers}",
+        RaftMessage.DiscoverReply m => m.IsBlank ? ", blank" : $", cluster {m.Sender?.Cluster}",
+        RaftMessage.SenderRejected m => $", {m.Cause}",
         RaftMessage.PreVote m => $" {m.Round}, last log entry {m.LastLog}",
         RaftMessage.PreVoteReply m => $" {m.Round}, {DescribeVote(m.VoteGranted)}",
         RaftMessage.RequestVote m => $", last log entry {m.LastLog}{(m.TransferRound.IsSome ? ", for a leadership transfer" : "")}",

@@ -31,6 +31,7 @@ internal sealed class StepWriter
         Input.Persisted persisted => CreateStep(persisted),
         Input.Propose(var proposals) => new() { Kind = Kind.Propose, Proposals = EncodeProposals(proposals) },
         Input.Read(var requests) => CreateRequestStep(Kind.Read, requests),
+        Input.Bootstrap(var request) => CreateRequestStep(Kind.Bootstrap, Seq1(request)),
         Input.ChangeMembership(var request, var change) => SetValue(
             CreateRequestStep(Kind.ChangeMembership, Seq1(request)), TreeCodec.Write(change)),
         Input.TransferLeadership(var request, var target) => SetNode(

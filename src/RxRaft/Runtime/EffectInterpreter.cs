@@ -48,7 +48,7 @@ internal sealed class EffectInterpreter(
     private IObservable<Input> SendChunk(Effect.SendSnapshotChunk chunk) =>
         storage.ReadSnapshot(chunk.Snapshot, chunk.Offset, chunk.Length).SelectMany(bytes =>
         {
-            var message = new RaftMessage.InstallSnapshot(chunk.Term, chunk.Round, chunk.Snapshot, chunk.Offset, bytes);
+            var message = chunk.ToMessage(bytes);
             runExclusively(() => Send(chunk.To, message));
             return Completed;
         });

@@ -20,6 +20,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly Subject<Proposal> proposals = new();           // likewise
     private readonly CancellationTokenSource stoppedSource = new();
     private long rejectedMessageCount;
+    private ClusterIdentity? announcedIdentity;
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
@@ -27,10 +28,11 @@ internal sealed class NodeRuntime : IDisposable
     {
         options = requestedOptions.Validate();
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
-        bootTransition = Raft.Boot(
-            options.Id, options.InitialConfiguration ?? ClusterConfiguration.Empty, options.Settings, options.Storage.Recover());
+        var recovered = options.Storage.Recover();
+        var startId = options.DrawStartId(recovered);
+        bootTransition = options.Boot(recovered, startId);
         State = bootTransition.State;
-        RequestIds = new RequestIdGenerator(bootTransition.State);
+        RequestIds = new RequestIdGenerator(startId);
         Threads = options.CreateThreads(() => Requests!);
         Requests = new PendingRequests(Threads.RunContinuation);
 
@@ -225,11 +227,20 @@ internal sealed class NodeRuntime : IDisposable
 
     private bool IsFromKnownNode(Input.Receive message) => message.From != options.Id && options.Transport.IsKnownNode(message.From);
 
+    private void AnnounceClusterIdentity(NodeState state)
+    {
+        var identity = state.Identity is null || state.IsBlank ? ClusterIdentity.None : state.Identity.Info.Cluster;
+        if (identity == announcedIdentity) return;
+        announcedIdentity = identity;
+        options.Transport.SetClusterIdentity(identity);
+    }
+
     private void OnTransition(Transition transition)
     {
         State = transition.State;
         try
         {
+            AnnounceClusterIdentity(transition.State);
             options.Telemetry?.OnTransition(transition);
             transitions.OnNext(transition);
         }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace RxRaft.Storage;
 
-/// <summary>The stable storage of one node: its term, vote, log and snapshot.</summary>
+/// <summary>The stable storage of one node: its term, vote, log, snapshot and <see cref="NodeMetadata"/>.</summary>
 /// <remarks>
 /// <para>
 /// Each observable starts its operation on subscription, once per subscription, and emits at most one value. The node

@@ -15,18 +15,30 @@ internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, N
         RepairTail(contents.ActiveEnd, active.File);
         foreach (var name in FindSegmentsAfter(header.Number)) DeleteFiles(Seq1(name));
         DeleteFiles(contents.RecoveryReport.RemovedFiles);
+        UpgradeFormat();
         return (contents with { RecoveryReport = contents.RecoveryReport with { IsNew = isNew } }, active);
     }
 
     /// <summary>Creates the first segment and the identity file. The identity comes last: without it nothing was ever written.</summary>
     private void CreateFiles()
     {
-        const string UnfinishedIdentity = StorageFileNames.Identity + StorageFileNames.UnfinishedSuffix;
-
         DeleteFiles(files.GetFileNames()
             .Filter(name => StorageFileNames.IsUnfinished(name) || name == StorageFileNames.ForSegment(1)).Strict());
         segmentAllocator.CreateSegment(number: 1).File.Dispose();
+        WriteIdentity();
+    }
 
+    /// <summary>Marks storage of version 1 as version 2, so that an older program does not take the new records for damage.</summary>
+    private void UpgradeFormat()
+    {
+        if (new StorageReader(files, cluster, self).CheckIdentity() == StorageIdentity.Version) return;
+        WriteIdentity();
+        files.SyncDirectory();
+    }
+
+    private void WriteIdentity()
+    {
+        const string UnfinishedIdentity = StorageFileNames.Identity + StorageFileNames.UnfinishedSuffix;
         var identity = new StorageByteWriter();
         StorageIdentity.Write(identity, cluster, self);
         using (var file = files.Create(UnfinishedIdentity))

@@ -50,4 +50,12 @@ public interface ITransport
     /// nothing by default.
     /// </summary>
     void Flush() { }
+
+    /// <summary>
+    /// Sets the identity of the node's cluster, so that the transport can reject connections of other clusters. Does nothing by
+    /// default: the node also checks each message.
+    /// </summary>
+    /// <param name="identity"><see cref="ClusterIdentity.None"/> while the node has no log.</param>
+    /// <remarks>Called when the node starts and when the identity changes, one call at a time. Must not block.</remarks>
+    void SetClusterIdentity(ClusterIdentity identity) { }
 }

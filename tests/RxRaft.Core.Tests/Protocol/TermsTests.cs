@@ -216,5 +216,6 @@ public class TermsTests
     }
 
     private static TheoryData<string> Without(params string[] kinds) =>
-        [.. Samples.GetCases<RaftMessage>().Select(kind => kind.Name).Except(kinds)];
+        [.. Samples.GetCases<RaftMessage>().Select(kind => kind.Name)
+            .Except([.. kinds, nameof(Discover), nameof(DiscoverReply), nameof(SenderRejected)])];
 }

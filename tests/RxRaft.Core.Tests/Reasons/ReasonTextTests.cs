@@ -21,6 +21,18 @@ public class ReasonTextTests
             new CampaignUndecided(T(4), Nodes(S1), Nodes()),
             "Campaign for T4 ended without a leader: granted by S1, rejected by none"
         },
+        { new ClusterBootstrapped(new(0xab), ClusterOf(2)), "Cluster 00000000000000ab bootstrapped: voters S1 S2" },
+        { new WaitingToJoin("no answer from S3"), "Waiting to join a cluster: no answer from S3" },
+        {
+            new NodeRejected(S2, SenderRejectionCause.Removed),
+            "S2 rejected: it was removed from the cluster, and returns only if an operator adds it"
+        },
+        { new LibraryLevelRaised(2, new(1)), "Library level raised to 2; the cluster's identity is 0000000000000001" },
+        {
+            new TimeoutsChanged(new(Ms(2), Ms(3), Ms(1), 0.1), new(Ms(4), Ms(6), Ms(1), 0.1)),
+            "Using the cluster's timeouts: election timeout 2.0 ms to 3.0 ms, heartbeat 1.0 ms, clock drift 0.1. This node's own "
+            + "settings apply when all voters have them: election timeout 4.0 ms to 6.0 ms, heartbeat 1.0 ms, clock drift 0.1"
+        },
         { new PreVoteStarted(S3, T(4)), "Pre-vote started by S3 for T4" },
         { new ElectionStarted(S3, T(4), Nodes(S3, S1)), "Election started by S3 for T4: pre-votes from S3 S1" },
         { new VoteRequestsResent(Nodes(S1, S5)), "Vote request sent again to S1 S5" },

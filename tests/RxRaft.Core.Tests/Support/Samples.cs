@@ -13,6 +13,9 @@ internal static class Samples
 
     public static RaftMessage[] Messages(ulong term) =>
     [
+        new Discover(T(term), IsBlank: true, ClusterOf(3), []),
+        new DiscoverReply(T(term), StartId: 1, IsBlank: true, ClusterOf(3), ClusterConfiguration.Empty),
+        new SenderRejected(T(term), SenderRejectionCause.OtherDisk, new(new(2), new(3), 1, 4, 2, default, default)),
         new PreVote(T(term), R(1), LogPosition.Zero),
         new PreVoteReply(T(term), R(1), VoteGranted: true),
         new RequestVote(T(term), LogPosition.Zero),
@@ -43,6 +46,7 @@ internal static class Samples
         new Input.Receive(S2, new PreVote(node.CurrentTerm, R(1), LogPosition.Zero)) { At = node.Now },
         new Input.Persisted(node.CurrentTerm, node.VotedFor, node.LastLog) { At = node.Now },
         new Input.Propose(Seq1(Proposal(1))) { At = node.Now },
+        new Input.Bootstrap(Request(5)) { At = node.Now },
         new Input.Read(Seq1(Request(2))) { At = node.Now },
         new Input.ChangeMembership(Request(3), new MembershipChange.Add(S4)) { At = node.Now },
         new Input.TransferLeadership(Request(4), S2) { At = node.Now },

@@ -14,9 +14,10 @@ public sealed class NodeHostTests
     {
         using var cluster = new StoreCluster(                   // with a long election timeout, because no other election may happen
             "--log", "information", "--timeout", "60000", "--election-ms", "3000-6000");
-        await cluster.StartAsync(1, 2);                         // without node 3, so that WAIT 2 has to wait
+        await cluster.StartAsync(1, 2, 3);
         var leader   = await cluster.WaitForLeaderAsync(reportingNode: 1);
-        var follower = 3 - leader;
+        var follower = leader % 3 + 1;
+        await ProcessSignal.SendAsync("KILL", cluster[follower % 3 + 1].Id);    // so that WAIT 2 has to wait
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", cluster.ClientPorts[leader - 1]);
         await using var stream = client.GetStream();
@@ -71,7 +72,7 @@ public sealed class NodeHostTests
     public async Task Node_prints_a_single_line_without_the_log_option()
     {
         using var cluster = new StoreCluster();
-        await cluster.StartAsync(1, 2);
+        await cluster.StartAsync(1, 2, 3);
         var leader = await cluster.WaitForLeaderAsync(reportingNode: 1);
 
         await ProcessSignal.SendAsync("TERM", cluster[leader].Id);

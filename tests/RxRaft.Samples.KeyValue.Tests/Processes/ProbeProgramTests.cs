@@ -23,18 +23,18 @@ public sealed class ProbeProgramTests
         using (var probe = new NodeProcess("probe", address)) Assert.Equal(0, await probe.WaitForExit());
         using (var probe = new NodeProcess("probe", address, "--leader"))
         {
-            await probe.WaitForLine("(follower|precandidate) in T0, leader ; degraded: S1 has no leader in T0");
+            await probe.WaitForLine("waiting in T0, leader ; degraded: S1 has no leader in T0");
             Assert.Equal(1, await probe.WaitForExit());
         }
 
-        await cluster.StartAsync(2);
+        await cluster.StartAsync(2, 3);
         for (var attempt = 1; ; attempt++)                      // on a busy computer the leader may be lost again at any time
         {
             await cluster.WaitForLeaderAsync(reportingNode: 1);
             using var probe = new NodeProcess("probe", address, "--leader");
             if (await probe.WaitForExit() != 0 && attempt < 20) continue;
 
-            await probe.WaitForLine(@"(leader|follower) in T\d+, leader [12]");
+            await probe.WaitForLine(@"(leader|follower) in T\d+, leader [123]");
             Assert.Equal(0, await probe.WaitForExit());
             return;
         }

@@ -104,7 +104,7 @@ public sealed class ShrinkerTests
         {
             recorder.Attach(created);
             prepare?.Invoke(created);
-        });
+        }, ClusterOrigin.LibraryLevel1);        // the limits do not count the writes and messages that announce each restart
         return recorder.RecordedRun;
     }
 

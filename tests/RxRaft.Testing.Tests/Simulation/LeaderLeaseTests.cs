@@ -38,7 +38,10 @@ public sealed class LeaderLeaseTests
 
     /// <summary>The node behaves as if it had started long ago.</summary>
     private static Transition VoteRightAfterStart(NodeState state, Input input) => Raft.Step(
-        state.HasNoLeaderContact ? state with { LastLeaderContact = new MonotonicTime(TimeSpan.FromSeconds(-1)) } : state, input);
+        state.HasNoLeaderContact
+            ? state with { LastLeaderContact = new(TimeSpan.FromSeconds(-1)), Identity = state.Identity! with { PromiseEnd = default } }
+            : state,
+        input);
 
     /// <summary>The link between the leader and one follower is cut. The third node, connected to both, restarts repeatedly.</summary>
     private static Option<PropertyViolationException> RestartVoterRepeatedly(ulong seed, Func<NodeState, Input, Transition> step)

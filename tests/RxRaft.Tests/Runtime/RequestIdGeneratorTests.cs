@@ -6,11 +6,9 @@ namespace RxRaft.Tests;
 /// <summary>Ids for requests outside a session: unique across threads, nodes and restarts.</summary>
 public sealed class RequestIdGeneratorTests
 {
-    private static readonly PersistentState LaterTerm = PersistentState.Empty with { CurrentTerm = new Term(1) };
-    private static readonly PersistentState LongerLog = LaterTerm with
-    {
-        Log = RaftLog.Empty.Append(Seq1(new LogEntry(new(new Term(1), new LogIndex(1)), Payload.Noop.Instance))),
-    };
+    private static readonly PersistentState StartedOnce = Start(PersistentState.Empty, startId: 1);
+
+    private static readonly PersistentState StartedTwice = Start(StartedOnce, startId: 2);
 
     [Fact]
     public void Ids_belong_to_no_session() => Assert.Equal(SessionId.None, CreateGenerator(1, seed: 7).Next().Session);
@@ -21,7 +19,7 @@ public sealed class RequestIdGeneratorTests
         RequestIdGenerator[] generators =
         [
             CreateGenerator(1, seed: 7), CreateGenerator(2, seed: 7), CreateGenerator(3, seed: 7),
-            CreateGenerator(1, seed: 7, LaterTerm), CreateGenerator(1, seed: 7, LongerLog), CreateGenerator(2, seed: 7, LaterTerm),
+            CreateGenerator(1, seed: 7, StartedOnce), CreateGenerator(1, seed: 7, StartedTwice), CreateGenerator(2, seed: 7, StartedOnce),
             CreateGenerator(1, seed: 8),
         ];
 
@@ -30,7 +28,15 @@ public sealed class RequestIdGeneratorTests
 
     [Fact]
     public void Ids_are_the_same_for_the_same_seed_node_and_storage() =>
-        Assert.Equal(Generate(CreateGenerator(1, seed: 7, LongerLog), 100), Generate(CreateGenerator(1, seed: 7, LongerLog), 100));
+        Assert.Equal(Generate(CreateGenerator(1, seed: 7, StartedTwice), 100), Generate(CreateGenerator(1, seed: 7, StartedTwice), 100));
+
+    [Fact]
+    public void Ids_differ_after_lost_storage_even_with_the_same_seed()
+    {
+        var options = CreateOptions(1, seed: 7) with { Scheduler = null };
+
+        Assert.NotEqual(options.DrawStartId(PersistentState.Empty), options.DrawStartId(PersistentState.Empty));
+    }
 
     [Fact]
     public async Task Ids_generated_by_concurrent_threads_are_unique()
@@ -45,7 +51,18 @@ public sealed class RequestIdGeneratorTests
     private static RequestId[] Generate(RequestIdGenerator generator, int count) =>
         [.. Enumerable.Range(0, count).Select(_ => generator.Next())];
 
-    private static RequestIdGenerator CreateGenerator(ulong nodeId, ulong seed, PersistentState? recovered = null) => new(Raft.Boot(
-        new NodeId(nodeId), ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Default with { Seed = seed },
-        recovered ?? PersistentState.Empty).State);
+    private static RequestIdGenerator CreateGenerator(ulong nodeId, ulong seed, PersistentState? recovered = null) =>
+        new(CreateOptions(nodeId, seed).DrawStartId(recovered ?? PersistentState.Empty));
+
+    private static PersistentState Start(PersistentState storage, ulong startId) =>
+        storage with { Metadata = CreateOptions(1, seed: 7).Boot(storage, startId).State.Identity!.Stored };
+
+    private static RaftNodeOptions CreateOptions(ulong nodeId, ulong seed) => new()
+    {
+        Id = new(nodeId),
+        Transport = new InMemoryNetwork(ClusterConfiguration.Empty).Connect(new(nodeId)),
+        Storage = new InMemoryStorage(),
+        Settings = ProtocolSettings.Default with { Seed = seed },
+        Scheduler = new Microsoft.Reactive.Testing.TestScheduler(),
+    };
 }

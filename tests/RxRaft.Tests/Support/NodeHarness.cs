@@ -31,6 +31,7 @@ internal sealed class NodeHarness : TestStorage, ITransport
             Storage = this,
             Settings = settings ?? SeededSettings,
             Scheduler = Scheduler,
+            IsAtLibraryLevel1 = true,       // the test plays the other nodes, with plain Raft messages
         });
     }
 

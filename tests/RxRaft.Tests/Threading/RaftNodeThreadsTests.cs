@@ -41,6 +41,7 @@ public sealed class RaftNodeThreadsTests
             Transport = network.Connect(new NodeId(1)),
             Storage = new InMemoryStorage(),
             Scheduler = scheduler,
+            IsAtLibraryLevel1 = true,       // the test plays the other node, with plain Raft messages
         });
         using var peer = network.Connect(new NodeId(2)).Received.SelectMany(messages => messages)
             .Subscribe(input => SendPositiveReply(network, input.Message));

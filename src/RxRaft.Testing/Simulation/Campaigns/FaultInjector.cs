@@ -6,7 +6,8 @@ namespace RxRaft.Testing;
 /// <param name="faultKinds">The kinds of faults to inject.</param>
 public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random, FaultKinds faultKinds)
 {
-    private readonly StorageLossRecovery storageLossRecovery = new(cluster);
+    private readonly StorageLossRecovery storageLossRecovery = new(cluster, faultKinds.RestoredBackups);
+    private readonly DeploymentFaults deployments = new(cluster, random);
 
     /// <summary>Injects faults one after another, and runs the cluster for 20-300 ms after each.</summary>
     /// <param name="faultCount">The number of faults.</param>
@@ -31,6 +32,7 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
         cluster.Network.HealAll();
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
         cluster.RunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
+        deployments.Finish(faultKinds);
         cluster.Start();
     }
 
@@ -68,7 +70,7 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
         if (faultKinds.StorageLosses)
             actions += Seq<Action<NodeId>>(storageLossRecovery.LoseStorage, _ => cluster.Leader.IfSome(storageLossRecovery.LoseStorage));
-        return actions.Add(_ => { });
+        return (actions + deployments.CreateActions(faultKinds)).Add(_ => { });
     }
 
     private void CrashIfRunning(NodeId node)

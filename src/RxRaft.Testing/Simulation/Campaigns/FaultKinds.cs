@@ -22,6 +22,24 @@ public sealed record FaultKinds
     /// <summary>The processes of nodes are paused.</summary>
     public bool Pauses { get; init; }
 
+    /// <summary>Nodes are restarted with other timeouts, some at a time.</summary>
+    public bool TimeoutChanges { get; init; }
+
+    /// <summary>The new members, and some others, are restarted with a list of all nodes.</summary>
+    public bool ScaleUps { get; init; }
+
+    /// <summary>
+    /// Members, often a majority, start on blank storage, and later get their own back. Do not combine it with
+    /// <see cref="MembershipChanges"/> or <see cref="StorageLosses"/>, which could make the blank storage that of a voter.
+    /// </summary>
+    public bool DetachedDisks { get; init; }
+
+    /// <summary>With <see cref="StorageLosses"/>: lost storage is restored from an old backup, instead of being left blank.</summary>
+    public bool RestoredBackups { get; init; }
+
+    /// <summary>Nodes of <see cref="ClusterOrigin.LibraryLevel1"/> are upgraded, some at a time.</summary>
+    public bool Upgrades { get; init; }
+
     /// <summary>Operators change the membership.</summary>
     public bool MembershipChanges { get; init; }
 
@@ -35,6 +53,8 @@ public sealed record FaultKinds
     public override string ToString()
     {
         var kinds = Seq<(bool IsEnabled, string Name)>(
+                (TimeoutChanges, "timeout changes"), (ScaleUps, "scale-ups"), (DetachedDisks, "detached disks"),
+                (RestoredBackups, "restored backups"), (Upgrades, "upgrades"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))

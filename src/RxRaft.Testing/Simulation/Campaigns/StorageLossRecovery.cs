@@ -8,11 +8,12 @@ namespace RxRaft.Testing;
 /// the cluster, and is added again.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
+/// <param name="restoresBackups">Whether the node starts from a backup instead, if the other nodes can detect that.</param>
 /// <remarks>
 /// Only one node at a time loses its storage, and only if every configuration in any node's log still has a majority without
 /// it. Raft does not survive more.
 /// </remarks>
-internal sealed class StorageLossRecovery(SimulatedCluster cluster)
+internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restoresBackups = false)
 {
     private Option<StorageLoss> currentLoss;
 
@@ -22,12 +23,17 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster)
     /// <summary>Clears the storage of a node and restarts it. Does nothing if that is not safe at the moment.</summary>
     public void LoseStorage(NodeId node)
     {
-        if (currentLoss.IsSome || !cluster.Nodes.ForAll(KnowsOnlySafeConfigurations)) return;
+        var backup = restoresBackups && currentLoss.IsNone ? TakeOldBackup(node) : None;
+        if (!cluster.HasBootstrapped || currentLoss.IsSome || !cluster.Nodes.ForAll(KnowsOnlySafeConfigurations)) return;
 
         if (cluster.IsRunning(node)) cluster.Crash(node);
-        cluster.WipeStorage(node);
+        backup.Match(old => cluster.RestoreStorage(node, old), () => cluster.WipeStorage(node));
         cluster.Restart(node);
         currentLoss = new StorageLoss(node);
+
+        // Until a peer has answered, further restarts could raise the start count above the one that the peers remember.
+        if (backup.Case is StorageBackup { State.Metadata.Info.Disk: var disk })
+            cluster.RunUntil(_ => cluster.GetDurableState(node).Metadata?.Info.Disk != disk, TimeSpan.FromSeconds(5));
     }
 
     /// <summary>Requests the next step of the recovery from the leader. Does nothing without a leader.</summary>
@@ -43,6 +49,22 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster)
         if (!loss.IsRemoved) RemoveMember(loss, cluster[leader]);
         else if (!configuration.IsVoter(loss.Node)) cluster[leader].AddMemberAsync(loss.Node);
         else if (configuration is ClusterConfiguration.Simple) currentLoss = None;
+    }
+
+    /// <summary>Takes a backup, restarts the node and lets it work on. None unless all other nodes have noticed the restart.</summary>
+    private Option<StorageBackup> TakeOldBackup(NodeId node)
+    {
+        cluster.CrashAt(default);
+        cluster.Network.HealAll();
+        if (cluster.IsRunning(node)) cluster.Crash(node);
+        var backup = cluster.BackUpStorage(node);
+        cluster.Start().RunFor(TimeSpan.FromMilliseconds(500));
+
+        var others = cluster.Nodes.Filter(other => other != node);
+        return backup.State.Metadata is { Info.StartCount: > 0 } old && others.ForAll(other =>
+                cluster.GetDurableState(other).Metadata?.Peers.Find(node).Exists(old.Info.IsSupersededBy) is true)
+            ? backup
+            : None;
     }
 
     private static void RemoveMember(StorageLoss loss, RaftNode leader) =>

@@ -15,7 +15,8 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
     private static readonly Seq<int> ClusterSizes = Seq(3, 5, 3, 5, 4, 7, 2, 6, 1);
 
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
-    public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3) + 10 * Options.Settings.MaxElectionTimeout;
+    public TimeSpan RecoveryTimeout =>
+        TimeSpan.FromSeconds(3) + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
 
     /// <summary>Creates the plan of a seed. It is the same in every process.</summary>
     /// <remarks>The order of the random choices determines the plans of all seeds: a change gives other plans.</remarks>
@@ -40,7 +41,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             CustomizeSettings = ChooseSettingsCustomization(seed),
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
-        return new(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount);
+        return AddDeployments(new(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount));
     }
 
     /// <summary>
@@ -63,6 +64,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             + TextFormat.Invariant($"{settings.MaxElectionTimeout.TotalMilliseconds:0} ms, ")
             + TextFormat.Invariant($"heartbeats every {settings.HeartbeatInterval.TotalMilliseconds:0} ms, ")
             + TextFormat.Invariant($"snapshots every {settings.Snapshots.Entries} entries")
+            + (Options.Origin is ClusterOrigin.Blank ? ", blank storage" : "")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(
@@ -71,6 +73,36 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             + (settings.Limits.MaxSessions == DefaultMaxSessions
                 ? "" : TextFormat.Invariant($", {settings.Limits.MaxSessions} sessions"))
             + (hasUniformLimits ? "" : ", different limits on some nodes");
+    }
+
+    /// <summary>Adds deployments and their mistakes to half of the plans.</summary>
+    /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
+    private static SwarmPlan AddDeployments(SwarmPlan plan)
+    {
+        var (options, random) = (plan.Options, new SeededRandom(plan.Options.Seed ^ 0xDE9107));
+        if (random.NextBool(0.5)) return plan;
+
+        // Library level 1 does not survive the other kinds.
+        if (random.NextBool(0.15))
+            return plan with { Options = options with { Origin = ClusterOrigin.LibraryLevel1 }, Faults = plan.Faults with { Upgrades = true } };
+
+        var size = options.Configuration.Members.Count;
+        var faults = plan.Faults with
+        {
+            TimeoutChanges  = random.NextBool(0.5),
+            ScaleUps        = random.NextBool(0.5) && size <= 3,
+            DetachedDisks   = random.NextBool(0.6) && plan.Faults is { MembershipChanges: false, StorageLosses: false },
+            RestoredBackups = random.NextBool(0.7) && plan.Faults.StorageLosses,
+        };
+        return plan with
+        {
+            Faults = faults,
+            Options = options with
+            {
+                Origin     = random.NextBool(0.4) ? ClusterOrigin.Blank : ClusterOrigin.Bootstrapped,
+                NewMembers = faults.ScaleUps ? CreateNewMembers(size, size + 1) : options.NewMembers,       // a majority of all nodes
+            },
+        };
     }
 
     private static Set<NodeId> CreateNewMembers(int size, int count) =>

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace RxRaft.Storage;
 
 /// <summary>Reads the records that <see cref="LogEncoding"/> writes.</summary>
@@ -7,15 +9,36 @@ internal static class LogDecoding
     /// <exception cref="StorageCorruptionException">The bytes are not a valid record.</exception>
     public static LogRecord ReadRecord(this StorageByteReader bytes) => bytes.ReadByte() switch
     {
-        LogEncoding.Checkpoint => new LogRecord.Checkpoint(bytes.ReadSummary()),
-        LogEncoding.Change => bytes.ReadChange(),
-        var kind => throw bytes.CreateException($"a record of kind {kind}, not {LogEncoding.Checkpoint} or {LogEncoding.Change}"),
+        LogEncoding.Checkpoint => bytes.ReadCheckpoint(metadata: null),
+        LogEncoding.Change => bytes.ReadChange(metadata: null),
+        LogEncoding.CheckpointWithMetadata => bytes.ReadCheckpoint(bytes.ReadNodeMetadata()),
+        LogEncoding.ChangeWithMetadata => bytes.ReadChange(bytes.ReadNodeMetadata()),
+        var kind => throw bytes.CreateException($"a record of kind {kind}, not {LogEncoding.Checkpoint} to {LogEncoding.ChangeWithMetadata}"),
     };
+
+    private static LogRecord.Checkpoint ReadCheckpoint(this StorageByteReader bytes, NodeMetadata? metadata) =>
+        new(bytes.ReadSummary() with { Metadata = metadata });
+
+    private static NodeMetadata ReadNodeMetadata(this StorageByteReader bytes) =>
+        bytes.ReadMessage(Proto.NodeMetadata.Parser, MetadataEncoding.FromProto);
+
+    private static T ReadMessage<TMessage, T>(this StorageByteReader bytes, MessageParser<TMessage> parser, Func<TMessage, T> convert)
+        where TMessage : IMessage<TMessage>
+    {
+        try
+        {
+            return convert(parser.ParseFrom(bytes.ReadBytes(bytes.ReadCount(minItemLength: 1)).Span));
+        }
+        catch (Exception failure) when (failure is InvalidProtocolBufferException or InvalidFrameException)
+        {
+            throw bytes.CreateException($"a {typeof(TMessage).Name}: {failure.Message}");
+        }
+    }
 
     private static LogSummary ReadSummary(this StorageByteReader bytes) =>
         new(new Term(bytes.ReadVarint()), bytes.ReadVote(), bytes.ReadSnapshotFile(), bytes.ReadPosition(), bytes.ReadPosition());
 
-    private static LogRecord.Change ReadChange(this StorageByteReader bytes)
+    private static LogRecord.Change ReadChange(this StorageByteReader bytes, NodeMetadata? metadata)
     {
         var (term, vote) = (new Term(bytes.ReadVarint()), bytes.ReadVote());
         var file     = bytes.ReadFlag() ? Some(bytes.ReadSnapshotFile()) : None;
@@ -29,7 +52,7 @@ internal static class LogDecoding
         for (var i = 0; i < count; i++)
             entries[i] = new(new(new Term(bytes.ReadVarint()), lastKept + (i + 1)), bytes.ReadPayload());
         var snapshot = file.Map(snapshotFile => snapshotFile.Snapshot);
-        return new(new(term, vote, snapshot, start, lastKept, entries.AsSeq(), new(lastTerm, lastKept + count)), file);
+        return new(new(term, vote, snapshot, start, lastKept, entries.AsSeq(), new(lastTerm, lastKept + count)) { Metadata = metadata }, file);
     }
 
     private static Payload ReadPayload(this StorageByteReader bytes) => bytes.ReadByte() switch
@@ -53,11 +76,12 @@ internal static class LogDecoding
 
     private static ClusterConfiguration ReadConfiguration(this StorageByteReader bytes) => bytes.ReadByte() switch
     {
+        LogEncoding.WithMetadata => bytes.ReadMessage(Proto.Configuration.Parser, ConfigurationEncoding.FromProto),
         LogEncoding.Simple => bytes.GetOrThrow(ConfigurationFactory.CreateSimple(bytes.ReadNodeIds(), bytes.ReadNodeIds())),
         LogEncoding.Joint => bytes.GetOrThrow(
             ConfigurationFactory.CreateJoint(bytes.ReadNodeIds(), bytes.ReadNodeIds(), bytes.ReadNodeIds())),
         var kind => throw bytes.CreateException(
-            $"a configuration of kind {kind}, not {LogEncoding.Simple} or {LogEncoding.Joint}"),
+            $"a configuration of kind {kind}, not {LogEncoding.Simple} to {LogEncoding.WithMetadata}"),
     };
 
     private static ClusterConfiguration GetOrThrow(this StorageByteReader bytes, Either<string, ClusterConfiguration> result) =>

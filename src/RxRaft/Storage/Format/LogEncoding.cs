@@ -1,20 +1,23 @@
+using Google.Protobuf;
+
 namespace RxRaft.Storage;
 
 /// <summary>Writes the records of the log. Storage/README.md describes the format.</summary>
 internal static class LogEncoding
 {
     /// <summary>The first byte of a record: its kind.</summary>
-    public const byte Checkpoint = 1, Change = 2;
+    public const byte Checkpoint = 1, Change = 2, CheckpointWithMetadata = 3, ChangeWithMetadata = 4;
 
     /// <summary>The first byte of an entry's payload: its kind.</summary>
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3;
 
     /// <summary>The first byte of a configuration: its kind.</summary>
-    public const byte Simple = 0, Joint = 1;
+    public const byte Simple = 0, Joint = 1, WithMetadata = 2;
 
     public static void WriteCheckpoint(this StorageByteWriter buffer, LogSummary summary)
     {
-        buffer.WriteByte(Checkpoint);
+        if (summary.Metadata is null) buffer.WriteByte(Checkpoint);
+        else buffer.WriteKind(CheckpointWithMetadata).WriteMessage(MetadataEncoding.ToProto(summary.Metadata));
         buffer.Write(summary.CurrentTerm, summary.VotedFor);
         buffer.Write(summary.SnapshotFile);
         buffer.Write(summary.Base);
@@ -23,7 +26,8 @@ internal static class LogEncoding
 
     public static void WriteChange(this StorageByteWriter buffer, Effect.Persist change, Option<SnapshotFile> file)
     {
-        buffer.WriteByte(Change);
+        if (change.Metadata is null) buffer.WriteByte(Change);
+        else buffer.WriteKind(ChangeWithMetadata).WriteMessage(MetadataEncoding.ToProto(change.Metadata));
         buffer.Write(change.CurrentTerm, change.VotedFor);
         buffer.WriteByte(file.IsSome ? (byte)1 : (byte)0);
         if (file.Case is SnapshotFile snapshotFile)
@@ -87,6 +91,7 @@ internal static class LogEncoding
 
     private static StorageByteWriter Write(this StorageByteWriter buffer, ClusterConfiguration configuration) => configuration switch
     {
+        { Metadata.IsEmpty: false } => buffer.WriteKind(WithMetadata).WriteMessage(ConfigurationEncoding.ToProto(configuration)),
         ClusterConfiguration.Simple(var voters, var learners) => buffer.WriteKind(Simple).Write(voters).Write(learners),
         ClusterConfiguration.Joint(var oldVoters, var newVoters, var learners) =>
             buffer.WriteKind(Joint).Write(oldVoters).Write(newVoters).Write(learners),
@@ -109,6 +114,13 @@ internal static class LogEncoding
     private static StorageByteWriter WriteNumber(this StorageByteWriter buffer, ulong number)
     {
         buffer.WriteVarint(number);
+        return buffer;
+    }
+
+    private static StorageByteWriter WriteMessage(this StorageByteWriter buffer, IMessage message)
+    {
+        var bytes = message.ToByteArray();
+        buffer.WriteNumber((ulong)bytes.Length).WriteBytes(bytes);
         return buffer;
     }
 }

@@ -88,7 +88,7 @@ internal sealed class LogBuilder
     {
         var snapshot = Summary.SnapshotFile.Snapshot;
         var log = RaftLog.FromSnapshot(snapshot with { LastIncluded = Summary.Base }).Append(entries.ToArray().AsSeq());
-        return new(Summary.CurrentTerm, Summary.VotedFor, log.WithSnapshot(snapshot, Summary.Base));
+        return new(Summary.CurrentTerm, Summary.VotedFor, log.WithSnapshot(snapshot, Summary.Base)) { Metadata = Summary.Metadata };
     }
 
     /// <summary>

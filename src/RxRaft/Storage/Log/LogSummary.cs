@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// <param name="Base">The position before the first entry.</param>
 /// <param name="Last">The position of the last entry; <paramref name="Base"/> if there are no entries.</param>
 internal sealed record LogSummary(
-    Term CurrentTerm, Option<NodeId> VotedFor, SnapshotFile SnapshotFile, LogPosition Base, LogPosition Last)
+    Term CurrentTerm, Option<NodeId> VotedFor, SnapshotFile SnapshotFile, LogPosition Base, LogPosition Last, NodeMetadata? Metadata = null)
 {
     /// <summary>The summary of new storage.</summary>
     public static readonly LogSummary Empty =
@@ -41,5 +41,6 @@ internal sealed record LogSummary(
     /// <param name="change">The change.</param>
     /// <param name="file">The file of the snapshot that the change names, if it names one.</param>
     public LogSummary Apply(Effect.Persist change, Option<SnapshotFile> file) => new(
-        change.CurrentTerm, change.VotedFor, file.IfNone(SnapshotFile), file.IsSome ? change.Base : Base, change.LastLog);
+        change.CurrentTerm, change.VotedFor, file.IfNone(SnapshotFile), file.IsSome ? change.Base : Base, change.LastLog,
+        change.Metadata ?? Metadata);
 }

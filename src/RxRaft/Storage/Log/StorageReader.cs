@@ -28,13 +28,16 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
                 + "a node that started here could have forgotten its vote");
     }
 
+    /// <inheritdoc cref="StorageIdentity.Check"/>
+    public uint CheckIdentity() => StorageIdentity.Check(
+        ReadFile(StorageFileNames.Identity), files.GetPath(StorageFileNames.Identity), files.Directory, cluster, self);
+
     /// <summary>Reads and checks all files.</summary>
     /// <exception cref="StorageCorruptionException">A file is damaged.</exception>
     /// <exception cref="StorageUnusableException">The storage belongs to another node or cluster, or has another format.</exception>
     public StorageContents Read()
     {
-        StorageIdentity.Check(
-            ReadFile(StorageFileNames.Identity), files.GetPath(StorageFileNames.Identity), files.Directory, cluster, self);
+        CheckIdentity();
 
         var segments = FindSegments();
         var log      = new LogBuilder();

@@ -35,4 +35,30 @@ internal static class ConfigurationEncoding
         for (var i = 0; i < count; i++) nodes[i] = new(source[start + i]);
         return nodes.AsSeq();
     }
+
+    /// <summary>Reads a set of node ids. Ignores duplicates.</summary>
+    public static Set<NodeId> ReadSet(RepeatedField<ulong> source) => source.Fold(Set<NodeId>(), (nodes, id) => nodes.AddOrUpdate(new(id)));
+
+    /// <summary>Converts a configuration with its metadata.</summary>
+    public static Proto.Configuration ToProto(ClusterConfiguration configuration)
+    {
+        var (voters, nextVoters, learners) = GetMembers(configuration);
+        var proto = new Proto.Configuration();
+        WriteNodes(proto.Voters, voters);
+        WriteNodes(proto.NextVoters, nextVoters);
+        WriteNodes(proto.Learners, learners);
+        if (!configuration.Metadata.IsEmpty) proto.Metadata = MetadataEncoding.ToProto(configuration.Metadata);
+        return proto;
+    }
+
+    /// <summary>Reads a configuration with its metadata. A missing one is empty.</summary>
+    /// <exception cref="InvalidFrameException">The configuration is invalid.</exception>
+    public static ClusterConfiguration FromProto(Proto.Configuration? proto)
+    {
+        if (proto is null) return ClusterConfiguration.Empty;
+        var members = CreateConfiguration(ReadAll(proto.Voters), ReadAll(proto.NextVoters), ReadAll(proto.Learners));
+        return members with { Metadata = MetadataEncoding.FromProto(proto.Metadata) };
+
+        static Seq<NodeId> ReadAll(RepeatedField<ulong> source) => ReadNodes(source, 0, source.Count);
+    }
 }

@@ -14,11 +14,14 @@ internal static class ControlMessageReader
     /// <exception cref="InvalidProtocolBufferException">The bytes are not a valid protobuf message.</exception>
     public static RaftMessage? Read(Kind kind, in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
-        if (kind is >= Kind.PreVote and <= Kind.ForwardReply and not Kind.InstallSnapshot)
+        if (kind is >= Kind.PreVote and <= Kind.SenderRejected and not Kind.InstallSnapshot)
             RequireNoAttachment(kind, attachment);
 
         return kind switch
         {
+            Kind.Discover => FromProto(Proto.Discover.Parser.ParseFrom(message)),
+            Kind.DiscoverReply => FromProto(Proto.DiscoverReply.Parser.ParseFrom(message)),
+            Kind.SenderRejected => FromProto(Proto.SenderRejected.Parser.ParseFrom(message)),
             Kind.PreVote => FromProto(Proto.PreVote.Parser.ParseFrom(message)),
             Kind.PreVoteReply => FromProto(Proto.PreVoteReply.Parser.ParseFrom(message)),
             Kind.RequestVote => FromProto(Proto.RequestVote.Parser.ParseFrom(message)),
@@ -41,6 +44,17 @@ internal static class ControlMessageReader
             throw new InvalidFrameException($"{kind} has an attachment of {attachment.Length} bytes: it must have none");
     }
 
+    private static RaftMessage.Discover FromProto(Proto.Discover proto) => new(
+        new(proto.Term), proto.IsBlank, ConfigurationEncoding.FromProto(proto.ListedMembers), ConfigurationEncoding.ReadSet(proto.Reached));
+
+    private static RaftMessage.DiscoverReply FromProto(Proto.DiscoverReply proto) => new(
+        new(proto.Term), proto.StartId, proto.IsBlank, ConfigurationEncoding.FromProto(proto.ListedMembers),
+        ConfigurationEncoding.FromProto(proto.FirstConfiguration));
+
+    private static RaftMessage.SenderRejected? FromProto(Proto.SenderRejected proto) => Enum.IsDefined((SenderRejectionCause)proto.Cause)
+        ? new(new(proto.Term), (SenderRejectionCause)proto.Cause, MetadataEncoding.FromProto(proto.Subject))
+        : null;
+
     private static RaftMessage.PreVote FromProto(Proto.PreVote proto) =>
         new(new(proto.Term), new(proto.Round), ReadPosition(proto.LastLog));
 
@@ -60,11 +74,7 @@ internal static class ControlMessageReader
             throw new InvalidFrameException(
                 $"A chunk of {attachment.Length} bytes at offset {proto.Offset} exceeds its snapshot of {proto.SnapshotSize} bytes");
 
-        var members       = proto.Configuration ?? new();
-        var configuration = ConfigurationEncoding.CreateConfiguration(
-            ConfigurationEncoding.ReadNodes(members.Voters, 0, members.Voters.Count),
-            ConfigurationEncoding.ReadNodes(members.NextVoters, 0, members.NextVoters.Count),
-            ConfigurationEncoding.ReadNodes(members.Learners, 0, members.Learners.Count));
+        var configuration = ConfigurationEncoding.FromProto(proto.Configuration);
         return new(
             new(proto.Term), new(proto.Round), new(ReadPosition(proto.LastIncluded), configuration, proto.SnapshotSize),
             proto.Offset, attachment.ToArray());

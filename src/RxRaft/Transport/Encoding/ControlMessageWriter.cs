@@ -10,6 +10,9 @@ internal static class ControlMessageWriter
     /// <summary>Returns the kind of a message in its frame header.</summary>
     public static Kind GetKind(RaftMessage message) => message switch
     {
+        RaftMessage.Discover => Kind.Discover,
+        RaftMessage.DiscoverReply => Kind.DiscoverReply,
+        RaftMessage.SenderRejected => Kind.SenderRejected,
         RaftMessage.PreVote => Kind.PreVote,
         RaftMessage.PreVoteReply => Kind.PreVoteReply,
         RaftMessage.RequestVote => Kind.RequestVote,
@@ -29,6 +32,10 @@ internal static class ControlMessageWriter
     /// <summary>Converts a message, without its attachment.</summary>
     public static IMessage ToProto(RaftMessage message) => message switch
     {
+        RaftMessage.Discover request => ToProto(request),
+        RaftMessage.DiscoverReply reply => ToProto(reply),
+        RaftMessage.SenderRejected(var term, var cause, var subject) =>
+            new Proto.SenderRejected { Term = term.Value, Cause = (int)cause, Subject = MetadataEncoding.ToProto(subject) },
         RaftMessage.PreVote(var term, var round, var lastLog) =>
             new Proto.PreVote { Term = term.Value, Round = round.Value, LastLog = ToProto(lastLog) },
         RaftMessage.PreVoteReply(var term, var round, var granted) =>
@@ -53,23 +60,32 @@ internal static class ControlMessageWriter
         return proto;
     }
 
-    private static Proto.InstallSnapshot ToProto(RaftMessage.InstallSnapshot chunk)
+    private static Proto.Discover ToProto(RaftMessage.Discover request) => new()
     {
-        var (voters, nextVoters, learners) = ConfigurationEncoding.GetMembers(chunk.Snapshot.Configuration);
-        var configuration = new Proto.Configuration();
-        ConfigurationEncoding.WriteNodes(configuration.Voters, voters);
-        ConfigurationEncoding.WriteNodes(configuration.NextVoters, nextVoters);
-        ConfigurationEncoding.WriteNodes(configuration.Learners, learners);
-        return new()
-        {
-            Term          = chunk.Term.Value,
-            Round         = chunk.Round.Value,
-            LastIncluded  = ToProto(chunk.Snapshot.LastIncluded),
-            Configuration = configuration,
-            SnapshotSize  = chunk.Snapshot.Size,
-            Offset        = chunk.Offset,
-        };
-    }
+        Term          = request.Term.Value,
+        IsBlank       = request.IsBlank,
+        ListedMembers = ConfigurationEncoding.ToProto(request.ListedMembers),
+        Reached       = { toSeq(request.Reached).Map(node => node.Value) },
+    };
+
+    private static Proto.DiscoverReply ToProto(RaftMessage.DiscoverReply reply) => new()
+    {
+        Term               = reply.Term.Value,
+        StartId            = reply.StartId,
+        IsBlank            = reply.IsBlank,
+        ListedMembers      = ConfigurationEncoding.ToProto(reply.ListedMembers),
+        FirstConfiguration = ConfigurationEncoding.ToProto(reply.FirstConfiguration),
+    };
+
+    private static Proto.InstallSnapshot ToProto(RaftMessage.InstallSnapshot chunk) => new()
+    {
+        Term          = chunk.Term.Value,
+        Round         = chunk.Round.Value,
+        LastIncluded  = ToProto(chunk.Snapshot.LastIncluded),
+        Configuration = ConfigurationEncoding.ToProto(chunk.Snapshot.Configuration),
+        SnapshotSize  = chunk.Snapshot.Size,
+        Offset        = chunk.Offset,
+    };
 
     private static Proto.InstallSnapshotReply ToProto(RaftMessage.InstallSnapshotReply reply) => new()
     {

@@ -16,6 +16,7 @@ internal sealed class MessageReader
     private const int LargeMessageSize = 256 << 10;
 
     private readonly int maxPayloads;
+    private readonly EnvelopeCache envelopes = new();
     private readonly MessageParser<Proto.AppendEntries> appendParser;
     private readonly MessageParser<Proto.AppendEntriesReply> appendReplyParser;
     private readonly Proto.AppendEntriesReply appendReply = new();
@@ -45,7 +46,9 @@ internal sealed class MessageReader
                 Kind.AppendEntries => ReadAppendEntries(message, attachment),
                 Kind.AppendEntriesReply => ReadAppendEntriesReply(message, attachment),
                 Kind.Forward => ReadForward(message, attachment),
-                _ => ControlMessageReader.Read(kind, message, attachment),
+                _ => ControlMessageReader.Read(kind, message, attachment) is { } control
+                    ? control with { Sender = envelopes.Decode(message) }
+                    : null,
             };
         }
         catch (InvalidProtocolBufferException failure)
@@ -69,7 +72,10 @@ internal sealed class MessageReader
         if (message.Length > LargeMessageSize) append = new() { Entries = new() };
         return new(
             new Term(proto.Term), new Round(proto.Round), new LogPosition(new(proto.PrevLogTerm), new(proto.PrevLogIndex)),
-            entries, new LogIndex(proto.LeaderCommit));
+            entries, new LogIndex(proto.LeaderCommit))
+        {
+            Sender = envelopes.Decode(message),
+        };
     }
 
     private RaftMessage.AppendEntriesReply? ReadAppendEntriesReply(
@@ -86,7 +92,7 @@ internal sealed class MessageReader
             Result.StaleTerm => new AppendResult.StaleTerm(),
             _ => null,
         };
-        return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result);
+        return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result) { Sender = envelopes.Decode(message) };
     }
 
     private RaftMessage.Forward? ReadForward(in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
@@ -110,7 +116,7 @@ internal sealed class MessageReader
         }
 
         reader.RequireFullyRead();
-        return new(new Term(proto.Term), proposals.AsSeq());
+        return new(new Term(proto.Term), proposals.AsSeq()) { Sender = envelopes.Decode(message) };
     }
 
     private static T Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> bytes) where T : IMessage<T> =>

@@ -7,7 +7,8 @@ internal static class MessageSizeBounds
     /// <summary>
     /// Maximum size of a frame in bytes, without its entries and without the bytes of a command or snapshot chunk. The frame
     /// header, all fields and the headers of all columns take less than 200 bytes, one entry without its command less than
-    /// 50, and the configuration of a snapshot at most 20 per node, with fewer than 80 nodes.
+    /// 50, the sender less than 120, and the configuration of a snapshot at most 60, plus 42 per member and 10 per removed node.
+    /// That is enough for 20 members and 70 removed nodes with the largest ids, and for many more with small ones.
     /// </summary>
     public const int FixedOverhead = 2 << 10;
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Google.Protobuf;
 using Kind = RxRaft.Proto.Kind;
 using Result = RxRaft.Proto.AppendEntriesReply.Types.Result;
@@ -14,12 +15,14 @@ internal sealed class MessageWriter(int maximum)
     private readonly Proto.AppendEntries append = new() { Entries = new() };
     private readonly Proto.AppendEntriesReply appendReply = new();
     private readonly Proto.Payloads columns = new();
+    private readonly EnvelopeCache envelopes = new();
 
     /// <summary>Appends a message to a buffer, as one frame.</summary>
     /// <returns>False if the message is too large for one frame. The contents of the buffer are then unchanged.</returns>
     public bool TryWrite(RaftMessage message, SendBuffer buffer)
     {
-        var start = buffer.Count;
+        var start = BeginFrame(buffer);
+        buffer.Write(envelopes.Encode(message.Sender));
         var fits = message switch
         {
             RaftMessage.AppendEntries append =>
@@ -39,23 +42,30 @@ internal sealed class MessageWriter(int maximum)
     /// <summary>Appends a handshake message to a buffer, as one frame.</summary>
     public static void WriteHandshakeMessage(Kind kind, IMessage message, SendBuffer buffer)
     {
-        var start = buffer.Count;
-        WriteFrameWithoutAttachment(kind, message, buffer, start, attachmentLength: 0);
+        var start = BeginFrame(buffer);
+        WriteMessageAndHeader(kind, message, buffer, start, attachmentLength: 0);
     }
 
     private bool TryWrite(Kind kind, IMessage message, SendBuffer buffer, int start, int payloadCount, long attachmentLength)
     {
         if (attachmentLength > maximum || payloadCount > maximum / MinEntrySize) return false;
 
-        WriteFrameWithoutAttachment(kind, message, buffer, start, (int)attachmentLength);
+        WriteMessageAndHeader(kind, message, buffer, start, (int)attachmentLength);
         return buffer.Count - start + attachmentLength <= maximum;
     }
 
-    private static void WriteFrameWithoutAttachment(
-        Kind kind, IMessage message, SendBuffer buffer, int start, int attachmentLength)
+    /// <summary>Leaves room for the header of a frame, and returns its offset.</summary>
+    private static int BeginFrame(SendBuffer buffer)
     {
+        var start = buffer.Count;
         buffer.GetSpan(FrameHeader.HeaderLength);
         buffer.Advance(FrameHeader.HeaderLength);
+        return start;
+    }
+
+    private static void WriteMessageAndHeader(
+        Kind kind, IMessage message, SendBuffer buffer, int start, int attachmentLength)
+    {
         message.WriteTo(buffer);
 
         var messageStart = start + FrameHeader.HeaderLength;

@@ -20,6 +20,7 @@ internal ref struct PayloadReader
     private int commandsLeft;
     private int nextNodeCount;
     private int nextNode;
+    private int nextMetadata;
 
     /// <summary>Checks and counts the runs of payloads.</summary>
     /// <param name="columns">The columns. Must not change while this reader is in use.</param>
@@ -48,7 +49,7 @@ internal ref struct PayloadReader
         get
         {
             for (var run = 0; run < columns.RunKind.Count; run++)
-                if (columns.RunKind[run] > (uint)Kind.Configure) return false;
+                if (columns.RunKind[run] > (uint)Kind.ConfigureWithMetadata) return false;
             return true;
         }
     }
@@ -61,8 +62,9 @@ internal ref struct PayloadReader
         Kind.Command => ReadCommand(),
         Kind.Noop => Payload.Noop.Instance,
         Kind.OpenSession => ReadOpenSession(),
+        Kind.ConfigureWithMetadata => new Payload.Configure(ReadConfiguration() with { Metadata = ReadMetadata() }),
         Kind.Configure => new Payload.Configure(ReadConfiguration()),
-        _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)Kind.Configure}"),
+        _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)Kind.ConfigureWithMetadata}"),
     };
 
     /// <summary>Reads all payloads as log entries.</summary>
@@ -100,6 +102,7 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("max_sessions", maxSessions.ReadCount, columns.MaxSessions.Count);
         RequireColumnFullyRead("node_counts", nextNodeCount, columns.NodeCounts.Count);
         RequireColumnFullyRead("nodes", nextNode, columns.Nodes.Count);
+        RequireColumnFullyRead("metadata", nextMetadata, columns.Metadata.Count);
     }
 
     private static void RequireColumnFullyRead(string column, int readCount, int valueCount)
@@ -197,4 +200,8 @@ internal ref struct PayloadReader
         nextNode += (int)count;
         return nodes;
     }
+
+    private ClusterMetadata ReadMetadata() => nextMetadata < columns.Metadata.Count
+        ? MetadataEncoding.FromProto(columns.Metadata[nextMetadata++])
+        : throw new InvalidFrameException($"Column metadata has only {nextMetadata} values, but the configurations need more");
 }

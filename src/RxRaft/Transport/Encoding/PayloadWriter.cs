@@ -77,6 +77,7 @@ internal ref struct PayloadWriter
         columns.MaxSessions.Clear();
         columns.NodeCounts.Clear();
         columns.Nodes.Clear();
+        columns.Metadata.Clear();
     }
 
     private void EndRun(bool withTerm)
@@ -109,6 +110,7 @@ internal ref struct PayloadWriter
         Payload.Command => Kind.Command,
         Payload.Noop => Kind.Noop,
         Payload.OpenSession => Kind.OpenSession,
+        Payload.Configure { Configuration.Metadata.IsEmpty: false } => Kind.ConfigureWithMetadata,
         Payload.Configure => Kind.Configure,
         _ => throw Unreachable.Case(payload),
     };
@@ -136,6 +138,7 @@ internal ref struct PayloadWriter
         Add(voters);
         Add(nextVoters);
         Add(learners);
+        if (!configuration.Metadata.IsEmpty) columns.Metadata.Add(MetadataEncoding.ToProto(configuration.Metadata));
     }
 
     private readonly void Add(Set<NodeId> nodes)

@@ -8,7 +8,7 @@ namespace RxRaft.Transport;
 internal static class Handshake
 {
     /// <summary>The supported protocol versions, inclusive.</summary>
-    public const uint MinVersion = 1, MaxVersion = 1;
+    public const uint MinVersion = 1, MaxVersion = 2;
 
     /// <summary>The capabilities of this version, as a set of bits.</summary>
     public const ulong Capabilities = 0;
@@ -43,7 +43,7 @@ internal static class Handshake
     }
 
     /// <summary>Creates the first message of a node that opens a connection.</summary>
-    public static Proto.Hello CreateHello(ClusterId cluster, NodeId self, NodeId peer) => new()
+    public static Proto.Hello CreateHello(ClusterId cluster, NodeId self, NodeId peer, ClusterIdentity identity = default) => new()
     {
         MinVersion   = MinVersion,
         MaxVersion   = MaxVersion,
@@ -51,6 +51,7 @@ internal static class Handshake
         Cluster      = cluster.Name,
         From         = self.Value,
         To           = peer.Value,
+        ClusterIdentity = identity.Value,
     };
 
     /// <summary>Reads the preface and the Hello of an inbound connection. Blocks.</summary>
@@ -81,7 +82,9 @@ internal static class Handshake
     /// <param name="cluster">The cluster of this node.</param>
     /// <param name="self">The id of this node.</param>
     /// <param name="isPeer">Whether a node is one of this node's peers.</param>
-    public static HandshakeResult EvaluateHello(Proto.Hello hello, ClusterId cluster, NodeId self, Func<NodeId, bool> isPeer)
+    /// <param name="identity">The identity of this node's cluster, if it has one.</param>
+    public static HandshakeResult EvaluateHello(
+        Proto.Hello hello, ClusterId cluster, NodeId self, Func<NodeId, bool> isPeer, ClusterIdentity identity = default)
     {
         var from    = new NodeId(hello.From);
         var version = Math.Min(hello.MaxVersion, MaxVersion);
@@ -92,6 +95,10 @@ internal static class Handshake
                 + TextFormat.Invariant($"but {self} supports {MinVersion} to {MaxVersion}"))
             : hello.Cluster != cluster.Name ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
                 $"The connecting node belongs to cluster {SanitizeForLog(hello.Cluster)}, but {self} belongs to {cluster}")
+            : hello.ClusterIdentity != 0 && identity != ClusterIdentity.None && hello.ClusterIdentity != identity.Value
+                ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
+                    $"{from} and {self} belong to different clusters with the same name, {new ClusterIdentity(hello.ClusterIdentity)} "
+                    + $"and {identity}: stop the nodes of the cluster that you do not want to keep")
             : hello.To != self.Value ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongTarget,
                 $"The connecting node wants to reach {new NodeId(hello.To)}, but this is {self}")
             : hello.From == 0 ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode,

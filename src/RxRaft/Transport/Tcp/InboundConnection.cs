@@ -166,7 +166,7 @@ internal sealed class InboundConnection(
     {
         var hello = Handshake.ReadHello(stream);
         peer = new NodeId(hello.From);
-        var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, owner.IsPeer);
+        var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, owner.IsPeer, options.GetClusterIdentity());
         if (result is HandshakeResult.Rejected(var reason, var detail)) throw SendRejection(stream, reason, detail);
 
         var (from, version, capabilities) = (HandshakeResult.Accepted)result;

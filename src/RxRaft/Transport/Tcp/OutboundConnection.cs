@@ -38,7 +38,8 @@ internal sealed class OutboundConnection(
         Stream = new NetworkStream(socket, ownsSocket: false);
         if (tls is not null) Stream = await tls.AuthenticateAsClientAsync(Stream, peer, timeout.Token).ConfigureAwait(false);
 
-        var hello = Handshake.EncodeWithPreface(Proto.Kind.Hello, Handshake.CreateHello(options.Cluster, options.NodeId, peer));
+        var hello = Handshake.EncodeWithPreface(
+            Proto.Kind.Hello, Handshake.CreateHello(options.Cluster, options.NodeId, peer, options.GetClusterIdentity()));
         await Stream.WriteAsync(hello, timeout.Token).ConfigureAwait(false);
 
         var (header, reply) = await ReadReplyAsync(timeout.Token).ConfigureAwait(false);

@@ -24,12 +24,13 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private readonly ConnectionListener listener;
     private readonly Timer checkTimer;
     private volatile RemotePeer[] peers = [];                           // replaced as a whole
+    private ulong clusterIdentity;
 
     private TcpTransport(TcpTransportOptions options)
     {
-        this.options = options;
+        this.options = options with { GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)) };
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster) : null;
-        listener     = new ConnectionListener(options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
+        listener     = new ConnectionListener(this.options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
         checkTimer   = new Timer(_ => CheckConnections());
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
     }
@@ -88,6 +89,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         if (FindPeer(to) is { } peer) peer.Send(message);
         else monitor.CountDropped(1);
     }
+
+    /// <inheritdoc/>
+    public void SetClusterIdentity(ClusterIdentity identity) => Volatile.Write(ref clusterIdentity, identity.Value);
 
     /// <inheritdoc/>
     public void Flush()

@@ -14,7 +14,7 @@ public sealed class StorageLossRecoveryTests
         {
             Assert.Equal(Option<SimulationFailure>.None, result.Failure);
             rejectedVotes += result.Reasons.Occurred.Exists(reason => reason.Name == "VoteRejectionCause.NeverJoined") ? 1 : 0;
-            exclusions   += result.Reasons.Occurred.Exists(reason => reason.Name == "Reason.FollowerExcluded") ? 1 : 0;
+            exclusions   += result.Reasons.Occurred.Exists(reason => reason.Name == "Reason.NodeRejected") ? 1 : 0;
         }
 
         Assert.True(rejectedVotes > 0 && exclusions > 0, $"runs with rejected votes: {rejectedVotes}, with exclusions: {exclusions}");

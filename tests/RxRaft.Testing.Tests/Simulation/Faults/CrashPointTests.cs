@@ -40,12 +40,12 @@ public sealed class CrashPointTests
     }
 
     [Fact]
-    public void Node_that_crashes_before_its_first_effect_has_empty_storage()
+    public void Node_that_crashes_before_its_first_effect_has_stored_nothing()
     {
         var (_, crash) = RunWithCrash(new CrashPoint(1, CrashMoment.BeforeEffect));
 
         Assert.Equal([S1], crash.Nodes);
-        Assert.True(crash.DurableStates.Single().Log.Configuration.IsEmpty);
+        Assert.Equal(0UL, crash.DurableStates.Single().Metadata!.Info.StartCount);
     }
 
     /// <param name="Nodes">The nodes that crashed.</param>

@@ -23,7 +23,21 @@ internal static class GeneratedMessages
         Gen.OneOf(Gen.Byte.Array[0, 4], Gen.Byte.Array[0, 100], Gen.Byte.Array[64], Gen.Int[0, 50_000].Select(length => new byte[length]))
             .Select(bytes => (ReadOnlyMemory<byte>)bytes);
 
-    public static readonly Gen<ClusterConfiguration> Configuration =
+    private static readonly Gen<Timeouts> Timeouts = Gen.Select(Gen.Long[1, 1_000_000], Gen.Double[0, 0.9], (ticks, drift) =>
+        new Timeouts(new(2 * ticks), new(3 * ticks), new(ticks), drift));
+
+    private static readonly Gen<Set<NodeId>> Nodes = Number.HashSet[0, 3].Select(ids => toSet(ids.Select(id => new NodeId(id))));
+
+    private static readonly Gen<NodeInfo> Sender = Gen.Select(Number.Array[4], Gen.Int[2, 9], Timeouts, Timeouts, Gen.Bool,
+        (numbers, level, configured, other, usesOther) =>
+            new NodeInfo(new(numbers[0]), new(numbers[1]), numbers[2], numbers[3], level, configured, usesOther ? other : configured));
+
+    private static readonly Gen<ClusterMetadata> Metadata = Gen.OneOf(
+        Gen.Const(ClusterMetadata.Empty),
+        Gen.Select(Number, Timeouts, Nodes, Nodes, (identity, timeouts, voters, removed) =>
+            new ClusterMetadata(2, new(identity), timeouts, toMap(toSeq(voters).Map(id => (id, new DiskId(~id.Value)))), removed)));
+
+    private static readonly Gen<ClusterConfiguration> Members =
         Gen.Select(Gen.ULong[0, 500].HashSet[0, 5], Gen.Int[0, 5], Gen.Int[0, 5], (values, voterCount, skipped) =>
         {
             var ids       = values.Order().Select(id => new NodeId(id)).ToArray();
@@ -34,6 +48,9 @@ internal static class GeneratedMessages
                 : newVoters.IsEmpty ? (ClusterConfiguration)new ClusterConfiguration.Simple(voters, learners)
                 : new ClusterConfiguration.Joint(voters, newVoters, learners);
         });
+
+    public static readonly Gen<ClusterConfiguration> Configuration =
+        Gen.Select(Members, Metadata, (members, metadata) => members with { Metadata = metadata });
 
     public static readonly Gen<Payload> Command = Gen.Select(Request, Number, Bytes, (request, firstUnanswered, bytes) =>
         (Payload)new Payload.Command(request, firstUnanswered, bytes));
@@ -78,7 +95,13 @@ internal static class GeneratedMessages
             return (RaftMessage)new InstallSnapshot(term, round, new(lastIncluded, configuration, size), offset, bytes);
         });
 
-    public static readonly Gen<RaftMessage> Message = Gen.OneOf(
+    private static readonly Gen<RaftMessage> WithoutSender = Gen.OneOf(
+        Gen.Select(Term, Gen.Bool, Members, Nodes, (term, isBlank, listed, reached) =>
+            (RaftMessage)new Discover(term, isBlank, listed, reached)),
+        Gen.Select(Term, Number, Gen.Bool, Members, Configuration, (term, startId, isBlank, listed, first) =>
+            (RaftMessage)new DiscoverReply(term, startId, isBlank, listed, first)),
+        Gen.Select(Term, Gen.Enum<SenderRejectionCause>(), Sender, (term, cause, subject) =>
+            (RaftMessage)new SenderRejected(term, cause, subject)),
         Append, Append, Append, SnapshotChunk,
         Gen.Select(Term, Round, Position, (term, round, lastLog) => (RaftMessage)new PreVote(term, round, lastLog)),
         Gen.Select(Term, Round, Gen.Bool, (term, round, isGranted) => (RaftMessage)new PreVoteReply(term, round, isGranted)),
@@ -96,9 +119,14 @@ internal static class GeneratedMessages
             (RaftMessage)new Forward(term, toSeq(payloads.Select(payload => new Proposal(payload))).Strict())),
         Gen.Select(Term, Request, Outcome, (term, request, outcome) => (RaftMessage)new ForwardReply(term, request, outcome)));
 
+    public static readonly Gen<RaftMessage> Message =
+        Gen.Select(WithoutSender, Gen.Bool, Sender, (message, hasSender, sender) => message with { Sender = hasSender ? sender : null });
+
     /// <summary>Whether two messages are equal. Compares the data of snapshot chunks by content, not by reference.</summary>
     public static bool AreEqual(RaftMessage left, RaftMessage right) =>
         left is InstallSnapshot chunk && right is InstallSnapshot otherChunk
             ? chunk.Data.Span.SequenceEqual(otherChunk.Data.Span) && chunk with { Data = default } == otherChunk with { Data = default }
-            : left == right;
+                && chunk.Snapshot.Configuration.Metadata == otherChunk.Snapshot.Configuration.Metadata
+            : left == right
+                && (left as DiscoverReply)?.FirstConfiguration.Metadata == (right as DiscoverReply)?.FirstConfiguration.Metadata;
 }

@@ -30,6 +30,20 @@ public sealed class ClusterOverTcpTests
             transport.Transport.Counters.RejectedConnections.Remove(ConnectionRejectionReason.UnknownNode)));
     }
 
+    [Fact]
+    public async Task Handshake_rejects_a_node_of_another_cluster_with_the_same_name()
+    {
+        await using var first = new Cluster(useTls: false);
+        await using var second = new Cluster(useTls: false);
+        await Task.WhenAll(first.ProposeOnAllNodes("a", 1), second.ProposeOnAllNodes("b", 1));
+
+        second.Transports[S2].Transport.AddPeer(S1, first.Transports[S1].Transport.LocalEndPoint);
+
+        var rejected = await first.Transports[S1].WaitForEvent<TransportEvent.Rejected>(
+            rejection => rejection.Reason == ConnectionRejectionReason.WrongCluster);
+        Assert.StartsWith("S2 and S1 belong to different clusters with the same name", rejected.Detail, StringComparison.Ordinal);
+    }
+
     private sealed class Cluster : IAsyncDisposable
     {
         private readonly Dictionary<NodeId, InMemoryStorage> storages = [];

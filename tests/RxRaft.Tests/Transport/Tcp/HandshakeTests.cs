@@ -9,21 +9,21 @@ public sealed class HandshakeTests
     private static readonly NodeId S1 = new(1), S2 = new(2);
 
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(0, 1)]
-    [InlineData(1, 9)]
-    [InlineData(0, 9)]
-    public void Nodes_use_the_latest_version_that_both_support(uint minVersion, uint maxVersion) =>
-        Assert.Equal(new HandshakeResult.Accepted(S2, Version: 1, Capabilities: 0),
+    [InlineData(1, 1, 1)]
+    [InlineData(0, 1, 1)]
+    [InlineData(1, 9, 2)]
+    [InlineData(0, 9, 2)]
+    public void Nodes_use_the_latest_version_that_both_support(uint minVersion, uint maxVersion, uint version) =>
+        Assert.Equal(new HandshakeResult.Accepted(S2, version, Capabilities: 0),
             EvaluateHello(hello => (hello.MinVersion, hello.MaxVersion, hello.Capabilities) = (minVersion, maxVersion, 0xff)));
 
     [Theory]
-    [InlineData(2, 9)]
+    [InlineData(3, 9)]
     [InlineData(0, 0)]
     [InlineData(9, 1)]
     public void Node_without_a_common_version_is_rejected(uint minVersion, uint maxVersion) =>
         AssertRejected(ConnectionRejectionReason.NoCommonVersion,
-            $"The connecting node supports versions {minVersion} to {maxVersion}, but S1 supports 1 to 1",
+            $"The connecting node supports versions {minVersion} to {maxVersion}, but S1 supports 1 to 2",
             hello => (hello.MinVersion, hello.MaxVersion) = (minVersion, maxVersion));
 
     [Fact]

@@ -1,0 +1,120 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Creates a new cluster from blank nodes.</summary>
+/// <remarks>
+/// §4.4. When all listed members are blank, the one with the lowest id draws the cluster's identity and stores the first configuration.
+/// The others do not vote before they have stored it, too. If a member does not answer, only an operator can decide: blank nodes cannot
+/// tell whether it has never run, or has all the data and is down.
+/// </remarks>
+internal static class Bootstrap
+{
+    /// <summary>How long an operator's request waits for further nodes, at least. Enough for a transport to reconnect.</summary>
+    private static readonly TimeSpan MinWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>Starts a bootstrap without the members that do not answer, at the request of an operator.</summary>
+    public static Transition OnBootstrap(NodeState state, RequestId request)
+    {
+        if (!state.IsBlank) return Reject($"{state.Self} already belongs to a cluster");
+        if (state.Identity?.Discovery is not { ListedMembers.IsEmpty: false } discovery)
+            return Reject($"{state.Self} was started to join an existing cluster");
+        if (discovery.Bootstrap.IsSome) return Reject("a bootstrap is already in progress");
+
+        var deadline = MonotonicTime.Max(state.Now + MinWait, state.Now + state.Settings.MaxElectionTimeout);
+        return state.WithDiscovery(discovery with { Bootstrap = (request, deadline) }).ToTransition();
+
+        Transition Reject(string reason) => state.Answer(request, new RequestOutcome.Rejected(reason));
+    }
+
+    /// <summary>Stores the first configuration of another node, if this node's disk is a voter in it.</summary>
+    public static Transition OnNodeDiscovered(NodeState state, ClusterConfiguration first)
+    {
+        var info = state.Identity!.Info;
+        var isFirstMember = first.Members.Contains(state.Self) && !first.Metadata.HasOtherDisk(state.Self, info.Disk);
+        return isFirstMember && state.HasNeverJoined && (state.IsBlank || info.Cluster == first.Metadata.Identity)
+            ? Store(state, first)
+            : Continue(state);
+    }
+
+    /// <summary>Creates the cluster if that is possible now, and answers an operator's request that is decided.</summary>
+    public static Transition Continue(NodeState state)
+    {
+        var discovery = state.Identity!.Discovery;
+        var listed = discovery.ListedMembers;
+        if (state.IsBlank && !listed.IsEmpty && GetMissing(state, discovery).IsEmpty && FindObstacle(state, discovery).IsNone)
+            return Create(state, listed);
+        if (discovery.Bootstrap.Case is not (RequestId, MonotonicTime deadline)) return state.ToTransition();
+
+        if (FindObstacle(state, discovery).Case is string obstacle) return Answer(state, new RequestOutcome.Rejected(obstacle));
+        if (state.Now < deadline) return state.ToTransition();
+
+        // A majority, so that two parts of a partitioned network cannot both create a cluster.
+        var missing = GetMissing(state, discovery);
+        var present = listed.Members.Except(missing);
+        return listed.GetQuorumValue(present.Contains)
+            ? Create(state, new ClusterConfiguration.Simple(present.Filter(listed.IsVoter), present.Filter(node => !listed.IsVoter(node))))
+            : Answer(state, new RequestOutcome.Rejected(
+                $"a new cluster needs a majority of {listed}, but there is no answer from {TextFormat.Nodes(missing)}"));
+    }
+
+    /// <summary>Says why a blank node is in no cluster yet.</summary>
+    public static string DescribeProblem(NodeState state, DiscoveryState discovery) =>
+        FindConflict(state, discovery).IfNone(() => GetMissing(state, discovery) is { IsEmpty: false } missing
+            ? $"no answer from {TextFormat.Nodes(missing)}. A new cluster is created only when all listed members answer and are blank: "
+                + "start them, or call BootstrapAsync to begin without them and their data"
+            : $"{GetLowestId(state, discovery)} creates the cluster when it reaches all listed members");
+
+    private static Set<NodeId> GetMissing(NodeState state, DiscoveryState discovery) =>
+        discovery.ListedMembers.Members.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
+
+    private static NodeId GetLowestId(NodeState state, DiscoveryState discovery) => discovery.Nodes.Keys.Fold(state.Self, Quorum.Min);
+
+    private static Option<string> FindObstacle(NodeState state, DiscoveryState discovery) =>
+        FindConflict(state, discovery) || (GetLowestId(state, discovery) is var lowest && lowest != state.Self
+            ? Some($"the node with the lowest id creates the cluster: send this request to {lowest}")
+            : None);
+
+    private static Option<string> FindConflict(NodeState state, DiscoveryState discovery)
+    {
+        if (!state.IsBlank) return $"{state.Self} already belongs to a cluster";
+        foreach (var (id, node) in discovery.Nodes)
+            if (!node.IsBlank) return $"{id} already belongs to a cluster, and only the leader of that cluster can add this node";
+        foreach (var (id, node) in discovery.Nodes)
+            if (!node.ListedMembers.Equals(discovery.ListedMembers))
+                return $"{id} was started {(node.ListedMembers.IsEmpty ? "to join an existing cluster" : $"with {node.ListedMembers}")}, "
+                    + $"but {state.Self} with {discovery.ListedMembers}: start all nodes of a new cluster with the same members";
+        return None;
+    }
+
+    /// <summary>Creates the first configuration of a cluster. Of different timeouts, it takes the longest.</summary>
+    /// <param name="members">The first members.</param>
+    /// <param name="nodes">The information of each of them.</param>
+    /// <param name="random">Becomes the identity.</param>
+    public static ClusterConfiguration CreateFirstConfiguration(ClusterConfiguration members, Map<NodeId, NodeInfo> nodes, ulong random)
+    {
+        var timeouts = nodes.Fold(default(Timeouts), (longest, node) =>
+            node.ConfiguredTimeouts.MinElectionTimeout > longest.MinElectionTimeout ? node.ConfiguredTimeouts : longest);
+        var disks = nodes.Filter((id, _) => members.IsVoter(id)).Map(node => node.Disk);
+        return members with { Metadata = new(LibraryLevel: 2, ClusterIdentity.ForNewCluster(random), timeouts, disks, Removed: []) };
+    }
+
+    private static Transition Create(NodeState state, ClusterConfiguration members)
+    {
+        var (info, others) = (state.Identity!.Info, state.Identity.Discovery.Nodes.Map(node => node.Info));
+        var first = CreateFirstConfiguration(members, others.Add(state.Self, info), Randomness.Combine(info.StartId, info.Disk.Value, 0));
+        return others.Fold(Store(state, first), (transition, id, node) => transition.Then(Discovery.Reply, id, node));
+    }
+
+    private static Transition Store(NodeState state, ClusterConfiguration first)
+    {
+        var stored = state.Identity!.Stored;
+        return (state with { Log = state.Log.WithSnapshot(Snapshot.CreateInitial(first), LogPosition.Zero) })
+            .WithStored(stored with { Info = stored.Info with { Cluster = first.Metadata.Identity }, FirstConfiguration = first })
+            .WithReason(new Reason.ClusterBootstrapped(first.Metadata.Identity, first))
+            .Then(Answer, new RequestOutcome.Done());
+    }
+
+    private static Transition Answer(NodeState state, RequestOutcome outcome) =>
+        state.Identity!.Discovery.Bootstrap.Case is (RequestId request, MonotonicTime)
+            ? state.WithDiscovery(state.Identity.Discovery with { Bootstrap = None }).Answer(request, outcome)
+            : state.ToTransition();
+}

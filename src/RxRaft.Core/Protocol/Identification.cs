@@ -1,0 +1,150 @@
+using static RxRaft.Protocol.RaftMessage;
+
+namespace RxRaft.Protocol;
+
+/// <summary>Checks the sender of each message: its cluster, its disk, and the start of its process.</summary>
+/// <remarks>
+/// §3.8: a server that loses persistent state "cannot safely rejoin the cluster with its prior identity". So a voter is an id
+/// together with a disk, and a node with another disk counts in no quorum until an operator has removed it and added it again.
+/// </remarks>
+internal static class Identification
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Counts a start of the node, and gives new storage its disk id.</summary>
+    public static Transition OnStart(NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId)
+    {
+        var timeouts = Timeouts.From(state.Settings);
+        var info = new NodeInfo(
+            recovered?.Info.Cluster ?? ClusterIdentity.None, recovered?.Info.Disk ?? new DiskId(startId),
+            (recovered?.Info.StartCount ?? 0) + 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts);
+        var stored = recovered is null ? new(info, [], TimeSpan.Zero, ClusterConfiguration.Empty) : recovered with { Info = info };
+        var identity = new IdentityState(stored, new(listedMembers, state.Now), PromiseEnd: state.Now + stored.PromisedTimeout);
+
+        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(Discovery.OnStart);
+    }
+
+    /// <summary>Passes a message to a handler, unless its sender is rejected.</summary>
+    public static Transition CheckSender(
+        NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)
+    {
+        if (state.Identity is not { } identity) return handle(state, from, message);
+        if (message is SenderRejected rejection) return OnRejected(state, identity, from, rejection);
+
+        var sender = message.Sender;
+        if (FindClusterProblem(state, identity.Info, message) is { } cause) return Reject(state, from, sender, cause);
+        if (sender is null) return Accept(state, from, message, handle);
+
+        var known = identity.Stored.Peers.Find(from).Case as NodeInfo;
+        if (known is not null && sender.IsSupersededBy(known)) return Reject(state, from, known, SenderRejectionCause.EarlierStart);
+        if (!state.Configuration.Metadata.HasOtherDisk(from, sender.Disk))
+            return Accept(sender.Equals(known) ? state : RememberPeer(state, from, known, sender), from, message, handle);
+
+        // Requests pass, because this node may be the one that is behind, and lack the entry that replaced the disk.
+        return CountsInQuorum(message) ? Reject(state, from, sender, SenderRejectionCause.OtherDisk)
+            : message is Discover ? Reject(state, from, sender, SenderRejectionCause.OtherDisk).Then(handle, from, message)
+            : Accept(state, from, message, handle);
+    }
+
+    /// <summary>Tells a node that it is rejected, and reports that at most once a minute.</summary>
+    /// <param name="subject">See <see cref="SenderRejected.Subject"/>. Null for a node that would not understand the message.</param>
+    public static Transition Reject(NodeState state, NodeId node, NodeInfo? subject, SenderRejectionCause cause)
+    {
+        var reported = state.Identity!.ReportedRejections;
+        var isQuiet = cause is SenderRejectionCause.EarlierStart        // normal for delayed messages; a copy reports itself
+            || reported.Find(node).Exists(at => state.Now < at + ReportInterval);
+        var transition = isQuiet
+            ? state.ToTransition()
+            : (state with { Identity = state.Identity with { ReportedRejections = reported.AddOrUpdate(node, state.Now) } })
+                .WithReason(new Reason.NodeRejected(node, cause));
+        return subject is null ? transition : transition.Send(node, new SenderRejected(state.CurrentTerm, cause, subject));
+    }
+
+    /// <summary>Does what has become due. Called at the end of every step.</summary>
+    public static Transition AfterStep(NodeState state, NodeState before)
+    {
+        if (state.Identity is not { } identity) return state.ToTransition();
+
+        var transition = Discovery.ContinueIfDue(AgreedTimeouts.ExpirePromise(state, identity), before);
+        return state.Now < identity.AlarmEnd ? transition : transition.Then(EndAlarm);
+    }
+
+    private static SenderRejectionCause? FindClusterProblem(NodeState state, NodeInfo own, RaftMessage message)
+    {
+        var isSameCluster = message.Sender is { } sender ? own.Cluster.Matches(sender.Cluster) : own.Cluster == ClusterIdentity.None;
+        return isSameCluster || state.IsBlank || message is Discover { IsBlank: true } or DiscoverReply { IsBlank: true } ? null
+            : message.Sender is null ? SenderRejectionCause.OldVersion
+            : SenderRejectionCause.OtherCluster;
+    }
+
+    private static bool CountsInQuorum(RaftMessage message) =>
+        message is PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply;
+
+    private static Transition Accept(
+        NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)
+    {
+        var (own, cluster) = (state.Identity!.Info, message.Sender?.Cluster ?? ClusterIdentity.None);
+        var isFromLeader = message is AppendEntries or InstallSnapshot && message.Term >= state.CurrentTerm;
+
+        // A blank node answers as part of any cluster that contacts it. That becomes final with its first entry.
+        var adoptsCluster = cluster != own.Cluster
+            && (state.IsBlank ? !message.IsAboutIdentity : isFromLeader && own.Cluster == ClusterIdentity.None);
+        var member = adoptsCluster ? state.WithInfo(own with { Cluster = cluster }) : state;
+
+        var timeouts = message.Sender?.Timeouts ?? own.ConfiguredTimeouts;
+        return isFromLeader && timeouts != own.Timeouts
+            ? AgreedTimeouts.Use(member, timeouts).Then(handle, from, message)
+            : handle(member, from, message);
+    }
+
+    /// <remarks>A learner may get a new disk at any time. What the old one has acknowledged must not make the new one a voter.</remarks>
+    private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
+    {
+        var stored = state.Identity!.Stored;
+        var updated = state.WithStored(stored with { Peers = stored.Peers.AddOrUpdate(peer, info) });
+        if (known is null || known.Disk == info.Disk || state.Configuration.IsVoter(peer)) return updated;
+        if (state.Role is not Role.Leader leader || !leader.Followers.ContainsKey(peer)) return updated;
+
+        var progress = ProgressTracker.CreateInitialProgress(state, state.Log.LastIndex.Next);
+        return updated with { Role = leader with { Followers = leader.Followers.SetItem(peer, progress) } };
+    }
+
+    private static Transition OnRejected(NodeState state, IdentityState identity, NodeId from, SenderRejected rejection)
+    {
+        var cause = rejection.Cause;
+        if (cause is SenderRejectionCause.EarlierStart)
+            return identity.Info.IsSupersededBy(rejection.Subject)
+                ? ReplaceDiskId(state, identity.Info).Then(RaiseAlarm, from, cause)
+                : state.ToTransition();
+
+        var senderMayBeBehind = cause is SenderRejectionCause.OtherDisk && !state.LeaderId.Is(from) && state.LeaderId.IsSome;
+        return rejection.Subject.StartId != identity.Info.StartId || senderMayBeBehind
+            ? state.ToTransition()
+            : RaiseAlarm(state, from, cause);
+    }
+
+    /// <summary>
+    /// Gives up the disk id of storage that has proved to be a copy, and so may lack votes and entries. Otherwise further
+    /// restarts would raise its start count until no node could tell.
+    /// </summary>
+    private static Transition ReplaceDiskId(NodeState state, NodeInfo info)
+    {
+        var replaced = state.WithInfo(info with { Disk = new(Randomness.Combine(info.Disk.Value, info.StartId, info.StartCount)) })
+            .WithDiscovery(state.Identity!.Discovery with { Deadline = state.Now });
+        return state.Role is Role.Leader leader
+            ? LeaderLifecycle.StepDown(replaced, leader, new StepDownCause.Removed())
+            : (replaced with { Role = new Role.Follower(state.LeaderId) }).ToTransition();
+    }
+
+    /// <remarks>An active alarm keeps its text, so that rejections by several nodes do not fill the log.</remarks>
+    private static Transition RaiseAlarm(NodeState state, NodeId from, SenderRejectionCause cause)
+    {
+        var extended = state with { Identity = state.Identity! with { AlarmEnd = state.Now + state.Settings.MaxElectionTimeout * 4 } };
+        return state.HasAlarm(AlarmKind.IdentityRejected)
+            ? extended.ToTransition()
+            : extended.RaiseAlarm(AlarmKind.IdentityRejected, $"{from} rejects {state.Self}: {ReasonText.Format(cause)}");
+    }
+
+    private static Transition EndAlarm(NodeState state) =>
+        (state with { Identity = state.Identity! with { AlarmEnd = MonotonicTime.Never } }).ClearAlarm(AlarmKind.IdentityRejected);
+}

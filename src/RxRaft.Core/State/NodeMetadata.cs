@@ -1,0 +1,29 @@
+namespace RxRaft.Protocol;
+
+/// <summary>What a node says about itself in every message.</summary>
+/// <param name="Cluster">The cluster to which its log belongs.</param>
+/// <param name="Disk">Identifies its storage.</param>
+/// <param name="StartCount">How often a node has started on this storage, from 1.</param>
+/// <param name="StartId">A random number of this start. It distinguishes copies of a storage with the same start count.</param>
+/// <param name="LibraryLevel">The highest <see cref="ClusterMetadata.LibraryLevel"/> that the node understands.</param>
+/// <param name="ConfiguredTimeouts">The timeouts with which the node was started.</param>
+/// <param name="Timeouts">The timeouts that it uses. The lease of a leader relies on them.</param>
+public sealed record NodeInfo(
+    ClusterIdentity Cluster, DiskId Disk, ulong StartCount, ulong StartId, int LibraryLevel, Timeouts ConfiguredTimeouts, Timeouts Timeouts)
+{
+    /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
+    internal bool IsSupersededBy(NodeInfo other) =>
+        Disk == other.Disk && (StartCount < other.StartCount || (StartCount == other.StartCount && StartId != other.StartId));
+}
+
+/// <summary>What a node stores besides its term, vote and log. It is not replicated.</summary>
+/// <param name="Info">The node itself.</param>
+/// <param name="Peers">The latest information that the node has accepted from each other node.</param>
+/// <param name="PromisedTimeout">
+/// The longest minimum election timeout on which a lease may still rely. After a restart, the node does not vote for this time.
+/// </param>
+/// <param name="FirstConfiguration">
+/// The configuration with which the cluster was bootstrapped, for first members that have not stored it yet. Empty at other nodes.
+/// </param>
+public sealed record NodeMetadata(
+    NodeInfo Info, Map<NodeId, NodeInfo> Peers, TimeSpan PromisedTimeout, ClusterConfiguration FirstConfiguration);

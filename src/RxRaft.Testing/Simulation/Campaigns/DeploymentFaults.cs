@@ -1,0 +1,87 @@
+namespace RxRaft.Testing;
+
+/// <summary>Simulates deployments, and the mistakes that operators make in them. Each one restarts nodes with something changed.</summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="random">Chooses nodes and settings.</param>
+internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom random)
+{
+    /// <summary>New timeouts are at most this multiple of those in the options.</summary>
+    public const int MaxTimeoutFactor = 4;
+
+    private Map<NodeId, StorageBackup> detachedDisks = [];
+    private Seq<NodeId> nodesWithOldTimeouts = [];
+    private int timeoutFactor = 1;
+
+    /// <summary>Returns the actions of the enabled kinds.</summary>
+    public Seq<Action<NodeId>> CreateActions(FaultKinds kinds) => Seq<(bool IsEnabled, Action<NodeId> Action)>(
+            (kinds.TimeoutChanges, _ => RollOutTimeouts()), (kinds.TimeoutChanges, _ => RollOutTimeouts()),
+            (kinds.ScaleUps, ScaleUp), (kinds.DetachedDisks, _ => DetachDisks()), (kinds.DetachedDisks, _ => AttachDisks()),
+            (kinds.Upgrades, _ => Upgrade(ChooseSome(NodesAtLevel1))))
+        .Filter(kind => kind.IsEnabled).Map(kind => kind.Action).Strict();
+
+    /// <summary>Gives each node its own disk back, and completes an upgrade.</summary>
+    public void Finish(FaultKinds kinds)
+    {
+        AttachDisks();
+        if (kinds.Upgrades) Upgrade(NodesAtLevel1);
+    }
+
+    private void AttachDisks()
+    {
+        foreach (var (node, disk) in detachedDisks) Restart(node, () => cluster.RestoreStorage(node, disk));
+        detachedDisks = [];
+    }
+
+    /// <summary>Starts first members on blank storage, often a majority. Never all: they would be a new cluster.</summary>
+    private void DetachDisks()
+    {
+        var members = cluster.Options.Configuration.Members;
+        if (!detachedDisks.IsEmpty || !cluster.HasBootstrapped) return;
+
+        foreach (var node in ChooseSome(toSeq(members)).Take(members.Count - 1))
+            Restart(node, () =>
+            {
+                detachedDisks = detachedDisks.Add(node, cluster.BackUpStorage(node));
+                cluster.RestoreStorage(node, StorageBackup.Blank);
+            });
+    }
+
+    /// <summary>Restarts some more nodes with new timeouts. When all have them, the next change begins.</summary>
+    private void RollOutTimeouts()
+    {
+        if (nodesWithOldTimeouts.IsEmpty)
+            (nodesWithOldTimeouts, timeoutFactor) = (cluster.Nodes, timeoutFactor == 1 ? 2 + random.NextInt(MaxTimeoutFactor - 1) : 1);
+
+        var (min, max, heartbeat, drift) = Timeouts.From(cluster.Options.Settings);
+        var timeouts = new Timeouts(min * timeoutFactor, max * timeoutFactor, heartbeat * timeoutFactor, drift);
+        var chosen = ChooseSome(nodesWithOldTimeouts);
+        foreach (var node in chosen) Restart(node, () => cluster.SetTimeouts(node, timeouts));
+        nodesWithOldTimeouts = nodesWithOldTimeouts.Filter(node => !chosen.Exists(node.Equals)).Strict();
+    }
+
+    /// <summary>Lists all nodes as members: at the new ones, and at one more, as the template of a StatefulSet does.</summary>
+    private void ScaleUp(NodeId other)
+    {
+        // Before the bootstrap, different lists would only prevent it.
+        if (cluster.Nodes.ForAll(node => cluster.GetDurableState(node).Log.LastIndex == LogIndex.Zero)) return;
+
+        foreach (var node in cluster.Options.NewMembers.Filter(node => cluster.GetState(node).IsBlank).AddOrUpdate(other))
+            Restart(node, () => cluster.SetListedMembers(node, ClusterConfiguration.OfNodes(cluster.Nodes)));
+    }
+
+    private Seq<NodeId> NodesAtLevel1 => cluster.Nodes.Filter(node => cluster.GetState(node).Identity is null).Strict();
+
+    private void Upgrade(Seq<NodeId> nodes) 
+    {
+        if (cluster.HasBootstrapped) nodes.Iter(node => Restart(node, () => cluster.Upgrade(node)));
+    }
+
+    private Seq<NodeId> ChooseSome(Seq<NodeId> nodes) => nodes.Filter(_ => random.NextBool(0.7)).Strict();
+
+    private void Restart(NodeId node, Action change)
+    {
+        if (cluster.IsRunning(node)) cluster.Crash(node);
+        change();
+        cluster.Restart(node);
+    }
+}

@@ -1,0 +1,33 @@
+using System.Buffers;
+using Google.Protobuf;
+
+namespace RxRaft.Transport;
+
+/// <summary>Encodes and decodes <see cref="RaftMessage.Sender"/>, which is the same in nearly all messages. Not thread-safe.</summary>
+internal sealed class EnvelopeCache
+{
+    private static readonly MessageParser<Proto.Envelope> Parser = Proto.Envelope.Parser.WithDiscardUnknownFields(true);
+
+    private NodeInfo? sender;
+    private byte[] bytes = [];
+
+    /// <summary>Returns the bytes to write before a message. Protobuf reads both together as one message.</summary>
+    public ReadOnlySpan<byte> Encode(NodeInfo? info)
+    {
+        if (!Equals(info, sender))
+            (sender, bytes) = (info, info is null ? [] : new Proto.Envelope { Sender = MetadataEncoding.ToProto(info) }.ToByteArray());
+        return bytes;
+    }
+
+    /// <summary>Returns the sender of a message; null if it has none.</summary>
+    /// <exception cref="InvalidProtocolBufferException">The bytes are not a valid protobuf message.</exception>
+    /// <exception cref="InvalidFrameException">The sender is invalid.</exception>
+    public NodeInfo? Decode(in ReadOnlySequence<byte> message)
+    {
+        if (sender is not null && new SequenceReader<byte>(message).IsNext(bytes)) return sender;
+        if (Parser.ParseFrom(message) is not { Sender: not null } envelope) return null;
+
+        (sender, bytes) = (MetadataEncoding.FromProto(envelope.Sender), envelope.ToByteArray());
+        return sender;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Linq;
+
+namespace RxRaft.Transport;
+
+/// <summary>Converts the metadata of clusters and nodes to and from protobuf, for messages and for storage.</summary>
+/// <remarks>Reading throws <see cref="InvalidFrameException"/> if a value is missing or out of range.</remarks>
+internal static class MetadataEncoding
+{
+    public static Proto.NodeInfo ToProto(NodeInfo info) => new()
+    {
+        ClusterIdentity    = info.Cluster.Value,
+        Disk               = info.Disk.Value,
+        StartCount         = info.StartCount,
+        StartId            = info.StartId,
+        LibraryLevel       = info.LibraryLevel,
+        ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
+        Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
+    };
+
+    public static NodeInfo FromProto(Proto.NodeInfo? proto) => proto is null
+        ? throw new InvalidFrameException("A NodeInfo is missing")
+        : new(
+            new(proto.ClusterIdentity), new(proto.Disk), proto.StartCount, proto.StartId, ReadLevel(proto.LibraryLevel),
+            FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts));
+
+    public static Proto.ClusterMetadata ToProto(ClusterMetadata metadata)
+    {
+        var proto = new Proto.ClusterMetadata
+        {
+            LibraryLevel = metadata.LibraryLevel,
+            Identity     = metadata.Identity.Value,
+            Timeouts     = ToProto(metadata.Timeouts),
+        };
+        foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
+        ConfigurationEncoding.WriteNodes(proto.Removed, metadata.Removed);
+        return proto;
+    }
+
+    public static ClusterMetadata FromProto(Proto.ClusterMetadata? proto) => proto is null
+        ? ClusterMetadata.Empty
+        : new(
+            ReadLevel(proto.LibraryLevel), new(proto.Identity), FromProto(proto.Timeouts),
+            toMap(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))), ConfigurationEncoding.ReadSet(proto.Removed));
+
+    public static Proto.NodeMetadata ToProto(NodeMetadata metadata)
+    {
+        var proto = new Proto.NodeMetadata
+        {
+            Info               = ToProto(metadata.Info),
+            PromisedTimeout    = metadata.PromisedTimeout.Ticks,
+            FirstConfiguration = ConfigurationEncoding.ToProto(metadata.FirstConfiguration),
+        };
+        foreach (var (node, info) in metadata.Peers) proto.Peers.Add(node.Value, ToProto(info));
+        return proto;
+    }
+
+    public static NodeMetadata FromProto(Proto.NodeMetadata proto) => new(
+        FromProto(proto.Info), toMap(proto.Peers.Select(peer => (new NodeId(peer.Key), FromProto(peer.Value)))),
+        new(proto.PromisedTimeout), ConfigurationEncoding.FromProto(proto.FirstConfiguration));
+
+    private static Proto.Timeouts ToProto(Timeouts timeouts) => new()
+    {
+        MinElectionTimeout = timeouts.MinElectionTimeout.Ticks,
+        MaxElectionTimeout = timeouts.MaxElectionTimeout.Ticks,
+        HeartbeatInterval  = timeouts.HeartbeatInterval.Ticks,
+        ClockDriftBound    = timeouts.ClockDriftBound,
+    };
+
+    private static Timeouts FromProto(Proto.Timeouts? proto)
+    {
+        if (proto is null) throw new InvalidFrameException("The timeouts are missing");
+        var timeouts = new Timeouts(
+            new(proto.MinElectionTimeout), new(proto.MaxElectionTimeout), new(proto.HeartbeatInterval), proto.ClockDriftBound);
+        var problems = timeouts.ApplyTo(ProtocolSettings.Default).FindProblems();
+        return problems.IsEmpty ? timeouts : throw new InvalidFrameException(problems[0]);
+    }
+
+    private static int ReadLevel(int level) =>
+        level >= 2 ? level : throw new InvalidFrameException($"library_level is {level}: it must be at least 2");
+}

@@ -1,0 +1,137 @@
+using static RxRaft.Tests.Deployments;
+
+namespace RxRaft.Tests;
+
+/// <summary>Timeouts belong to the cluster, so leases do not overlap while they are changed node by node (§6.4.1).</summary>
+public sealed class AgreedTimeoutsTests
+{
+    private static readonly Timeouts Short = Timeouts.From(ProtocolSettings.Default);
+    private static readonly Timeouts Long = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(100), 0.05);
+
+    [Fact]
+    public void Leader_with_longer_timeouts_than_its_followers_loses_its_lease_in_time()
+    {
+        for (var seed = 1UL; seed <= 20; seed++) Assert.NotEqual(S1, IsolateLeaderWithLongTimeouts(seed, ClusterOrigin.Blank));
+    }
+
+    [Fact]
+    public void Leases_overlap_at_library_level_1() => Assert.Equal(
+        "Lease Safety",
+        Assert.Throws<PropertyViolationException>(() => IsolateLeaderWithLongTimeouts(1, ClusterOrigin.LibraryLevel1)).Property);
+
+    [Fact]
+    public void Timeouts_change_when_the_last_voter_is_restarted_with_them()
+    {
+        using var store = StartWithValue(nodes: 3);
+
+        foreach (var (before, after) in Seq((Short, Long), (Long, Short)))
+        {
+            RollOut(store, after, S1, S2);
+            AssertInUse(store, before);
+            RollOut(store, after, S3);
+            AssertInUse(store, after);
+        }
+    }
+
+    [Fact]
+    public void Leader_keeps_its_lease_while_the_timeouts_change()
+    {
+        using var store = StartWithValue(nodes: 3);
+        RollOut(store, Long, S1, S2, S3);
+        RollOut(store, Short, S1, S2);
+        store.WaitFor(store[store.Leader].TransferLeadershipAsync(S1));
+        store.RunForMilliseconds(50);
+
+        store.Redeploy(S3, timeouts: Short);
+
+        Assert.False(store.Cluster.RunUntil(cluster => ((IClusterView)cluster).LeaseHolders.IsEmpty, TimeSpan.FromSeconds(3)));
+        AssertInUse(store, Short);
+    }
+
+    [Fact]
+    public void Node_that_restarts_with_shorter_timeouts_keeps_its_longer_promise()
+    {
+        using var store = StartWithValue(nodes: 3);
+        RollOut(store, Long, S1, S2, S3);
+        RollOut(store, Short, S1);
+        store.WaitFor(store[store.Leader].TransferLeadershipAsync(S1));
+        store.RunForMilliseconds(50);
+        store.Cluster.Network.IsolateNode(S1);
+
+        // After the second restart, both know that all voters have the short timeouts. The leader does not.
+        foreach (var node in Seq(S2, S3, S2, S3))
+        {
+            store.Redeploy(node, timeouts: Short);
+            store.RunForMilliseconds(10);
+        }
+
+        Assert.Equal(Short, store.GetIdentity(S2).Info.Timeouts);
+        Assert.False(store.Cluster.RunUntil(_ => store.Leader != S1, TimeSpan.FromMilliseconds(900)));
+        Assert.Equal("value", store.ReadValue(S2));
+    }
+
+    [Fact]
+    public void Longer_timeouts_do_not_extend_a_lease_from_before()
+    {
+        using var store = StartWithValue(nodes: 3);
+        var leader = store.Cluster.GetState(store.Leader);
+
+        Assert.True(leader.LeaseEnd.IsSome);
+        Assert.Equal(leader.LeaseEnd, AgreedTimeouts.Use(leader, Long).State.LeaseEnd);
+    }
+
+    [Fact]
+    public void Shorter_timeouts_do_not_shorten_a_promise_from_before()
+    {
+        using var store = StartWithValue(nodes: 3);
+        RollOut(store, Long, S1, S2, S3);
+
+        var follower = AgreedTimeouts.Use(store.Cluster.GetState(store.Follower), Short).State;
+
+        Assert.True((follower with { Now = follower.LastLeaderContact + TimeSpan.FromMilliseconds(999) }).WithholdsVote);
+    }
+
+    [Fact]
+    public void Timeouts_that_are_too_short_for_any_election_can_be_raised()
+    {
+        using var store = StartWithValue(nodes: 3);
+        var latency = TimeSpan.FromMilliseconds(200);
+        store.Cluster.Network.Faults = NetworkFaults.None with { MinLatency = latency, MaxLatency = latency };
+        store.RunForMilliseconds(3_000);
+        Assert.Empty(store.Cluster.Leaders);
+
+        RollOut(store, Long, S1, S2, S3);
+
+        Assert.Equal("value", store.WaitFor(store.Get(S1, "key"), seconds: 20));
+    }
+
+    private static void RollOut(KeyValueCluster store, Timeouts timeouts, params NodeId[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            store.Redeploy(node, timeouts: timeouts);
+            store.RunForMilliseconds(4_000);
+        }
+    }
+
+    private static void AssertInUse(KeyValueCluster store, Timeouts timeouts) => Assert.All(store.Cluster.Nodes, node =>
+    {
+        var durable = store.Cluster.GetDurableState(node);
+        Assert.Equal(timeouts, Timeouts.From(store.Cluster.GetState(node).Settings));
+        Assert.Equal(timeouts, durable.Log.Configuration.Metadata.Timeouts);
+        Assert.Equal(timeouts.MinElectionTimeout, durable.Metadata!.PromisedTimeout);
+    });
+
+    /// <returns>The next leader. The simulation checks that the two leases do not overlap.</returns>
+    private static NodeId IsolateLeaderWithLongTimeouts(ulong seed, ClusterOrigin origin)
+    {
+        using var store = StartWithValue(nodes: 3, origin: origin, seed: seed);
+        RollOut(store, Long, S1);
+        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[store.Leader].TransferLeadershipAsync(S1)));
+        store.RunForMilliseconds(50);
+
+        store.Cluster.Network.IsolateNode(S1);
+        store.RunForMilliseconds(3_000);
+        return store.Leader;
+    }
+}

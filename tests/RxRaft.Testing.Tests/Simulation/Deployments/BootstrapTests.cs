@@ -1,0 +1,144 @@
+using static RxRaft.Tests.Deployments;
+
+namespace RxRaft.Tests;
+
+/// <summary>A new cluster comes only from nodes that are known to be blank (§4.4).</summary>
+public sealed class BootstrapTests
+{
+    [Fact]
+    public void Blank_nodes_store_the_same_identity_before_they_vote()
+    {
+        using var store = CreateBlank();
+        var identities = Set<ulong>();
+        store.Cluster.Events.Subscribe(sent =>
+        {
+            if (sent is SimulationEvent.Sent(_, var from, _, RaftMessage.RequestVote or RaftMessage.RequestVoteReply))
+                identities = identities.AddOrUpdate(store.Cluster.GetDurableState(from).Metadata!.Info.Cluster.Value);
+        });
+
+        store.StartAndAwaitLeader();
+
+        Assert.NotEqual(0UL, Assert.Single(identities));
+    }
+
+    [Fact]
+    public void Blank_majority_waits_for_the_last_listed_member_and_names_it()
+    {
+        using var store = CreateBlank(S1, S2);
+
+        store.RunForMilliseconds(5_000);
+
+        Assert.Empty(store.Cluster.Leaders);
+        Assert.StartsWith("no answer from S3.", store.GetIdentity(S2).Discovery.Problem, StringComparison.Ordinal);
+        store.StartAndAwaitLeader();
+    }
+
+    [Fact]
+    public void Nodes_with_different_lists_do_not_bootstrap()
+    {
+        using var store = CreateBlank(S1, S2);
+
+        store.Redeploy(S3, listed: ClusterConfiguration.Of(2, 3));
+        store.RunForMilliseconds(2_000);
+
+        Assert.Empty(store.Cluster.Leaders);
+        Assert.StartsWith("S3 was started with voters S2 S3, but", store.GetIdentity(S1).Discovery.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Member_that_misses_the_first_configuration_gets_it_from_another_member()
+    {
+        using var store = CreateBlank(S1, S2, S3);
+        store.Cluster.RunUntil(cluster => !cluster.GetState(S1).IsBlank, TimeSpan.FromSeconds(1));
+        store.Cluster.Crash(S3);
+        store.WaitFor(store.Put(S2, "key", "value"));
+        store.Cluster.Crash(S1);
+        Assert.True(store.Cluster.GetDurableState(S3).Log.Configuration.IsEmpty);
+
+        store.Redeploy(S3);
+
+        Assert.Equal("value", store.ReadValue(S3));
+    }
+
+    [Fact]
+    public void Two_wiped_nodes_do_not_become_a_second_cluster()
+    {
+        using var store = WipeTwoWhileThirdIsDown();
+
+        store.Redeploy(S3);
+        store.RunForMilliseconds(3_000);
+
+        Assert.Empty(store.Cluster.Leaders);
+        Assert.Contains("its storage was wiped", store.GetAlarm(S1), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Two_wiped_nodes_become_a_second_cluster_at_library_level_1() =>
+        Assert.Throws<PropertyViolationException>(() => WipeTwoWhileThirdIsDown(ClusterOrigin.LibraryLevel1));
+
+    [Fact]
+    public void Explicit_bootstrap_begins_without_a_missing_member_which_joins_later()
+    {
+        using var store = CreateBlank(S1, S2);
+
+        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[S1].BootstrapAsync()));
+        store.WaitFor(store.Put(S2, "key", "value"));
+        Assert.Equal(ClusterConfiguration.Of(1, 2), store.Configuration);
+
+        store.Redeploy(S3);
+        store.RunForMilliseconds(1_000);
+        Assert.Equal(ClusterConfiguration.Of(1, 2, 3), store.Configuration);
+    }
+
+    [Fact]
+    public void Explicit_bootstrap_is_rejected_if_a_member_has_data()
+    {
+        using var store = WipeTwoWhileThirdIsDown();
+
+        var request = store[S1].BootstrapAsync();
+        store.RunForMilliseconds(1_500);
+        store.Redeploy(S3);
+
+        AssertRejected("S3 already belongs to a cluster", store.WaitFor(request));
+    }
+
+    [Fact]
+    public void Explicit_bootstrap_is_rejected_without_a_majority()
+    {
+        using var store = CreateBlank(S2);
+
+        AssertRejected("no answer from S1 S3", store.WaitFor(store[S2].BootstrapAsync()));
+    }
+
+    [Fact]
+    public void Explicit_bootstrap_at_two_nodes_creates_one_cluster()
+    {
+        using var store = CreateBlank(S2, S3);
+
+        var (first, second) = (store[S2].BootstrapAsync(), store[S3].BootstrapAsync());
+
+        Assert.IsType<RequestOutcome.Done>(store.WaitFor(first));
+        AssertRejected("send this request to S2", store.WaitFor(second));
+    }
+
+    private static void AssertRejected(string text, RequestOutcome outcome) =>
+        Assert.Contains(text, Assert.IsType<RequestOutcome.Rejected>(outcome).Reason, StringComparison.Ordinal);
+
+    private static KeyValueCluster CreateBlank(params NodeId[] running)
+    {
+        var store = new KeyValueCluster(SimulatedClusterOptions.Create(3, seed: 1) with { Origin = ClusterOrigin.Blank });
+        foreach (var node in running) store.Redeploy(node);
+        return store;
+    }
+
+    private static KeyValueCluster WipeTwoWhileThirdIsDown(ClusterOrigin origin = ClusterOrigin.Blank)
+    {
+        var store = StartWithValue(nodes: 3, origin: origin);
+        store.Cluster.Crash(S3);
+        store.Redeploy(S1, StorageBackup.Blank);
+        store.Redeploy(S2, StorageBackup.Blank);
+        _ = store.Put(S1, "key", "other");
+        store.RunForMilliseconds(3_000);
+        return store;
+    }
+}

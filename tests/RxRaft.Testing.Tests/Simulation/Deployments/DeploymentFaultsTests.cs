@@ -1,0 +1,35 @@
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+/// <summary>The swarm finds the mistakes of deployments by itself, if the nodes do not guard against them.</summary>
+public sealed class DeploymentFaultsTests
+{
+    public static TheoryData<FaultKinds> Mistakes =>
+        [new FaultKinds { TimeoutChanges = true }, new FaultKinds { ScaleUps = true }, new FaultKinds { DetachedDisks = true }];
+
+    [Theory, MemberData(nameof(Mistakes))]
+    public void Mistake_violates_safety_only_at_library_level_1(FaultKinds faults)
+    {
+        var seed = Enumerable.Range(1, 500).First(seed => Run(faults, seed, ClusterOrigin.LibraryLevel1) is PropertyViolationException);
+
+        for (var other = seed; other < seed + 10; other++) Assert.Null(Run(faults, other, ClusterOrigin.Bootstrapped));
+    }
+
+    [Fact]
+    public void Plans_draw_every_mistake()
+    {
+        var plans = string.Join('\n', Enumerable.Range(1, 100).Select(seed => SwarmPlan.FromSeed((ulong)seed)));
+
+        Assert.All(
+            ["timeout changes", "scale-ups", "detached disks", "restored backups", "upgrades", "blank storage"],
+            mistake => Assert.Contains(mistake, plans, StringComparison.Ordinal));
+    }
+
+    private static Exception? Run(FaultKinds faults, int seed, ClusterOrigin origin)
+    {
+        using var store = Deployments.StartWithValue(nodes: 3, newNodes: faults.ScaleUps ? 4 : 0, origin, (ulong)seed);
+        var injector = new FaultInjector(store.Cluster, new SeededRandom((ulong)seed), faults with { LeadershipTransfers = true });
+        return Record.Exception(() => injector.Inject(40));
+    }
+}
