@@ -40,6 +40,10 @@ public abstract record Input
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record Bootstrap(RequestId Request) : Input;
 
+    /// <summary>An operator requests that the node be a voter again, although its storage was restored or copied.</summary>
+    /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
+    public sealed record TrustStorage(RequestId Request) : Input;
+
     /// <summary>An operator requests a membership change. Only the leader accepts it.</summary>
     /// <param name="Request">
     /// Ends in an <see cref="Effect.Answer"/>. Other nodes do not forward it: they answer

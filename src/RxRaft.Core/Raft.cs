@@ -11,12 +11,14 @@ public static class Raft
     /// <param name="settings">Must be valid, see <see cref="ProtocolSettings.FindProblems()"/>.</param>
     /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
-    /// <exception cref="InvariantViolationException">The log has a higher library level than this version understands.</exception>
+    /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= ClusterMetadata.MaxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
+        Require(recovered.Metadata is not null || recovered.Log.Configuration.Metadata.IsEmpty,
+            "a storage keeps the Metadata of its writes; this one has returned a log without it");
 
         var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered);
         return ReportStart(state).Then(Identification.OnStart, listedMembers, recovered.Metadata, startId)
@@ -83,6 +85,7 @@ public static class Raft
         Input.Propose(var proposals) => Proposals.OnPropose(state, proposals),
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
+        Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.Applied(var index) => Compaction.OnApplied(state, index),

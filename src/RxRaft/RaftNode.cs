@@ -124,6 +124,19 @@ public class RaftNode : IAsyncDisposable
         Runtime.SubmitOperatorRequest(request => new Input.Bootstrap(request), cancellationToken);
 
     /// <summary>
+    /// Makes this node a voter again, after its storage was found to be restored or copied. <b>Acknowledged writes that the storage
+    /// lacks can be lost.</b> Use it only if so many nodes are affected that no leader can be elected.
+    /// </summary>
+    /// <returns>
+    /// <see cref="RequestOutcome.Done"/> when the node is a voter. <see cref="RequestOutcome.Rejected"/> if it has a leader, which can
+    /// remove it and add it again safely, or if its log does not name it as a voter.
+    /// </returns>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still take effect.</exception>
+    /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
+    public Task<RequestOutcome> TrustStorageAsync(CancellationToken cancellationToken = default) =>
+        Runtime.SubmitOperatorRequest(request => new Input.TrustStorage(request), cancellationToken);
+
+    /// <summary>
     /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on empty storage,
     /// started with <see cref="Join(RaftNodeOptions)"/>.
     /// </summary>

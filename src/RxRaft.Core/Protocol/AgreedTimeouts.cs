@@ -31,7 +31,9 @@ internal static class AgreedTimeouts
         var lease = timeouts.ApplyTo(old).LeaseDuration;
         var changed = identity with
         {
-            PromiseEnd = MonotonicTime.Max(identity.PromiseEnd, state.LastLeaderContact + old.MinElectionTimeout),
+            PromiseEnd = state.HasNoLeaderContact
+                ? identity.PromiseEnd
+                : MonotonicTime.Max(identity.PromiseEnd, state.LastLeaderContact + old.MinElectionTimeout),
             TimeoutChange = (state.Now, lease < old.LeaseDuration ? lease : old.LeaseDuration),
         };
         return Report(Set(state with { Identity = changed }, timeouts));

@@ -10,11 +10,13 @@ namespace RxRaft.Protocol;
 internal static class Discovery
 {
     /// <summary>Begins the search. A restarted member contacts the others once, so that they remember this start.</summary>
-    public static Transition OnStart(NodeState state)
-    {
-        var members = state.Identity!.Info.StartCount > 1 ? toSeq(state.Configuration.Members.Remove(state.Self)) : [];
-        return state.SendToAll(members, new Discover(state.CurrentTerm, state.IsBlank, ClusterConfiguration.Empty, [])).Then(Continue);
-    }
+    public static Transition OnStart(NodeState state) =>
+        Announce(state, state.Identity!.Info.StartCount > 1 || state.Configuration.Metadata.IsEmpty ? state.Configuration.Members : [])
+            .Then(Continue);
+
+    /// <summary>Contacts other nodes without asking to join.</summary>
+    public static Transition Announce(NodeState state, Set<NodeId> nodes) =>
+        state.SendToAll(toSeq(nodes.Remove(state.Self)), new Discover(state.CurrentTerm, state.IsBlank, ClusterConfiguration.Empty, []));
 
     /// <summary>Continues the search at its deadline, and when the node's place in the cluster may have changed.</summary>
     public static Transition ContinueIfDue(NodeState state, NodeState before) =>

@@ -18,10 +18,13 @@ internal static class Identification
         var info = new NodeInfo(
             recovered?.Info.Cluster ?? ClusterIdentity.None, recovered?.Info.Disk ?? new DiskId(startId),
             (recovered?.Info.StartCount ?? 0) + 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts);
-        var stored = recovered is null ? new(info, [], TimeSpan.Zero, ClusterConfiguration.Empty) : recovered with { Info = info };
-        var identity = new IdentityState(stored, new(listedMembers, state.Now), PromiseEnd: state.Now + stored.PromisedTimeout);
 
-        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(Discovery.OnStart);
+        // In term 0, the node has never answered a leader. Storage of version 1 does not say what it has promised.
+        var promised = state.CurrentTerm == Term.Zero ? TimeSpan.Zero : recovered?.PromisedTimeout ?? timeouts.MinElectionTimeout;
+        var stored = new NodeMetadata(info, recovered?.Peers ?? [], promised, recovered?.FirstConfiguration ?? ClusterConfiguration.Empty);
+        var identity = new IdentityState(stored, new(listedMembers, state.Now), PromiseEnd: state.Now + promised);
+
+        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(MetadataUpdates.WarnAtLevel1).Then(Discovery.OnStart);
     }
 
     /// <summary>Passes a message to a handler, unless its sender is rejected.</summary>
@@ -32,10 +35,12 @@ internal static class Identification
         if (message is SenderRejected rejection) return OnRejected(state, identity, from, rejection);
 
         var sender = message.Sender;
-        if (FindClusterProblem(state, identity.Info, message) is { } cause) return Reject(state, from, sender, cause);
-        if (sender is null) return Accept(state, from, message, handle);
-
         var known = identity.Stored.Peers.Find(from).Case as NodeInfo;
+        if (!IsOfSameCluster(state, from, known, message))
+            return identity.Info.Cluster == ClusterIdentity.None ? LearnClusterIdentity(state, from, message, handle)
+                : Reject(state, from, sender, sender is null ? SenderRejectionCause.OldVersion : SenderRejectionCause.OtherCluster);
+        if (sender is null) return Accept(known is null ? state : ForgetPeer(state, from), from, message, handle);
+
         if (known is not null && sender.IsSupersededBy(known)) return Reject(state, from, known, SenderRejectionCause.EarlierStart);
         if (!state.Configuration.Metadata.HasOtherDisk(from, sender.Disk))
             return Accept(sender.Equals(known) ? state : RememberPeer(state, from, known, sender), from, message, handle);
@@ -69,12 +74,29 @@ internal static class Identification
         return state.Now < identity.AlarmEnd ? transition : transition.Then(EndAlarm);
     }
 
-    private static SenderRejectionCause? FindClusterProblem(NodeState state, NodeInfo own, RaftMessage message)
+    private static bool IsOfSameCluster(NodeState state, NodeId from, NodeInfo? known, RaftMessage message)
     {
-        var isSameCluster = message.Sender is { } sender ? own.Cluster.Matches(sender.Cluster) : own.Cluster == ClusterIdentity.None;
-        return isSameCluster || state.IsBlank || message is Discover { IsBlank: true } or DiscoverReply { IsBlank: true } ? null
-            : message.Sender is null ? SenderRejectionCause.OldVersion
-            : SenderRejectionCause.OtherCluster;
+        var cluster = message.Sender?.Cluster ?? ClusterIdentity.None;
+        if (cluster == state.Identity!.Info.Cluster) return true;
+        if (state.IsBlank || message is Discover { IsBlank: true } or DiscoverReply { IsBlank: true }) return true;
+
+        // After an upgrade, a member may not have received the identity yet. Its disk is known from before.
+        return cluster == ClusterIdentity.None && message.Sender is { } sender
+            && (known?.Disk == sender.Disk || state.Configuration.Metadata.Disks.Find(from).Case is DiskId disk && disk == sender.Disk);
+    }
+
+    /// <summary>Handles a message with a cluster identity, at a node with a log from library level 1.</summary>
+    /// <remarks>
+    /// Either the node's cluster has been upgraded, or the message is from another one. If its own log does not tell, the node asks:
+    /// only a cluster that knows its disk replies.
+    /// </remarks>
+    private static Transition LearnClusterIdentity(
+        NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)
+    {
+        var (own, cluster) = (state.Identity!.Info, message.Sender!.Cluster);
+        return state.Configuration.Metadata.Identity == cluster || (message is DiscoverReply reply && reply.StartId == own.StartId)
+            ? CheckSender(state.WithInfo(own with { Cluster = cluster }), from, message, handle)
+            : Discovery.Announce(state, state.Configuration.Members.AddOrUpdate(from));
     }
 
     private static bool CountsInQuorum(RaftMessage message) =>
@@ -87,8 +109,7 @@ internal static class Identification
         var isFromLeader = message is AppendEntries or InstallSnapshot && message.Term >= state.CurrentTerm;
 
         // A blank node answers as part of any cluster that contacts it. That becomes final with its first entry.
-        var adoptsCluster = cluster != own.Cluster
-            && (state.IsBlank ? !message.IsAboutIdentity : isFromLeader && own.Cluster == ClusterIdentity.None);
+        var adoptsCluster = cluster != own.Cluster && state.IsBlank && !message.IsAboutIdentity;
         var member = adoptsCluster ? state.WithInfo(own with { Cluster = cluster }) : state;
 
         var timeouts = message.Sender?.Timeouts ?? own.ConfiguredTimeouts;
@@ -97,43 +118,40 @@ internal static class Identification
             : handle(member, from, message);
     }
 
-    /// <remarks>A learner may get a new disk at any time. What the old one has acknowledged must not make the new one a voter.</remarks>
+    /// <remarks>
+    /// A member without a recorded disk may get a new one at any time. What the old one has acknowledged must not make the new one
+    /// that of a voter.
+    /// </remarks>
     private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
     {
         var stored = state.Identity!.Stored;
         var updated = state.WithStored(stored with { Peers = stored.Peers.AddOrUpdate(peer, info) });
-        if (known is null || known.Disk == info.Disk || state.Configuration.IsVoter(peer)) return updated;
-        if (state.Role is not Role.Leader leader || !leader.Followers.ContainsKey(peer)) return updated;
+        if (known?.Disk == info.Disk || state.Configuration.Metadata.Disks.ContainsKey(peer)) return updated;
+        if (state.Role is not Role.Leader leader || leader.Followers.Find(peer).Case is not FollowerProgress old) return updated;
 
-        var progress = ProgressTracker.CreateInitialProgress(state, state.Log.LastIndex.Next);
+        var progress = known is not null && !state.Configuration.IsVoter(peer)
+            ? ProgressTracker.CreateInitialProgress(state, state.Log.LastIndex.Next)
+            : old is FollowerProgress.Replicate ? ProgressTracker.ProbeAfter(state, old, state.Log.LastIndex)
+            : old;
         return updated with { Role = leader with { Followers = leader.Followers.SetItem(peer, progress) } };
     }
+
+    /// <summary>Forgets a peer that runs the first version again, so that it keeps the library level at 1.</summary>
+    private static NodeState ForgetPeer(NodeState state, NodeId peer) =>
+        state.WithStored(state.Identity!.Stored with { Peers = state.Identity.Stored.Peers.Remove(peer) });
 
     private static Transition OnRejected(NodeState state, IdentityState identity, NodeId from, SenderRejected rejection)
     {
         var cause = rejection.Cause;
-        if (cause is SenderRejectionCause.EarlierStart)
-            return identity.Info.IsSupersededBy(rejection.Subject)
-                ? ReplaceDiskId(state, identity.Info).Then(RaiseAlarm, from, cause)
+        if (cause is SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries)
+            return RestoredStorage.IsProvedBy(rejection, identity.Info)
+                ? RestoredStorage.ReplaceDiskId(state, identity.Info).Then(RaiseAlarm, from, cause)
                 : state.ToTransition();
 
         var senderMayBeBehind = cause is SenderRejectionCause.OtherDisk && !state.LeaderId.Is(from) && state.LeaderId.IsSome;
         return rejection.Subject.StartId != identity.Info.StartId || senderMayBeBehind
             ? state.ToTransition()
             : RaiseAlarm(state, from, cause);
-    }
-
-    /// <summary>
-    /// Gives up the disk id of storage that has proved to be a copy, and so may lack votes and entries. Otherwise further
-    /// restarts would raise its start count until no node could tell.
-    /// </summary>
-    private static Transition ReplaceDiskId(NodeState state, NodeInfo info)
-    {
-        var replaced = state.WithInfo(info with { Disk = new(Randomness.Combine(info.Disk.Value, info.StartId, info.StartCount)) })
-            .WithDiscovery(state.Identity!.Discovery with { Deadline = state.Now });
-        return state.Role is Role.Leader leader
-            ? LeaderLifecycle.StepDown(replaced, leader, new StepDownCause.Removed())
-            : (replaced with { Role = new Role.Follower(state.LeaderId) }).ToTransition();
     }
 
     /// <remarks>An active alarm keeps its text, so that rejections by several nodes do not fill the log.</remarks>

@@ -37,6 +37,13 @@ internal static class MetadataUpdates
             : Membership.AppendConfiguration(state, state.Configuration, metadata with { Timeouts = identity.Info.Timeouts });
     }
 
+    /// <summary>Says what the cluster of a starting node lacks, if it has not been upgraded completely.</summary>
+    public static Transition WarnAtLevel1(NodeState state) => state.Configuration is { IsEmpty: false, Metadata.IsEmpty: true } members
+        ? state.WithReason(new Reason.SettingsWarning(
+            $"the cluster stays at library level 1, without checks of disks and states, until all members ({members}) run this "
+            + "version and replicate; remove those that are gone"))
+        : state.ToTransition();
+
     private static Transition RaiseLibraryLevelIfPossible(NodeState state, IdentityState identity, Role.Leader leader)
     {
         // A member that does not replicate may have lost its storage. Its new disk must not be recorded as that of a voter.
@@ -44,7 +51,7 @@ internal static class MetadataUpdates
             if (progress is not FollowerProgress.Replicate || !identity.Stored.Peers.ContainsKey(member)) return state.ToTransition();
 
         var metadata = new ClusterMetadata(
-            LibraryLevel: 2, ClusterIdentity.ForUpgradedCluster(Randomness.Combine(identity.Info.StartId, state.CurrentTerm.Value, 0)),
+            LibraryLevel: 2, ClusterIdentity.FromRandom(Randomness.Combine(identity.Info.StartId, state.CurrentTerm.Value, 0)),
             identity.Info.Timeouts, GetDisks(state, state.Configuration),
             Removed: ((Simple)state.Configuration).Learners);           // they may have been voters
         return Membership.AppendConfiguration(state, state.Configuration, metadata);

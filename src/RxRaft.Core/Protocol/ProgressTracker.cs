@@ -98,7 +98,8 @@ internal static class ProgressTracker
         return ProbeAfter(state, follower, LogIndex.Min(lastPossibleMatch, nextIndex.Previous));
     }
 
-    private static FollowerProgress ProbeAfter(NodeState state, FollowerProgress follower, LogIndex index)
+    /// <summary>Checks whether the logs agree up to an index, or at least up to the match index.</summary>
+    public static FollowerProgress ProbeAfter(NodeState state, FollowerProgress follower, LogIndex index)
     {
         var previous = LogIndex.Max(index, follower.MatchIndex);
         return previous < state.Log.Base.Index

@@ -15,6 +15,7 @@ internal static class Replication
     {
         var updated = leader with { HeartbeatDeadline = state.Now + state.Settings.HeartbeatInterval };
         return StartRound(state, updated, IsAnyFollower)
+            .Then(RestoredStorage.NotifyExcludedFollowers)
             .Then(SnapshotInstallation.ResendLostChunks)
             .Then(SendPendingEntries);
     }

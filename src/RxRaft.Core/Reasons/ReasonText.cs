@@ -97,7 +97,7 @@ internal static class ReasonText
             "its storage belongs to another cluster with the same name; stop the nodes of the cluster that you do not want to keep",
         SenderRejectionCause.OtherDisk =>
             "its storage was wiped or restored, or a second node has its id; make sure that only one runs, then remove it and add it again",
-        SenderRejectionCause.EarlierStart =>
+        SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries =>
             "its storage is a copy or was restored from a backup, and may lack acknowledged entries; remove it and add it again",
         SenderRejectionCause.Removed => "it was removed from the cluster, and returns only if an operator adds it",
         SenderRejectionCause.OldVersion =>

@@ -18,4 +18,7 @@ public enum SenderRejectionCause
 
     /// <summary>The sender does not understand the cluster's library level.</summary>
     OldVersion = 4,
+
+    /// <summary>The sender lacks entries that the same disk has acknowledged to this leader.</summary>
+    LostEntries = 5,
 }

@@ -28,8 +28,8 @@ public abstract record ClusterConfiguration
     /// </summary>
     public static readonly ClusterConfiguration Empty = new Simple(Set<NodeId>(), Set<NodeId>());
 
-    /// <summary>What the cluster has agreed on besides its members. Equality ignores it.</summary>
-    public ClusterMetadata Metadata { get; internal init; } = ClusterMetadata.Empty;
+    /// <summary>What the cluster has agreed on besides its members. Equality ignores it; storage and transports must keep it.</summary>
+    public ClusterMetadata Metadata { get; init; } = ClusterMetadata.Empty;
 
     /// <summary>Whether both configurations have the same voters and learners.</summary>
     public virtual bool Equals(ClusterConfiguration? other) => EqualityContract == other?.EqualityContract;     // the cases add their sets

@@ -30,7 +30,7 @@ public sealed record ClusterMetadata(
 }
 
 /// <summary>The random number that a cluster draws when it is bootstrapped. It never changes.</summary>
-/// <param name="Value">0 if there is none yet. Odd if the cluster began at library level 1, otherwise even.</param>
+/// <param name="Value">0 if there is none yet.</param>
 public readonly record struct ClusterIdentity(ulong Value)
 {
     /// <summary>The identity of blank storage, and of a cluster at library level 1.</summary>
@@ -39,19 +39,8 @@ public readonly record struct ClusterIdentity(ulong Value)
     /// <summary>Returns 16 hexadecimal digits, or <c>none</c>.</summary>
     public override string ToString() => this == None ? "none" : TextFormat.Invariant($"{Value:x16}");
 
-    /// <summary>Creates the identity of a new cluster.</summary>
-    internal static ClusterIdentity ForNewCluster(ulong random) => new((random | 2) & ~1UL);
-
-    /// <summary>Creates the identity of a cluster that leaves library level 1.</summary>
-    internal static ClusterIdentity ForUpgradedCluster(ulong random) => new(random | 1);
-
-    /// <summary>
-    /// Whether logs with these identities can belong to one cluster. Only an upgraded cluster has members with a log but no
-    /// identity: those that have not received it yet.
-    /// </summary>
-    internal bool Matches(ClusterIdentity other) => this == other || (this == None && other.IsUpgraded) || (other == None && IsUpgraded);
-
-    private bool IsUpgraded => (Value & 1) == 1;
+    /// <summary>Creates an identity other than <see cref="None"/>.</summary>
+    internal static ClusterIdentity FromRandom(ulong random) => new(Math.Max(1, random));
 }
 
 /// <summary>The random number that identifies the storage of a node. Storage that was wiped gets a new one.</summary>

@@ -36,6 +36,7 @@ public static class ReplayTranscript
         Input.Read(var requests) => $"{self}  clients read {string.Join(' ', requests)}",
         Input.ChangeMembership(var request, var change) => $"{self}  {request} requests a membership change: {Describe(change)}",
         Input.Bootstrap(var request) => $"{self}  {request} requests a bootstrap",
+        Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.Applied(var index) => $"{self}  applied through {index}",
         Input.SnapshotTaken(var snapshot) =>

@@ -33,6 +33,7 @@ internal static class GeneratedInputs
         GeneratedMessages.Request.Array[0, 20].Select(requests => (Input)new Input.Read(toSeq(requests))),
         Gen.Select(GeneratedMessages.Request, Change, (request, change) => (Input)new Input.ChangeMembership(request, change)),
         GeneratedMessages.Request.Select(request => (Input)new Input.Bootstrap(request)),
+        GeneratedMessages.Request.Select(request => (Input)new Input.TrustStorage(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
         Snapshot.Select(snapshot => (Input)new Input.SnapshotTaken(snapshot)));

@@ -23,7 +23,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
     public void Finish(FaultKinds kinds)
     {
         AttachDisks();
-        if (kinds.Upgrades) Upgrade(NodesAtLevel1);
+        if (kinds.Upgrades) Upgrade(NodesAtLevel1 + cluster.Nodes.Filter(HasMissedUpgrade).Strict());
     }
 
     private void AttachDisks()
@@ -71,10 +71,22 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
 
     private Seq<NodeId> NodesAtLevel1 => cluster.Nodes.Filter(node => cluster.GetState(node).Identity is null).Strict();
 
-    private void Upgrade(Seq<NodeId> nodes) 
+    private void Upgrade(Seq<NodeId> nodes)
     {
-        if (cluster.HasBootstrapped) nodes.Iter(node => Restart(node, () => cluster.Upgrade(node)));
+        if (!cluster.HasBootstrapped) return;
+        foreach (var node in nodes)
+            Restart(node, () =>
+            {
+                cluster.Upgrade(node);
+                if (HasMissedUpgrade(node)) cluster.WipeStorage(node);
+            });
     }
+
+    /// <summary>Whether the library level was raised while a node was no voter. The cluster may not recognise its log then.</summary>
+    private bool HasMissedUpgrade(NodeId node) =>
+        (cluster.GetState(node).Identity?.Info.Cluster ?? ClusterIdentity.None) == ClusterIdentity.None
+        && cluster.Nodes.Exists(other => cluster.GetState(other).Configuration is { Metadata.IsEmpty: false } upgraded
+            && !upgraded.IsVoter(node));
 
     private Seq<NodeId> ChooseSome(Seq<NodeId> nodes) => nodes.Filter(_ => random.NextBool(0.7)).Strict();
 

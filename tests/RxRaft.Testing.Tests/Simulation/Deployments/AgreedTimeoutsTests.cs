@@ -105,6 +105,20 @@ public sealed class AgreedTimeoutsTests
         Assert.Equal("value", store.WaitFor(store.Get(S1, "key"), seconds: 20));
     }
 
+    [Fact]
+    public void New_node_has_promised_nothing_by_its_own_settings()
+    {
+        using var store = StartWithValue(nodes: 3, newNodes: 1);
+        var tenMinutes = Short with { MinElectionTimeout = TimeSpan.FromMinutes(10), MaxElectionTimeout = TimeSpan.FromMinutes(20) };
+        store.Redeploy(S4, listed: ClusterConfiguration.Of(1, 2, 3, 4), timeouts: tenMinutes);
+        store.RunForMilliseconds(1_000);
+        Assert.True(store.Configuration.IsVoter(S4));
+
+        store.Cluster.Crash(store.Leader);
+
+        Assert.Equal("value", store.ReadValue(S4));
+    }
+
     private static void RollOut(KeyValueCluster store, Timeouts timeouts, params NodeId[] nodes)
     {
         foreach (var node in nodes)

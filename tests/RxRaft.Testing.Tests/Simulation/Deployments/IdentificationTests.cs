@@ -96,6 +96,49 @@ public sealed class IdentificationTests
     }
 
     [Fact]
+    public void Restore_that_only_the_leader_can_detect_outlives_that_leader()
+    {
+        using var store = StartWithValue(nodes: 3);
+        var (leader, behind) = (store.Leader, store.Follower);
+        store.Cluster.Crash(behind);
+        var (node, backup) = (store.Follower, store.Cluster.BackUpStorage(store.Follower));
+        store.WaitFor(store.Put(leader, "key", "latest"));
+
+        store.Redeploy(node, backup);
+        store.RunForMilliseconds(1_000);
+        store.Cluster.Crash(leader);
+        store.Redeploy(behind);
+        store.RunForMilliseconds(3_000);
+
+        Assert.Empty(store.Cluster.Leaders);
+    }
+
+    [Fact]
+    public void Operator_can_trust_restored_storage_only_while_there_is_no_leader()
+    {
+        using var store = StartWithValue(nodes: 3);
+        foreach (var node in Seq(S1, S2)) store.Redeploy(node, BackUpAndRestart(store, node));
+        store.RunForMilliseconds(2_000);
+        Assert.Empty(store.Cluster.Leaders);
+
+        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[S1].TrustStorageAsync()));
+
+        Assert.Equal("value", store.ReadValue(S1));
+        Assert.IsType<RequestOutcome.Rejected>(store.WaitFor(store[S2].TrustStorageAsync()));
+    }
+
+    [Fact]
+    public void Node_does_not_start_on_storage_that_drops_its_metadata()
+    {
+        using var store = StartWithValue(nodes: 1);
+        var state = store.Cluster.GetDurableState(S1) with { Metadata = null };
+
+        var failure = Assert.Throws<InvariantViolationException>(() => store.Redeploy(S1, new(state, default)));
+
+        Assert.Contains("keeps the Metadata", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Each_peer_reports_a_rejected_node_once()
     {
         using var store = StartWithValue(nodes: 3);

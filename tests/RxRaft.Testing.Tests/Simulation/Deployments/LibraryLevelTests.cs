@@ -45,6 +45,45 @@ public sealed class LibraryLevelTests
     }
 
     [Fact]
+    public void Level_is_not_raised_while_a_voter_runs_without_its_disk()
+    {
+        using var store = StartAndUpgrade(S1, S2);
+        store.WaitFor(store[store.Leader].TransferLeadershipAsync(S1));
+        store.RunForMilliseconds(100);
+        store.Cluster.Upgrade(S3);
+
+        store.Redeploy(S3, StorageBackup.Blank);
+        store.RunForMilliseconds(1_000);
+
+        Assert.Equal(1, store.Configuration.Metadata.LibraryLevel);
+    }
+
+    [Fact]
+    public void Member_that_returns_to_the_old_version_no_longer_counts_as_upgraded()
+    {
+        using var store = StartAndUpgrade(S1, S2);
+        var state = store.Cluster.GetState(S1);
+        var withoutSender = new RaftMessage.PreVote(state.CurrentTerm, new(1), LogPosition.Zero);
+
+        var after = Raft.Step(state, new Input.Receive(S2, withoutSender) { At = state.Now }).State;
+
+        Assert.Equal((true, false), (state.Identity!.Stored.Peers.ContainsKey(S2), after.Identity!.Stored.Peers.ContainsKey(S2)));
+    }
+
+    [Fact]
+    public void Upgraded_cluster_rejects_an_unknown_directory_of_the_old_version()
+    {
+        using var store = StartAndUpgrade(S1, S2, S3);
+        var (node, foreign) = (store.Follower, PersistentStates.Create(currentTerm: 1, votedFor: None, entryTerms: 1));
+
+        store.Redeploy(node, new(foreign, default));
+        store.RunForMilliseconds(2_000);
+
+        Assert.Contains("another cluster", store.GetAlarm(node), StringComparison.Ordinal);
+        Assert.Equal(foreign.Log, store.Cluster.GetState(node).Log);
+    }
+
+    [Fact]
     public void Node_does_not_start_with_a_log_of_a_higher_level()
     {
         var configuration = ClusterConfiguration.Of(1) with { Metadata = ClusterMetadata.Empty with { LibraryLevel = 3 } };

@@ -1,0 +1,50 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Takes the vote away from storage that has gone back in time, and gives it back at the request of an operator.</summary>
+/// <remarks>
+/// §3.8. A restored or copied directory has the right disk id, but may lack votes and entries. When a peer proves that, the node draws a
+/// new disk id. So the knowledge outlives restarts and leaders, and <see cref="Identification"/> treats the disk like a wiped one.
+/// </remarks>
+internal static class RestoredStorage
+{
+    /// <summary>More starts than any other copy of a disk can have had.</summary>
+    private const ulong StartsAhead = 1_000_000;
+
+    /// <summary>Tells the followers that have lost acknowledged entries. Called with each heartbeat.</summary>
+    public static Transition NotifyExcludedFollowers(NodeState state) =>
+        state is { Identity: { } identity, Role: Role.Leader leader, Configuration.Metadata.IsEmpty: false }
+            ? leader.Followers.Fold(state.ToTransition(), (transition, follower, progress) =>
+                progress is FollowerProgress.Excluded && identity.Stored.Peers.Find(follower).Case is NodeInfo info
+                    ? transition.Send(follower, new RaftMessage.SenderRejected(state.CurrentTerm, SenderRejectionCause.LostEntries, info))
+                    : transition)
+            : state.ToTransition();
+
+    /// <summary>Whether a rejection shows that this node's storage has gone back in time, and is not only about a late message.</summary>
+    public static bool IsProvedBy(RaftMessage.SenderRejected rejection, NodeInfo own) => own.IsSupersededBy(rejection.Subject)
+        || (rejection.Cause is SenderRejectionCause.LostEntries && own.Disk == rejection.Subject.Disk
+            && own.StartCount == rejection.Subject.StartCount);
+
+    /// <summary>Gives up the node's disk id, and with it any campaign or leadership.</summary>
+    public static Transition ReplaceDiskId(NodeState state, NodeInfo own)
+    {
+        var replaced = state.WithInfo(own with { Disk = new(Randomness.Combine(own.Disk.Value, own.StartId, own.StartCount)) })
+            .WithDiscovery(state.Identity!.Discovery with { Deadline = state.Now });
+        return state.Role is Role.Leader leader
+            ? LeaderLifecycle.StepDown(replaced, leader, new StepDownCause.Removed())
+            : (replaced with { Role = new Role.Follower(state.LeaderId) }).ToTransition();
+    }
+
+    /// <summary>Takes the disk id of the voter again, because too many nodes have given theirs up to leave a quorum.</summary>
+    public static Transition OnTrustStorage(NodeState state, RequestId request)
+    {
+        if (state.IsVoter) return state.Answer(request, new RequestOutcome.Done());
+        if (state.Identity is not { Info: var own } || state.Configuration.Metadata.Disks.Find(state.Self).Case is not DiskId disk)
+            return state.Answer(request, new RequestOutcome.Rejected($"the storage of {state.Self} is not that of a voter"));
+        if (state.LeaderId.Case is NodeId leader)
+            return state.Answer(request, new RequestOutcome.Rejected(
+                $"{leader} is leader, so there is a safe way: remove {state.Self} and add it again"));
+
+        return state.WithInfo(own with { Disk = disk, StartCount = own.StartCount + StartsAhead })
+            .Answer(request, new RequestOutcome.Done());
+    }
+}
