@@ -47,6 +47,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
 
         var configuration = cluster.GetState(leader).Configuration;
         if (!loss.IsRemoved) RemoveMember(loss, cluster[leader]);
+        else if (!configuration.IsVoter(loss.Node) && HasLogFromBeforeUpgrade(loss.Node, configuration)) WipeAgain(loss.Node);
         else if (!configuration.IsVoter(loss.Node)) cluster[leader].AddMemberAsync(loss.Node);
         else if (configuration is ClusterConfiguration.Simple) currentLoss = None;
     }
@@ -65,6 +66,17 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
                 cluster.GetDurableState(other).Metadata?.Peers.Find(node).Exists(old.Info.IsSupersededBy) is true)
             ? backup
             : None;
+    }
+
+    /// <summary>A node that was no member when the library level was raised can return only with blank storage.</summary>
+    private bool HasLogFromBeforeUpgrade(NodeId node, ClusterConfiguration current) => !current.Metadata.IsEmpty
+        && cluster.GetState(node) is { IsBlank: false, Identity.Info.Cluster: var identity } && identity == ClusterIdentity.None;
+
+    private void WipeAgain(NodeId node)
+    {
+        if (cluster.IsRunning(node)) cluster.Crash(node);
+        cluster.WipeStorage(node);
+        cluster.Restart(node);
     }
 
     private static void RemoveMember(StorageLoss loss, RaftNode leader) =>
