@@ -119,7 +119,8 @@ public abstract record Effect
 
     /// <summary>
     /// Takes a snapshot of the state machine, as it is when the effect reaches the head of the state machine's queue,
-    /// and stores it without blocking that queue. Completes with <see cref="Input.SnapshotTaken"/>.
+    /// and stores it without blocking that queue. Completes with <see cref="Input.SnapshotTaken"/> or
+    /// <see cref="Input.SnapshotFailed"/>.
     /// </summary>
     /// <param name="LastIncluded">Position of the last applied entry.</param>
     /// <param name="Configuration">The configuration in force at that position.</param>

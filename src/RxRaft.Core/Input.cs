@@ -67,4 +67,8 @@ public abstract record Input
     /// <summary>The snapshot that an <see cref="Effect.TakeSnapshot"/> has requested is durable.</summary>
     /// <remarks>The previous snapshot stays in use until an <see cref="Effect.Persist"/> replaces it.</remarks>
     public sealed record SnapshotTaken(Snapshot Snapshot) : Input;
+
+    /// <summary>The snapshot that an <see cref="Effect.TakeSnapshot"/> has requested was discarded. The storage is still usable.</summary>
+    /// <param name="Problem">The cause, for the alarm: a full disk, for example.</param>
+    public sealed record SnapshotFailed(string Problem) : Input;
 }

@@ -52,6 +52,7 @@ public static class Raft
 
             var now = input.At == state.Now ? state : state with { Now = input.At };
             var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state).Then(Identification.AfterStep, state);
+            if (Compaction.MayRetry(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }
@@ -90,6 +91,7 @@ public static class Raft
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.Applied(var index) => Compaction.OnApplied(state, index),
         Input.SnapshotTaken(var snapshot) => Compaction.OnSnapshotTaken(state, snapshot),
+        Input.SnapshotFailed(var problem) => Compaction.OnSnapshotFailed(state, problem),
         _ => throw Unreachable.Case(input),
     };
 

@@ -7,6 +7,9 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class Compaction
 {
+    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
+
     /// <summary>Records how far the state machine has applied the log, and takes a snapshot if one is due.</summary>
     public static Transition OnApplied(NodeState state, LogIndex index)
     {
@@ -20,9 +23,29 @@ internal static class Compaction
     /// Removes the entries that a new snapshot replaces, except for some that slightly slower followers may still need.
     /// </summary>
     /// <remarks>Ignores the snapshot if the node has installed a newer one from the leader meanwhile.</remarks>
-    public static Transition OnSnapshotTaken(NodeState state, Snapshot snapshot)
+    public static Transition OnSnapshotTaken(NodeState state, Snapshot snapshot) =>
+        state.ClearAlarm(AlarmKind.SnapshotFailed).Then(CompactLog, snapshot);
+
+    /// <summary>Keeps the log and raises an alarm. The delay before the next attempt doubles with each failure.</summary>
+    public static Transition OnSnapshotFailed(NodeState state, string problem)
     {
-        var idle = state with { Compaction = state.Compaction with { SnapshotInProgress = None } };
+        var delay = state.Compaction.Retry.Match(
+            retry => 2 * retry.Delay < MaxRetryDelay ? 2 * retry.Delay : MaxRetryDelay, () => MinRetryDelay);
+        return (state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = (state.Now + delay, delay) } })
+            .RaiseAlarm(AlarmKind.SnapshotFailed, $"A snapshot was discarded, and the log grows until one succeeds: {problem}");
+    }
+
+    /// <summary>Whether a snapshot has failed, and this step may start the next one.</summary>
+    /// <remarks>
+    /// The retry must not wait for applied entries: a node with a full disk gets none. It needs no deadline of its own, because every
+    /// node takes a step at least once in an election timeout. Early ticks must have no effect.
+    /// </remarks>
+    public static bool MayRetry(NodeState state, Input input) =>
+        state.Compaction.Retry.IsSome && (input is not Input.Tick || state.Now >= state.NextDeadline);
+
+    private static Transition CompactLog(NodeState state, Snapshot snapshot)
+    {
+        var idle = state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = None } };
         if (snapshot.LastIncluded.Index <= state.Snapshot.LastIncluded.Index)
             return idle.WithReason(
                 new Reason.SnapshotIgnored(state.Self, snapshot.LastIncluded, state.Snapshot.LastIncluded.Index));
@@ -40,7 +63,8 @@ internal static class Compaction
             .Then(SnapshotInstallation.OnLogCompacted);
     }
 
-    private static Transition TakeSnapshotIfDue(NodeState state)
+    /// <summary>Starts a snapshot if the policy requires one, or if it is time to retry a failed one.</summary>
+    public static Transition TakeSnapshotIfDue(NodeState state)
     {
         var (policy, compaction) = (state.Settings.Snapshots, state.Compaction);
         if (compaction.SnapshotInProgress.IsSome) return state.ToTransition();
@@ -49,7 +73,10 @@ internal static class Compaction
 
         var entries = (long)(state.LastApplied.Value - state.Snapshot.LastIncluded.Index.Value);
         var bytes = state.AppliedSize - compaction.SizeAtSnapshot;
-        if (entries < policy.Entries && bytes < policy.Bytes) return state.ToTransition();
+        var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
+            ? state.Now >= retryAt
+            : entries >= policy.Entries || bytes >= policy.Bytes;
+        if (!isDue) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait while a follower installs the current
         // snapshot, but only until four times the usual amount has been applied.

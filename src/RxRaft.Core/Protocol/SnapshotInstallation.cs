@@ -197,7 +197,7 @@ internal static class SnapshotInstallation
             CommitIndex = snapshot.LastIncluded.Index,
             AppliedSize = appliedSize,
             DurableIndex = LogIndex.Min(log.LastIndex, LogIndex.Max(state.DurableIndex, snapshot.LastIncluded.Index)),
-            Compaction = new CompactionState(state.Compaction.SnapshotInProgress, appliedSize, Incoming: None),
+            Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None },
         })
         .WithReason(new Reason.SnapshotInstalled(leader, snapshot.LastIncluded, snapshot.Size))
         .Then(AbandonForwardedProposals)

@@ -11,6 +11,9 @@ public enum AlarmKind
 {
     /// <summary>Another node rejects this one, because of the cluster or the disk that its storage belongs to.</summary>
     IdentityRejected = 0,
+
+    /// <summary>The latest snapshot could not be stored, or not be read back. The log grows until a snapshot succeeds.</summary>
+    SnapshotFailed = 1,
 }
 
 /// <summary>Raises and clears the alarms of a node.</summary>

@@ -11,6 +11,9 @@ public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, lon
 {
     /// <summary>No snapshot is being taken or received.</summary>
     public static readonly CompactionState Idle = new(None, 0, None);
+
+    /// <summary>After a failed snapshot: the earliest time of the next one, and the delay that led to this time.</summary>
+    public Option<(MonotonicTime At, TimeSpan Delay)> Retry { get; init; }
 }
 
 /// <summary>A snapshot that a follower is receiving from its leader.</summary>

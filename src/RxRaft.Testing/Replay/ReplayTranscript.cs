@@ -39,6 +39,7 @@ public static class ReplayTranscript
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.Applied(var index) => $"{self}  applied through {index}",
+        Input.SnapshotFailed(var problem) => $"{self}  snapshot failed: {problem}",
         Input.SnapshotTaken(var snapshot) =>
             TextFormat.Invariant($"{self}  snapshot through {snapshot.LastIncluded} is durable, {snapshot.Size} bytes"),
         _ => throw Unreachable.Case(input),

@@ -127,6 +127,7 @@ public sealed class RunRecorder
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),
+            Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),

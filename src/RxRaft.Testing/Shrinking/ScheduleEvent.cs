@@ -57,6 +57,10 @@ public abstract record ScheduleEvent
     /// <param name="Size">Size of the snapshot in bytes.</param>
     public sealed record SnapshotCompletion(int Number, TimeSpan At, NodeId Node, long Size) : ScheduleEvent(Number, At, Node);
 
+    /// <summary>The oldest snapshot that the state machine has been requested to take is discarded.</summary>
+    /// <param name="Problem">The cause.</param>
+    public sealed record SnapshotFailure(int Number, TimeSpan At, NodeId Node, string Problem) : ScheduleEvent(Number, At, Node);
+
     /// <summary>The node receives a client request: a command, a read, a membership change or a leadership transfer.</summary>
     public sealed record ClientRequest(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);
 }

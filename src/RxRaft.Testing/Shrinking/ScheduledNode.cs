@@ -61,6 +61,8 @@ internal sealed class ScheduledNode(
             ScheduleEvent.WriteCompletion => CompleteWrite(),
             ScheduleEvent.ApplyCompletion => pendingApplies.TryDequeue(out var index) && ProcessInput(new Input.Applied(index)),
             ScheduleEvent.SnapshotCompletion completion => CompleteSnapshot(completion.Size),
+            ScheduleEvent.SnapshotFailure failure =>
+                pendingSnapshots.TryDequeue(out _) && ProcessInput(new Input.SnapshotFailed(failure.Problem)),
             ScheduleEvent.ClientRequest request => ProcessInput(request.Input),
             _ => throw Unreachable.Case(scheduleEvent),
         };

@@ -35,8 +35,9 @@ internal sealed class StepReader
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
             Kind.Applied => new Input.Applied(new(step.Index)),
             Kind.SnapshotTaken => new Input.SnapshotTaken(TreeCodec.Read<Snapshot>(step.Value ?? new())),
+            Kind.SnapshotFailed => new Input.SnapshotFailed(TreeCodec.Read<string>(step.Value ?? new())),
             _ => throw new InvalidFrameException(
-                $"an input of kind {(int)step.Kind}; the highest known kind is {(int)Kind.SnapshotTaken}"),
+                $"an input of kind {(int)step.Kind}; the highest known kind is {(int)Enum.GetValues<Kind>()[^1]}"),
         };
         return input with { At = new(TimeSpan.FromTicks(step.Time)) };
     }

@@ -39,6 +39,7 @@ internal sealed class StepWriter
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
         Input.Applied(var index) => new() { Kind = Kind.Applied, Index = index.Value },
         Input.SnapshotTaken(var snapshot) => SetValue(new() { Kind = Kind.SnapshotTaken }, TreeCodec.Write(snapshot)),
+        Input.SnapshotFailed(var problem) => SetValue(new() { Kind = Kind.SnapshotFailed }, TreeCodec.Write(problem)),
         _ => throw Unreachable.Case(input),
     };
 

@@ -4,6 +4,6 @@ namespace RxRaft;
 internal interface IStateMachineWorker
 {
     /// <summary>Processes work items in order.</summary>
-    /// <returns><see cref="Input.Applied"/> and <see cref="Input.SnapshotTaken"/>; fails when the state machine fails.</returns>
+    /// <returns>The results, such as <see cref="Input.Applied"/>; fails when the state machine fails.</returns>
     IObservable<Input> Run(IObservable<StateMachineWorkItem> work);
 }

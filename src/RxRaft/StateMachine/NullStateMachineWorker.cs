@@ -14,7 +14,7 @@ internal sealed class NullStateMachineWorker(IStorage storage) : IStateMachineWo
         StateMachineWorkItem.Apply(var entries) => Observable.Return(new Input.Applied(entries[^1].Index)),
         StateMachineWorkItem.Restore(var snapshot, _) => Observable.Return(new Input.Applied(snapshot.LastIncluded.Index)),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) =>
-            storage.SaveSnapshot(last, configuration, _ => { }).FirstAsync().Select(snapshot => new Input.SnapshotTaken(snapshot)),
+            Observable.Defer(() => storage.SaveSnapshot(last, configuration, _ => { })).ToInput(),
         StateMachineWorkItem.Read => Observable.Empty<Input>(),         // a node without a state machine offers no reads
         _ => throw Unreachable.Case(workItem),
     };

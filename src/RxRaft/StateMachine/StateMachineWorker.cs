@@ -116,10 +116,10 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
             throw new InvariantViolationException($"the snapshot at {last} has the state at {state.LastApplied}");
 
         var save = Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => WriteSnapshot(state, last, writer)));
-        return RunInBackground(save).FirstAsync().Select(snapshot => snapshot.Size <= System.Array.MaxLength
-            ? new Input.SnapshotTaken(snapshot)
+        return RunInBackground(save).Select(snapshot => snapshot.Size <= System.Array.MaxLength
+            ? snapshot
             : throw CreateException($"wrote a snapshot at {last} that is too large to be read back", new InvalidOperationException(
-                TextFormat.Invariant($"It has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}"))));
+                TextFormat.Invariant($"It has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}")))).ToInput();
     }
 
     /// <summary>Starts work on the snapshot scheduler.</summary>
@@ -139,7 +139,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         {
             ReplicatedStateFormat.Write(stateMachine, state, writer);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (!SnapshotResults.IsRecoverable(failure))
         {
             throw CreateException($"cannot write its snapshot at {last}", failure);
         }

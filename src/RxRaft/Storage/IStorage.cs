@@ -23,6 +23,8 @@ namespace RxRaft.Storage;
 /// <para>
 /// <b>Failures:</b> an error, an exception, or a write that completes without a value halts the node. Nothing is retried.
 /// After a failed write the storage cannot know what is durable. It must not confirm any later write until it is reopened.
+/// The only exception is a <see cref="SaveSnapshot"/> that fails with an <see cref="System.IO.IOException"/>: it means that the
+/// snapshot was discarded and the storage is still usable. The node raises an alarm and tries again later.
 /// </para>
 /// <para>
 /// <b>Shutdown:</b> a node that stops unsubscribes from running operations. These may still become durable or not. But each

@@ -272,6 +272,36 @@ public class CompactionTests
         Assert.Equal(2 * Logs.Entry(1, 9).Size, after.Backlog);
     }
 
+    [Fact]
+    public void Failed_snapshot_keeps_the_log_and_raises_an_alarm_until_one_succeeds()
+    {
+        var takingSnapshot = CreateFollower(commit: 4).Applied().State;
+
+        var failed = takingSnapshot.Process(new Input.SnapshotFailed("no space")).State;
+
+        Assert.Same(takingSnapshot.Log, failed.Log);
+        Assert.EndsWith(": no space", Assert.Single(failed.Alarms).Message, StringComparison.Ordinal);
+        Assert.Empty(failed.SnapshotTaken().State.Alarms);
+        Assert.True(failed.SnapshotTaken().State.Compaction.Retry.IsNone);
+    }
+
+    [Fact]
+    public void Failed_snapshot_is_retried_without_new_entries_after_a_doubling_delay()
+    {
+        var follower = CreateFollower(commit: 4, Given.Settings with { Snapshots = new() { Bytes = 1 } }).Applied().State;
+        var heartbeat = Messages.Heartbeat(3, At(1, 10), commit: 4);
+
+        foreach (var seconds in new[] { 1, 2, 4, 8, 16, 32, 60, 60 })
+        {
+            var early = follower.Process(new Input.SnapshotFailed("no space")).State.Receive(S2, heartbeat, 1000 * seconds - 1);
+            var due = early.State.Receive(S2, heartbeat);
+
+            Assert.Empty(early.Effects.OfType<Effect.TakeSnapshot>());
+            Assert.Single(due.Effects.OfType<Effect.TakeSnapshot>());
+            follower = due.State;
+        }
+    }
+
     /// <summary>A follower with ten entries, some of them committed and none applied.</summary>
     private static NodeState CreateFollower(ulong commit, ProtocolSettings? settings = null) =>
         (Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Settings = settings ?? EveryFourEntries })

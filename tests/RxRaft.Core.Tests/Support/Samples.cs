@@ -53,6 +53,7 @@ internal static class Samples
         new Input.TransferLeadership(Request(4), S2) { At = node.Now },
         new Input.Applied(node.CommitIndex) { At = node.Now },
         new Input.SnapshotTaken(Snapshot) { At = node.Now },
+        new Input.SnapshotFailed("no space") { At = node.Now },
     ];
 
     public static readonly MembershipChange[] MembershipChanges =

@@ -85,6 +85,25 @@ public sealed class StateMachineWorkerTests
         Assert.True(storage.IsCancelled);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Snapshot_that_does_not_fit_on_the_disk_fails_without_halting_the_node(bool hasStateMachine)
+    {
+        IStateMachineWorker worker = hasStateMachine
+            ? new StateMachineWorker<Arr<string>, string, int>(
+                ListStateMachine.Instance, new FullStorage(), requests, new(default),
+                ImmediateScheduler.Instance, ImmediateScheduler.Instance)
+            : new NullStateMachineWorker(new FullStorage());
+        var inputs = new List<Input>();
+        using var subscription = worker.Run(workItems).Subscribe(inputs.Add);
+
+        workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
+        workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession)));
+
+        Assert.Equal([new Input.SnapshotFailed("no space"), new Input.Applied(new(1))], inputs);
+    }
+
     private static IEnumerable<LogEntry> OpenSession =>
         [new LogEntry(new(new Term(1), new LogIndex(1)), new Payload.OpenSession(new(SessionId.None, 1), MaxSessions: 4))];
 
@@ -137,5 +156,14 @@ public sealed class StateMachineWorkerTests
         public override IObservable<Snapshot> SaveSnapshot(
             LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
             Observable.Return(new Snapshot(last, configuration, 3_000_000_000));
+    }
+
+    private sealed class FullStorage : TestStorage
+    {
+        public override IObservable<Unit> Persist(Effect.Persist change) => Observable.Return(default(Unit));
+
+        public override IObservable<Snapshot> SaveSnapshot(
+            LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
+            throw new System.IO.IOException("no space");
     }
 }

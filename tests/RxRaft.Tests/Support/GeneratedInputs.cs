@@ -36,6 +36,7 @@ internal static class GeneratedInputs
         GeneratedMessages.Request.Select(request => (Input)new Input.TrustStorage(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
+        Gen.String[Gen.Char.AlphaNumeric, 0, 20].Select(problem => (Input)new Input.SnapshotFailed(problem)),
         Snapshot.Select(snapshot => (Input)new Input.SnapshotTaken(snapshot)));
 
     /// <summary>Any input, with any time.</summary>

@@ -36,6 +36,7 @@ internal static class JournalNames
     {
         [(typeof(ClusterConfiguration), nameof(ClusterConfiguration.Metadata))] = ClusterMetadata.Empty,
         [(typeof(NodeState), nameof(NodeState.Identity))] = null,
+        [(typeof(CompactionState), nameof(CompactionState.Retry))] = CompactionState.Idle.Retry,
         [(typeof(NodeState), nameof(NodeState.Alarms))] = Seq<Alarm>(),
     };
 
@@ -217,7 +218,8 @@ internal static class JournalNames
         [typeof(CompactionState)] = new("CompactionState",
             (nameof(CompactionState.SnapshotInProgress), "Taking"),
             (nameof(CompactionState.SizeAtSnapshot), "SizeAtSnapshot"),
-            (nameof(CompactionState.Incoming), "Incoming")),
+            (nameof(CompactionState.Incoming), "Incoming"),
+            (nameof(CompactionState.Retry), "Retry")),
         [typeof(IncomingSnapshot)] = new("Incoming",
             (nameof(IncomingSnapshot.Snapshot), "Snapshot"),
             (nameof(IncomingSnapshot.ReceivedBytes), "Received")),
