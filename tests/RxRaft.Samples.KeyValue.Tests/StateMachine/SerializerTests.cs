@@ -29,6 +29,15 @@ public sealed class SerializerTests
     }, iter: 200);
 
     [Fact]
+    public void Snapshots_of_stores_pass_the_comparison_by_value() => Generators.Stores.Sample(store =>
+    {
+        var copy = StateMachine.StateSerializer.Deserialize(StateMachine.StateSerializer.SerializeToArray(store));
+
+        Assert.Null(ValueDifference.Find(store, copy, "store"));
+        Assert.NotNull(ValueDifference.Find(store.Put(K, new(V, None)), copy.Put(K, new(Bytes.Empty, None)), "store"));
+    }, iter: 100);
+
+    [Fact]
     public void Equal_stores_have_equal_bytes_whatever_the_order_of_changes()
     {
         var (ascending, descending) = (Store.Empty, Store.Empty);

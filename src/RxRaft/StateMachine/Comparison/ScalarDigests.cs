@@ -1,0 +1,48 @@
+using System.Collections;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+using System.Runtime.CompilerServices;
+
+namespace RxRaft;
+
+/// <summary>The digests of values without parts. Equal values have the same digest, however they are stored.</summary>
+internal static class ScalarDigests
+{
+    private static readonly Dictionary<Type, Func<object, ulong>> ByType = new()
+    {
+        [typeof(string)] = value => StableHash.Compute((string)value),
+        [typeof(byte[])] = value => StableHash.Compute((byte[])value),
+        [typeof(Memory<byte>)] = value => StableHash.Compute(((Memory<byte>)value).Span),
+        [typeof(ReadOnlyMemory<byte>)] = value => StableHash.Compute(((ReadOnlyMemory<byte>)value).Span),
+        [typeof(float)] = value => GetBits((float)value),
+        [typeof(double)] = value => GetBits((double)value),
+        [typeof(decimal)] = value => StableHash.Compute(((decimal)value).ToString("G29", CultureInfo.InvariantCulture)),
+        [typeof(nint)] = value => (ulong)(nint)value,
+        [typeof(nuint)] = value => (nuint)value,
+        [typeof(Guid)] = value => StableHash.Compute(((Guid)value).ToByteArray()),
+        [typeof(DateTimeOffset)] = value => (ulong)((DateTimeOffset)value).UtcTicks,
+        [typeof(TimeZoneInfo)] = value => StableHash.Compute(((TimeZoneInfo)value).Id),
+
+        // Nodes may be in different time zones.
+        [typeof(DateTime)] = value =>
+            (ulong)(value is DateTime { Kind: DateTimeKind.Local } local ? local.ToUniversalTime() : (DateTime)value).Ticks,
+    };
+
+    /// <summary>Returns the digest function of a type; null if its values have parts.</summary>
+    public static Func<object, ulong>? Find(Type type)
+    {
+        if (ByType.TryGetValue(type, out var digest)) return digest;
+        if (Type.GetTypeCode(type) == TypeCode.UInt64) return value => ((IConvertible)value).ToUInt64(null);
+        if (type.IsPrimitive || type.IsEnum) return value => (ulong)((IConvertible)value).ToInt64(null);
+
+        // Classes of .NET, such as Uri and IPAddress, fill private caches when they are used.
+        Type[] composites = [typeof(IEnumerable), typeof(ITuple), typeof(System.Text.Json.Nodes.JsonNode)];
+        return type.IsClass && ValueShape.IsInNamespace(type, nameof(System)) && !composites.Any(type.IsAssignableTo)
+            ? value => StableHash.Compute(Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
+            : null;
+    }
+
+    private static ulong GetBits(double number) =>
+        number == 0 ? 0 : double.IsNaN(number) ? ulong.MaxValue : BitConverter.DoubleToUInt64Bits(number);
+}

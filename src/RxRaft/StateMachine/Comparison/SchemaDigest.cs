@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Linq;
+using System.Reflection;
+
+namespace RxRaft;
+
+/// <summary>Computes a digest of the declarations of a type and of all types that it can contain. Thread-safe.</summary>
+/// <remarks>
+/// A version of an application that adds or renames a member has other value digests for the same data. It has another schema
+/// digest, too, so that nodes do not compare them during a rolling upgrade.
+/// </remarks>
+internal static class SchemaDigest
+{
+    /// <summary>The version of the rules of <see cref="ValueDigest"/>.</summary>
+    private const ulong Version = 1;
+
+    /// <summary>A generic type can contain ever larger instances of itself.</summary>
+    private const int MaxLevels = 24;
+
+    private static readonly ConcurrentDictionary<Type, ulong> Digests = new();
+
+    public static ulong Compute(Type type) => Digests.GetOrAdd(type, static root =>
+    {
+        var types = new System.Collections.Generic.HashSet<Type> { root };
+        Type[] added = [root];
+        for (var level = 0; level < MaxLevels; level++) added = [.. added.SelectMany(GetContainedTypes).Where(types.Add)];
+        return types.Select(ComputeForDeclaration).Order().Aggregate(Version, StableHash.Add);
+    });
+
+    private static ulong ComputeForDeclaration(Type type) => StableHash.Compute(type.Name + string.Concat(type.IsEnum
+        ? Enum.GetValues(type).Cast<Enum>().Select(value => $" {value}={value:D}")
+        : ValueShape.For(type).Members.Select(member => $" {member.Name}:{member.Type.Name}")));
+
+    private static IEnumerable<Type> GetContainedTypes(Type type) =>
+        type.IsArray ? [type.GetElementType()!]
+        : ValueShape.IsLibraryType(type) ? type.GenericTypeArguments
+        : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(type.GenericTypeArguments)
+            .Concat(type.IsSealed ? [] : GetTypes(type.Assembly).Where(other => !other.IsGenericType && other.IsAssignableTo(type)));
+
+    private static IEnumerable<Type> GetTypes(Assembly assembly)
+    {
+        try
+        {
+            return assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException failure)
+        {
+            return failure.Types.OfType<Type>();                        // a state cannot contain the others
+        }
+    }
+}

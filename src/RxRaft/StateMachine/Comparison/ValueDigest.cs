@@ -1,0 +1,119 @@
+using System.Collections;
+using System.Collections.Generic;
+using System.Runtime.CompilerServices;
+
+namespace RxRaft;
+
+/// <summary>Computes a digest of any object by value. It does not depend on the process, or on a serializer.</summary>
+/// <remarks>Uses a stack of its own, because a linked list can be deeper than the stack of a thread.</remarks>
+internal sealed class ValueDigest
+{
+    /// <summary>A cyclic value is an infinite tree. Its digest covers this many levels.</summary>
+    private const int CyclicDepth = 32;
+
+    /// <summary>A deeper value counts as cyclic: lazy properties can create new objects without end.</summary>
+    private const int MaxDepth = 1 << 22;
+
+    /// <summary>The digests of objects with more parts are cached, so that shared objects do not take exponential time.</summary>
+    private const int MinCachedParts = 256;
+
+    private const ulong NullDigest = 0x6E756C6C_9E3779B9;
+
+    private readonly bool isCyclic;
+    private readonly Dictionary<CacheKey, ulong> cache = [];
+    private readonly System.Collections.Generic.HashSet<object> deepAncestors = new(ReferenceEqualityComparer.Instance);
+    private Frame[] frames = new Frame[4];
+    private int depth;
+    private long partCount;
+
+    private ValueDigest(bool isCyclic) => this.isCyclic = isCyclic;
+
+    public static ulong Compute(object? value) =>
+        new ValueDigest(isCyclic: false).Traverse(value) ?? new ValueDigest(isCyclic: true).Traverse(value)!.Value;
+
+    /// <returns>Null if the value turns out to be cyclic.</returns>
+    private ulong? Traverse(object? root)
+    {
+        var digest = Enter(root);
+        while (depth > 0)
+        {
+            ref var frame = ref frames[depth - 1];
+            if (digest is { } completedPart) frame.Add(completedPart);
+            else if (depth > CyclicDepth && (depth > MaxDepth || !deepAncestors.Add(frame.Value))) return null;
+
+            digest = frame.TryGetNextPart(out var part) ? Enter(part) : Leave();
+        }
+
+        return digest;
+    }
+
+    /// <summary>Returns the digest of a value if it is known at once. Otherwise pushes a frame for its parts.</summary>
+    private ulong? Enter(object? value)
+    {
+        partCount++;
+        if (value is null) return NullDigest;
+
+        var shape = ValueShape.For(value.GetType());
+        if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
+        if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
+        if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached)) return cached;
+
+        if (depth == frames.Length) System.Array.Resize(ref frames, 2 * depth);
+        frames[depth++] = new(value, shape, partCount);
+        return null;
+    }
+
+    private ulong Leave()
+    {
+        ref var frame = ref frames[--depth];
+        var digest = frame.Complete();
+        if (depth >= CyclicDepth) deepAncestors.Remove(frame.Value);
+        if (partCount - frame.FirstPart > MinCachedParts && frame.Value is not ValueType) cache[GetKey(frame.Value)] = digest;
+        return digest;
+    }
+
+    private CacheKey GetKey(object value) => new(value, isCyclic ? depth : 0);
+
+    private readonly record struct CacheKey(object Value, int Depth)
+    {
+        public bool Equals(CacheKey other) => ReferenceEquals(Value, other.Value) && Depth == other.Depth;
+
+        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Value) + Depth;
+    }
+
+    /// <summary>A value whose parts are being visited.</summary>
+    private struct Frame(object value, ValueShape shape, long firstPart)
+    {
+        private IEnumerator? items;
+        private int nextMember;
+        private ulong digest;
+
+        public readonly object Value => value;
+
+        public readonly long FirstPart => firstPart;
+
+        public bool TryGetNextPart(out object? part)
+        {
+            if (nextMember < shape.Members.Length)
+            {
+                part = shape.Members[nextMember++].Read(value);
+                return true;
+            }
+
+            items ??= shape.GetItems?.Invoke(value).GetEnumerator();
+            var hasItem = items is not null && items.MoveNext();
+            part = hasItem ? items!.Current : null;
+            return hasItem;
+        }
+
+        // A sum does not depend on the order.
+        public void Add(ulong part) =>
+            digest = items is null || shape.IsOrdered ? StableHash.Add(digest, part) : digest + StableHash.Add(2, part);
+
+        public readonly ulong Complete()
+        {
+            (items as IDisposable)?.Dispose();
+            return StableHash.Add(digest, shape.TypeDigest);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
+
+namespace RxRaft;
+
+/// <summary>A field that holds data of an object.</summary>
+/// <param name="Name">Its name in the source code; that of its property if it has one.</param>
+/// <param name="Field">The field.</param>
+/// <param name="Property">The property that exposes the field, judged by its name; null if there is none.</param>
+internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Property)
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary>Whether the compiler has generated the field for a property.</summary>
+    public bool IsAutoProperty => Field.Name.EndsWith("k__BackingField", StringComparison.Ordinal);
+
+    /// <summary>Whether the field can change after construction although it has no setter. In an immutable type, that is a cache.</summary>
+    public bool MayBeCache => Field is { IsInitOnly: false, IsPrivate: true } && Property?.SetMethod is null;
+
+    /// <summary>Returns the data of a type and its base types, ordered by name, without what is marked as not serialized.</summary>
+    public static DataMember[] FindAll(Type type)
+    {
+        var members = new List<DataMember>();
+        for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
+            members.AddRange(declaring.GetFields(Declared).Select(Create).Where(member => member.HoldsData));
+        return [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Returns whether a name of a property or parameter refers to this member.</summary>
+    public bool HasName(string? name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    private bool HoldsData =>
+        !IsIgnored(Field) && (Property is null || !IsIgnored(Property))
+        && !Field.FieldType.IsAssignableTo(typeof(Delegate)) && !Field.FieldType.IsPointer
+        && !(Field.FieldType.IsGenericType && Field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>))
+        && !(Field.IsPrivate && Property is null && Name.EndsWith("HashCode", StringComparison.OrdinalIgnoreCase));   // per process
+
+    private static DataMember Create(FieldInfo field)
+    {
+        var name = field.Name.StartsWith('<') ? field.Name[1..field.Name.LastIndexOf('>')] : field.Name.Trim('_');
+        var property = field.DeclaringType!.GetProperties(Declared).FirstOrDefault(candidate =>
+            candidate.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && candidate.GetIndexParameters().Length == 0);
+        return new(property?.Name ?? name, field, property);
+    }
+
+    private static bool IsIgnored(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
+        || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
+}
