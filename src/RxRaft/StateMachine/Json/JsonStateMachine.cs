@@ -8,9 +8,9 @@ namespace RxRaft;
 /// <typeparam name="TResult">The results that clients get.</typeparam>
 /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
 /// <remarks>
-/// System.Text.Json cannot read back everything that it writes. Interfaces and abstract types need configuration, and members without a
-/// setter or constructor parameter come back empty. A command that cannot be read back is not proposed. But a state that cannot be written
-/// halts the node at its first snapshot. So test that states, commands and results are equal after a round trip.
+/// <see cref="SystemTextJsonSerializer{T}"/> supports tuples and the collections of LanguageExt. A node does not start if the declarations
+/// of the three types show that a member would be lost; the error names it. A command that cannot be read back is not proposed. A snapshot
+/// that is read back differently is discarded with an alarm. A state that cannot be written at all halts the node at its next snapshot.
 /// </remarks>
 public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializerOptions? options = null)
     : IStateMachine<TState, TCommand, TResult>
@@ -20,6 +20,9 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
 
     /// <inheritdoc/>
     public abstract (TState State, TResult Result) Apply(TState state, TCommand command);
+
+    /// <inheritdoc/>
+    public virtual object? GetComparedValue(TState state) => state;
 
     /// <inheritdoc/>
     public ISerializer<TState> StateSerializer { get; } = new SystemTextJsonSerializer<TState>(options);

@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RxRaft;
+
+/// <summary>Finds the members of a type that System.Text.Json would lose, by comparing its contracts with the fields.</summary>
+/// <remarks>
+/// Custom converters are trusted, and so are members that a constructor or setter may compute. Reading snapshots back covers those.
+/// </remarks>
+internal sealed class JsonContractCheck
+{
+    private const string OrIgnore = ", or mark it with [JsonIgnore] if it is computed from other members";
+    private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private static readonly Type[] Stacks =
+        [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
+
+    private readonly JsonSerializerOptions options;
+    private readonly System.Collections.Generic.HashSet<Type> visited = [];
+    private readonly List<string> problems = [];
+
+    private JsonContractCheck(JsonSerializerOptions options) => this.options = options;
+
+    /// <summary>Returns one text for each problem, with the path of the member and the remedy.</summary>
+    /// <param name="type">The type to check, with all types that it contains.</param>
+    /// <param name="options">The options of the serializer.</param>
+    /// <param name="path">The beginning of all paths, such as <c>state</c>.</param>
+    public static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions options, string path)
+    {
+        var check = new JsonContractCheck(options);
+        check.CheckType(type, path);
+        return check.problems;
+    }
+
+    private void CheckType(Type type, string path)
+    {
+        if (!visited.Add(type)) return;
+
+        try
+        {
+            var contract = options.GetTypeInfo(type);
+            var isBuiltIn = contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+            if (isBuiltIn && Nullable.GetUnderlyingType(type) is { } underlying) CheckType(underlying, path);
+            else if (contract.Kind == JsonTypeInfoKind.Object) CheckObject(contract, path);
+            else if (contract.Kind != JsonTypeInfoKind.None) CheckCollection(contract, path);
+            else if (LanguageExtConverters.Contains(contract.Converter))
+                foreach (var item in type.GetGenericArguments()) CheckType(item, $"{path}[]");
+        }
+        catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
+        {
+            problems.Add($"{path} cannot be read back: use another type, or add a JsonConverter ({failure.Message})");
+        }
+    }
+
+    private void CheckCollection(JsonTypeInfo contract, string path)
+    {
+        JsonSerializer.Deserialize(contract.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]", contract);
+        if (contract.Type.IsGenericType && Stacks.Contains(contract.Type.GetGenericTypeDefinition()))
+            problems.Add($"{path} is a stack, which is read back in reverse order: use a list");
+        if (contract.KeyType is { } key && options.GetTypeInfo(key) is var keyContract
+            && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
+            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use a Map or HashMap of LanguageExt");
+        CheckType(contract.ElementType!, $"{path}[]");
+    }
+
+    private void CheckObject(JsonTypeInfo contract, string path)
+    {
+        var type = contract.Type;
+        foreach (var derived in contract.PolymorphismOptions?.DerivedTypes.Where(derived => derived.DerivedType != type) ?? [])
+            if (derived.TypeDiscriminator is null)
+                problems.Add($"{path} loses its type {derived.DerivedType.Name}: give its [JsonDerivedType] a type discriminator");
+            else CheckType(derived.DerivedType, $"({path} as {derived.DerivedType.Name})");
+
+        if (contract.CreateObject is not null || (!type.IsAbstract && contract.ConstructorAttributeProvider is not null))
+            CheckMembers(contract, path);
+        else if (contract.PolymorphismOptions is null)
+            problems.Add(type.IsAbstract
+                ? $"{path} has the abstract type {type.Name}: list its derived types with [JsonDerivedType]"
+                : $"{path} cannot be created: mark a constructor of {type.Name} with [JsonConstructor]");
+    }
+
+    private void CheckMembers(JsonTypeInfo contract, string path)
+    {
+        var parameters = contract.CreateObject is null ? ((MethodBase)contract.ConstructorAttributeProvider!).GetParameters() : [];
+        foreach (var parameter in parameters)
+            if (!contract.Properties.Any(property => property.AssociatedParameter?.Position == parameter.Position))
+                problems.Add($"{path}.{parameter.Name} is a constructor parameter without a property: add one of the same name and type");
+
+        var restored = contract.Properties.Where(property => IsRestored(contract, property)).ToList();
+        foreach (var property in restored.Where(property => property.CustomConverter is null && !property.IsExtensionData))
+            CheckType(property.PropertyType, $"{path}.{GetName(property)}");
+
+        // A callback or a hand-written setter can fill any field.
+        var members = DataMember.FindAll(contract.Type);
+        if (contract.OnDeserialized is not null
+            || restored.Any(property => !members.Any(member => member.HasName(GetName(property))))) return;
+
+        foreach (var member in members.Where(member => !restored.Any(property => member.HasName(GetName(property)))))
+            if (FindLoss(contract.Type, member, parameters.Length > 0, restored.Count == 0) is { } loss)
+                problems.Add($"{path}.{member.Name} {loss}");
+    }
+
+    /// <summary>Explains how a member that is not read from JSON loses its value; null if it may be computed.</summary>
+    private static string? FindLoss(Type type, DataMember member, bool hasParameters, bool isNothingRestored)
+    {
+        if (member.Field is { IsPublic: true, IsInitOnly: false }) return $"is a field: add [JsonInclude]{OrIgnore}";
+
+        // A public property is missing from the contract only if a resolver has removed it on purpose.
+        if (member.Property is { SetMethod: { } setter } property)
+            return setter.IsPublic && property.GetMethod?.IsPublic == true
+                ? null
+                : $"has no public getter and setter: add [JsonInclude]{OrIgnore}";
+
+        if (hasParameters) return null;
+
+        var isSetByUnusedConstructor = type.GetConstructors(Instance).SelectMany(constructor => constructor.GetParameters())
+            .Any(parameter => member.HasName(parameter.Name) || (isNothingRestored && parameter.ParameterType != type));
+        if (isSetByUnusedConstructor)
+            return $"is set by a constructor that is not used for JSON: add [JsonConstructor] to it, or a JsonConverter for {type.Name}";
+
+        return member is { IsAutoProperty: true, MayBeCache: false, Field.FieldType: { IsClass: true } fieldType }
+            && fieldType.Namespace == typeof(List<>).Namespace
+                ? $"is a collection without a setter: add an init accessor{OrIgnore}"
+                : null;
+    }
+
+    private bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        property.Get is not null && (property.Set is not null || property.AssociatedParameter is not null
+            || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
+                ?? options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate);
+
+    private static string GetName(JsonPropertyInfo property) =>
+        (property.AttributeProvider as MemberInfo)?.Name.Trim('_') ?? property.Name;
+}

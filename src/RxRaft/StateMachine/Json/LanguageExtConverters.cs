@@ -1,0 +1,73 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace RxRaft;
+
+/// <summary>Converts <c>Option</c> and the collections of LanguageExt to JSON arrays, and back.</summary>
+/// <remarks>System.Text.Json itself writes the same arrays, but cannot read them. So data of earlier versions is readable.</remarks>
+internal sealed class LanguageExtConverters : JsonConverterFactory
+{
+    private static readonly Dictionary<Type, Type> Converters = new()
+    {
+        [typeof(Option<>)] = typeof(OptionConverter<>),
+        [typeof(Seq<>)] = typeof(SeqConverter<>),
+        [typeof(Arr<>)] = typeof(ArrConverter<>),
+        [typeof(Lst<>)] = typeof(LstConverter<>),
+        [typeof(Set<>)] = typeof(SetConverter<>),
+        [typeof(LanguageExt.HashSet<>)] = typeof(HashSetConverter<>),
+        [typeof(Map<,>)] = typeof(MapConverter<,>),
+        [typeof(HashMap<,>)] = typeof(HashMapConverter<,>),
+    };
+
+    /// <summary>Returns whether a converter is one of these.</summary>
+    public static bool Contains(JsonConverter converter) => converter.GetType().DeclaringType == typeof(LanguageExtConverters);
+
+    public override bool CanConvert(Type typeToConvert) =>
+        typeToConvert.IsGenericType && Converters.ContainsKey(typeToConvert.GetGenericTypeDefinition());
+
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+        (JsonConverter)Activator.CreateInstance(
+            Converters[typeToConvert.GetGenericTypeDefinition()].MakeGenericType(typeToConvert.GetGenericArguments()))!;
+
+    private abstract class ArrayConverter<TCollection, TItem>(
+        Func<TCollection, IEnumerable<TItem>> getItems, Func<List<TItem>, TCollection> create) : JsonConverter<TCollection>
+    {
+        public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            create(JsonSerializer.Deserialize<List<TItem>>(ref reader, options) ?? []);
+
+        public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, getItems(value), options);
+    }
+
+    private sealed class OptionConverter<T>() : ArrayConverter<Option<T>, T>(option => option, items => items switch
+    {
+        [] => None,
+        [var item] => Optional(item),
+        _ => throw new JsonException($"An Option has at most one item, not {items.Count}"),
+    });
+
+    private sealed class SeqConverter<T>() : ArrayConverter<Seq<T>, T>(items => items, items => toSeq(items.ToArray()));
+
+    private sealed class ArrConverter<T>() : ArrayConverter<Arr<T>, T>(items => items, items => toArray(items));
+
+    private sealed class LstConverter<T>() : ArrayConverter<Lst<T>, T>(items => items, items => new(items));
+
+    private sealed class SetConverter<T>() : ArrayConverter<Set<T>, T>(items => items, items => toSet(items));
+
+    private sealed class HashSetConverter<T>() : ArrayConverter<LanguageExt.HashSet<T>, T>(items => items, items => toHashSet(items));
+
+    private sealed class MapConverter<TKey, TValue>() : ArrayConverter<Map<TKey, TValue>, Pair<TKey, TValue>>(
+        map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
+        pairs => toMap(pairs.Select(pair => (pair.Item1, pair.Item2))));
+
+    private sealed class HashMapConverter<TKey, TValue>() : ArrayConverter<HashMap<TKey, TValue>, Pair<TKey, TValue>>(
+        map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
+        pairs => toHashMap(pairs.Select(pair => (pair.Item1, pair.Item2))));
+
+    /// <summary>A key and its value, written like a tuple. Both are required: the <c>{}</c> of earlier versions is lost data.</summary>
+    private readonly record struct Pair<TKey, TValue>(
+        [property: JsonRequired, JsonIgnore(Condition = JsonIgnoreCondition.Never)] TKey Item1,
+        [property: JsonRequired, JsonIgnore(Condition = JsonIgnoreCondition.Never)] TValue Item2);
+}
