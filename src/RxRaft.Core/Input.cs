@@ -64,6 +64,10 @@ public abstract record Input
     /// <param name="Index">Inclusive: the last applied index.</param>
     public sealed record Applied(LogIndex Index) : Input;
 
+    /// <summary>The state machine has computed the digest of its state at a <see cref="Payload.CheckState"/> entry.</summary>
+    /// <param name="Digest">The digest. A state machine that has applied several such entries may skip all but the last.</param>
+    public sealed record DigestComputed(StateDigest Digest) : Input;
+
     /// <summary>The snapshot that an <see cref="Effect.TakeSnapshot"/> has requested is durable.</summary>
     /// <remarks>The previous snapshot stays in use until an <see cref="Effect.Persist"/> replaces it.</remarks>
     public sealed record SnapshotTaken(Snapshot Snapshot) : Input;

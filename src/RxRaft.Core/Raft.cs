@@ -89,6 +89,7 @@ public static class Raft
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
+        Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
         Input.Applied(var index) => Compaction.OnApplied(state, index),
         Input.SnapshotTaken(var snapshot) => Compaction.OnSnapshotTaken(state, snapshot),
         Input.SnapshotFailed(var problem) => Compaction.OnSnapshotFailed(state, problem),
@@ -103,7 +104,7 @@ public static class Raft
         Role.Leader leader when state.HasLostQuorum(leader) => LeaderLifecycle.StepDownWithoutQuorum(state, leader),
         Role.Leader leader when state.Now < leader.HeartbeatDeadline && state.Now < state.GetQuorumDeadline(leader) =>
             Replication.SendPendingEntries(state),                      // only deferred replication is due
-        Role.Leader leader => LeaderLifecycle.OnHeartbeatDue(state, leader),
+        Role.Leader leader => LeaderLifecycle.OnHeartbeatDue(state, leader).Then(StateChecks.StartCheckIfDue),
         Role.Candidate candidate when state.Now < state.ElectionDeadline => Election.ResendVoteRequests(state, candidate),
         Role.Follower or Role.PreCandidate or Role.Candidate =>
             AgreedTimeouts.UseAgreed(state).Then(PreVotePhase.OnElectionTimeout).Then(LeadershipTransfer.ExpireTransfer),
@@ -141,6 +142,7 @@ public static class Raft
         RaftMessage.TimeoutNow request => LeadershipTransfer.OnTimeoutNow(state, from, request),
         RaftMessage.ReadIndex request => LinearizableReads.OnReadIndex(state, from, request),
         RaftMessage.ReadIndexReply reply => LinearizableReads.OnReadIndexReply(state, from, reply),
+        RaftMessage.ReportDigest report => StateChecks.OnDigest(state, from, report.Digest),
         RaftMessage.Forward request => Proposals.OnForward(state, from, request),
         RaftMessage.ForwardReply reply => Proposals.OnForwardReply(state, from, reply),
         RaftMessage.PreVote => throw Unreachable.Case(message),         // OnMessage handles it for every term

@@ -44,6 +44,7 @@ internal static class TextFormat
         RaftMessage.InstallSnapshot => "InstallSnapshot",
         RaftMessage.InstallSnapshotReply => "InstallSnapshot reply",
         RaftMessage.TimeoutNow => "TimeoutNow",
+        RaftMessage.ReportDigest => "ReportDigest",
         RaftMessage.ReadIndex => "ReadIndex",
         RaftMessage.ReadIndexReply => "ReadIndex reply",
         RaftMessage.Forward => "Forward",

@@ -12,12 +12,15 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     private readonly RaftClient<TState, TCommand, TResult> client;
     private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
 
-    internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
+    internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine, SnapshotPolicy snapshots) : base(runtime)
     {
         client = new(runtime, stateMachine);
         states = new((LogIndex.Zero, stateMachine.InitialState));
         runtime.Start(new StateMachineWorker<TState, TCommand, TResult>(
-            stateMachine, runtime.Storage, runtime.Requests, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots));
+            stateMachine, runtime.Storage, runtime.Requests, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots)
+        {
+            MaxVerifiedBytes = snapshots.MaxVerifiedBytes,
+        });
     }
 
     /// <summary>The state machine's latest state and every later one, in order, each with the index of the entry applied last.</summary>

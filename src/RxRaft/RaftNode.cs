@@ -26,7 +26,7 @@ public class RaftNode : IAsyncDisposable
     /// <param name="stateMachine">The same at every node.</param>
     /// <exception cref="ArgumentException">
     /// An option is wrong; the message names every such option and its value. Or the state machine cannot write its initial
-    /// state into a snapshot and read it back.
+    /// state into a snapshot and read it back, or its JSON would lose a member, which the message names.
     /// </exception>
     public static RaftNode<TState, TCommand, TResult> Start<TState, TCommand, TResult>(
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine) =>
@@ -66,7 +66,7 @@ public class RaftNode : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         stateMachine.RequireSerializableState();
-        return new RaftNode<TState, TCommand, TResult>(new NodeRuntime(options), stateMachine);
+        return new RaftNode<TState, TCommand, TResult>(new NodeRuntime(options), stateMachine, options.Settings.Snapshots);
     }
 
     /// <summary>The node's own id.</summary>
@@ -99,6 +99,12 @@ public class RaftNode : IAsyncDisposable
     /// </summary>
     public IObservable<ClusterConfiguration> Membership =>
         Runtime.States.Select(state => state.Configuration).DistinctUntilChanged();
+
+    /// <summary>
+    /// The problems that need an operator, oldest first: the current value and every change. Empty if there are none. Completes when the
+    /// node stops or halts.
+    /// </summary>
+    public IObservable<Seq<Alarm>> Alarms => Runtime.States.Select(state => state.Alarms).DistinctUntilChanged();
 
     /// <summary>Completes when the node has stopped; fails with the reason when the node has halted.</summary>
     public Task Completion => Runtime.Completion;

@@ -150,6 +150,11 @@ public abstract record RaftMessage
     /// <remarks>§6.4.</remarks>
     public sealed record ReadIndexReply(Term Term, Round Round, Option<LogIndex> Index) : RaftMessage(Term);
 
+    /// <summary>Reports the digest of the sender's state, for comparison with the receiver's. There is no reply.</summary>
+    /// <param name="Term">The sender's term.</param>
+    /// <param name="Digest">The digest at a committed entry, so it is valid in every term.</param>
+    public sealed record ReportDigest(Term Term, StateDigest Digest) : RaftMessage(Term);
+
     /// <summary>Forwards proposals of a follower's clients to the leader.</summary>
     /// <param name="Term">The follower's term.</param>
     /// <param name="Proposals">At least one proposal.</param>

@@ -60,6 +60,7 @@ internal static class Compaction
 
         return (idle with { Log = log })
             .WithReason(new Reason.LogCompacted(snapshot.LastIncluded, snapshot.Size, droppedEntries))
+            .Then(WarnIfUnverified, snapshot)
             .Then(SnapshotInstallation.OnLogCompacted);
     }
 
@@ -96,6 +97,12 @@ internal static class Compaction
             },
             Seq1<Effect>(takeSnapshot), Seq1<Reason>(new Reason.SnapshotStarted(lastIncluded)));
     }
+
+    private static Transition WarnIfUnverified(NodeState state, Snapshot snapshot) =>
+        state.Settings.Snapshots.MaxVerifiedBytes is > 0 and var limit && snapshot.Size > limit
+            ? state.WithReason(new Reason.SettingsWarning(TextFormat.Invariant(
+                $"Snapshots.MaxVerifiedBytes is {limit}, but a snapshot has {snapshot.Size} bytes: larger states are not verified")))
+            : state.ToTransition();
 
     private static bool IsSendingSnapshot(NodeState state) =>
         state.Role is Role.Leader leader && leader.Followers.Values.Exists(follower => follower is FollowerProgress.Install);

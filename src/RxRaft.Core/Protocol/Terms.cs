@@ -30,7 +30,7 @@ internal static class Terms
 
     /// <summary>
     /// Handles a message of an earlier term. Requests of former candidates and leaders are rejected, with the current term in
-    /// the reply. Client requests are handled as usual, and all other messages are ignored.
+    /// the reply. Client requests and digests are handled as usual, and all other messages are ignored.
     /// </summary>
     /// <param name="state">A node in a newer term.</param>
     public static Transition OnStaleMessage(NodeState state, NodeId from, RaftMessage message)
@@ -46,9 +46,10 @@ internal static class Terms
             RaftMessage.AppendEntries request => RejectFormerLeader(state, from, message, request.Round),
             RaftMessage.InstallSnapshot request => RejectFormerLeader(state, from, message, request.Round),
 
-            // Client requests do not depend on the term.
+            // Client requests and digests do not depend on the term.
             RaftMessage.ReadIndex request => LinearizableReads.OnReadIndex(state, from, request),
             RaftMessage.Forward request => Proposals.OnForward(state, from, request),
+            RaftMessage.ReportDigest report => StateChecks.OnDigest(state, from, report.Digest),
 
             RaftMessage.PreVoteReply or RaftMessage.RequestVoteReply or RaftMessage.AppendEntriesReply
                 or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow

@@ -14,6 +14,9 @@ public enum AlarmKind
 
     /// <summary>The latest snapshot could not be stored, or not be read back. The log grows until a snapshot succeeds.</summary>
     SnapshotFailed = 1,
+
+    /// <summary>The state of this node differs from that of another member after the same commands.</summary>
+    StateDiverged = 5,
 }
 
 /// <summary>Raises and clears the alarms of a node.</summary>

@@ -75,6 +75,9 @@ public sealed record NodeState(
             .ResetElectionDeadline();
     }
 
+    /// <summary>The results of comparing the state machine's state with those of the other members.</summary>
+    public StateCheckState StateCheck { get; init; } = StateCheckState.Initial;
+
     /// <summary>The active alarms, oldest first. They are not persistent.</summary>
     public Seq<Alarm> Alarms { get; init; } = [];
 

@@ -8,7 +8,7 @@ public abstract record Payload
     /// <summary>The approximate size in bytes.</summary>
     public int Size => this switch
     {
-        Noop => 0,
+        Noop or CheckState => 0,
         Command command => command.Bytes.Length,
         OpenSession => 0,
         Configure configure => // 8 bytes for each id; a member may be in two sets
@@ -21,7 +21,7 @@ public abstract record Payload
     {
         Command command => command.Request,
         OpenSession openSession => openSession.Request,
-        Noop or Configure => None,
+        Noop or CheckState or Configure => None,
         _ => throw Unreachable.Case(this),
     };
 
@@ -79,5 +79,12 @@ public abstract record Payload
 
         /// <inheritdoc/>
         public override int GetHashCode() => Configuration.GetHashCode();
+    }
+
+    /// <summary>Marks the index at which all members compare their states. Needs library level 2.</summary>
+    public sealed record CheckState : Payload
+    {
+        /// <summary>The shared instance.</summary>
+        public static readonly CheckState Instance = new();
     }
 }

@@ -33,6 +33,12 @@ public sealed record ProtocolSettings(
     /// <summary>When the node takes snapshots.</summary>
     public SnapshotPolicy Snapshots { get; init; } = SnapshotPolicy.Default;
 
+    /// <summary>
+    /// The time between two comparisons of the states of all members; the leader's setting counts. Each adds one entry to the log, and
+    /// reads the whole state in the background. A difference raises an alarm. 0 turns it off. Default: 5 minutes.
+    /// </summary>
+    public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>Whether a follower forwards its clients' proposals to the leader. Default: true.</summary>
     public bool ForwardProposals { get; init; } = true;
 
@@ -111,6 +117,8 @@ public sealed record ProtocolSettings(
                 + "because followers would start elections between heartbeats"),
             (ClockDriftBound is not (>= 0 and < 1),
                 TextFormat.Invariant($"{nameof(ClockDriftBound)} is {ClockDriftBound}: it must be at least 0 and below 1")),
+            (StateCheckInterval < TimeSpan.Zero,
+                $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"),
             (DeferredReplicationThreshold < TimeSpan.Zero,
                 $"{Describe(nameof(DeferredReplicationThreshold), DeferredReplicationThreshold)}: it must be at least 0 ms"))
             .Filter(problem => problem.IsInvalid).Map(problem => problem.Text)

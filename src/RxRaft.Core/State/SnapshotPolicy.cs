@@ -22,11 +22,18 @@ public sealed record SnapshotPolicy
     /// </summary>
     public int TrailingEntries { get; init; } = 1_000;
 
+    /// <summary>
+    /// The largest serialized state, in bytes, that is read back and compared before its snapshot replaces log entries. That needs
+    /// memory for a second copy of the state. A larger state is used unverified, with a warning. 0 turns it off. Default: 64 MiB.
+    /// </summary>
+    public long MaxVerifiedBytes { get; init; } = 64 << 20;
+
     /// <summary>One text for each invalid value, with its name.</summary>
     internal Seq<string> Problems =>
         Seq<(bool IsInvalid, string Text)>(
             (Entries <= 0, DescribeProblem(nameof(Entries), Entries, "above 0")),
             (Bytes <= 0, DescribeProblem(nameof(Bytes), Bytes, "above 0")),
+            (MaxVerifiedBytes < 0, DescribeProblem(nameof(MaxVerifiedBytes), MaxVerifiedBytes, "at least 0")),
             (TrailingEntries < 0, DescribeProblem(nameof(TrailingEntries), TrailingEntries, "at least 0")))
         .Filter(problem => problem.IsInvalid).Map(problem => problem.Text).Strict();
 

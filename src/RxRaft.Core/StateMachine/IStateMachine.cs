@@ -37,4 +37,18 @@ public interface IStateMachine<TState, TCommand, TResult>
 
     /// <summary>Converts results for snapshots. Stored results answer clients that retry a command (§6.3).</summary>
     ISerializer<TResult> ResultSerializer { get; }
+
+    /// <summary>
+    /// Selects the data by which a state is compared with its snapshot, and with the states of other nodes. By default all of it.
+    /// </summary>
+    /// <returns>Any object, always of the same type: a tuple of some members, for example, or a hash of your own.</returns>
+    /// <remarks>
+    /// <para>
+    /// Objects are compared by their fields, also private ones; collections by their items, sets and dictionaries in any order.
+    /// Members with <c>JsonIgnore</c>, <c>IgnoreDataMember</c> or <c>NonSerialized</c> are left out, as are delegates and <c>Lazy</c>.
+    /// Implement this method if equal states can still differ, as caches and the shapes of balanced trees do.
+    /// </para>
+    /// <para>Runs on the thread that writes snapshots, while commands are applied. An exception can halt the node.</para>
+    /// </remarks>
+    object? GetComparedValue(TState state) => state;
 }

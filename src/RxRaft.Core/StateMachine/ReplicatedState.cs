@@ -54,7 +54,7 @@ public static class ReplicatedState
         builder.LastApplied = entry.Index;
         return entry.Payload switch
         {
-            Payload.Noop or Payload.Configure => None,
+            Payload.Noop or Payload.CheckState or Payload.Configure => None,
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.Command { Request.HasSession: false } command => ApplyCommand(stateMachine, builder, command),
             Payload.Command command => ApplyOnce(stateMachine, builder, command),

@@ -17,8 +17,12 @@ internal static class ReplicatedStateFormat
 {
     private const ulong Version = 1;
 
+    /// <summary>Writes a snapshot.</summary>
+    /// <param name="verifyState">Receives the state with its bytes, before they are written. They never change.</param>
+    /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call.</param>
     public static void Write<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, IBufferWriter<byte> writer)
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, IBufferWriter<byte> writer,
+        Action<TState, ReadOnlyMemory<byte>>? verifyState = null, Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
         var buffer = new ArrayBufferWriter<byte>();
         WriteNumber(writer, Version);
@@ -34,11 +38,11 @@ internal static class ReplicatedStateFormat
             foreach (var (sequence, outcome) in results)
             {
                 WriteNumber(writer, sequence);
-                WriteBlock(writer, buffer, stateMachine.ResultSerializer, outcome.Result);
+                WriteBlock(writer, buffer, stateMachine.ResultSerializer, outcome.Result, verifyResult);
             }
         }
 
-        WriteBlock(writer, buffer, stateMachine.StateSerializer, replica.State);
+        WriteBlock(writer, buffer, stateMachine.StateSerializer, replica.State, verifyState);
     }
 
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of this format version.</exception>
@@ -86,10 +90,12 @@ internal static class ReplicatedStateFormat
     /// <summary>Writes the length of a serialized value, then its bytes.</summary>
     /// <param name="buffer">Holds the bytes until their length is known. It is reused for all values.</param>
     private static void WriteBlock<T>(
-        IBufferWriter<byte> writer, ArrayBufferWriter<byte> buffer, ISerializer<T> serializer, T value)
+        IBufferWriter<byte> writer, ArrayBufferWriter<byte> buffer, ISerializer<T> serializer, T value,
+        Action<T, ReadOnlyMemory<byte>>? verify)
     {
         buffer.Clear();
         serializer.Serialize(value, buffer);
+        verify?.Invoke(value, buffer.WrittenMemory);
         WriteNumber(writer, (ulong)buffer.WrittenCount);
         writer.Write(buffer.WrittenSpan);
     }

@@ -50,6 +50,7 @@ internal static class NodeFingerprint
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Payload payload) => payload switch
     {
         Payload.Noop => fingerprint.AddWord(1UL),
+        Payload.CheckState => fingerprint.AddWord(5UL),
         Payload.Command command => fingerprint.AddWord(2UL).AddRequestId(command.Request)
             .AddWord(command.FirstUnanswered).AddBytes(command.Bytes),
         Payload.OpenSession open => fingerprint.AddWord(3UL).AddRequestId(open.Request).AddWord((long)open.MaxSessions),

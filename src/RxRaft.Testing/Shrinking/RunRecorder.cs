@@ -125,6 +125,7 @@ public sealed class RunRecorder
             Input.Receive(var from, var message) =>
                 Add(new ScheduleEvent.MessageDelivery(NextEventNumber, at, id, from, FindOrigin(from, id, message))),
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
+            Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),

@@ -53,6 +53,10 @@ public abstract record ScheduleEvent
     /// <summary>The state machine completes its oldest pending work: it has applied entries or restored a snapshot.</summary>
     public sealed record ApplyCompletion(int Number, TimeSpan At, NodeId Node) : ScheduleEvent(Number, At, Node);
 
+    /// <summary>The state machine has computed a digest of its state.</summary>
+    /// <param name="Digest">The recorded digest.</param>
+    public sealed record DigestCompletion(int Number, TimeSpan At, NodeId Node, StateDigest Digest) : ScheduleEvent(Number, At, Node);
+
     /// <summary>The state machine completes the oldest snapshot that it has been requested to take.</summary>
     /// <param name="Size">Size of the snapshot in bytes.</param>
     public sealed record SnapshotCompletion(int Number, TimeSpan At, NodeId Node, long Size) : ScheduleEvent(Number, At, Node);

@@ -59,6 +59,7 @@ internal sealed class ScheduledNode(
             ScheduleEvent.TimerTick => Clock >= state!.NextDeadline && ProcessInput(new Input.Tick()),
             ScheduleEvent.MessageDelivery delivery => message.Case is RaftMessage sent && ReceiveMessage(delivery.From, sent),
             ScheduleEvent.WriteCompletion => CompleteWrite(),
+            ScheduleEvent.DigestCompletion completion => ProcessInput(new Input.DigestComputed(completion.Digest)),
             ScheduleEvent.ApplyCompletion => pendingApplies.TryDequeue(out var index) && ProcessInput(new Input.Applied(index)),
             ScheduleEvent.SnapshotCompletion completion => CompleteSnapshot(completion.Size),
             ScheduleEvent.SnapshotFailure failure =>

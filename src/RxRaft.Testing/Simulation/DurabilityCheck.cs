@@ -25,7 +25,7 @@ internal static class DurabilityCheck
             durable.CurrentTerm >= message.Term && durable.Log.Contains(reply.LastIncluded)
             && durable.Log.LastIndex >= reply.LastIncluded.Index,
         RaftMessage.RequestVoteReply or RaftMessage.AppendEntriesReply or RaftMessage.AppendEntries
-            or RaftMessage.InstallSnapshot or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow
+            or RaftMessage.InstallSnapshot or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow or RaftMessage.ReportDigest
             or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.Forward or RaftMessage.ForwardReply =>
             durable.CurrentTerm >= message.Term,
         RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected =>

@@ -29,6 +29,7 @@ public static class MessageSize
             NumberBytes + PositionBytes + GetBytes(chunk.Snapshot.Configuration) + 2 * NumberBytes + 4 + chunk.Data.Length,
         RaftMessage.InstallSnapshotReply => NumberBytes + PositionBytes + NumberBytes + FlagBytes,
         RaftMessage.TimeoutNow or RaftMessage.ReadIndex => NumberBytes,
+        RaftMessage.ReportDigest => 3 * NumberBytes,
         RaftMessage.ReadIndexReply => NumberBytes + FlagBytes + NumberBytes,
         RaftMessage.Forward forward => 4 + forward.Proposals.Sum(proposal => FlagBytes + GetBytes(proposal.Payload)),
         RaftMessage.ForwardReply => 2 * NumberBytes + FlagBytes + NumberBytes,
@@ -47,7 +48,7 @@ public static class MessageSize
 
     private static int GetBytes(Payload payload) => payload switch
     {
-        Payload.Noop => 0,
+        Payload.Noop or Payload.CheckState => 0,
         Payload.Command command => 3 * NumberBytes + 4 + command.Bytes.Length,
         Payload.OpenSession => 2 * NumberBytes + 4,
         Payload.Configure configure => GetBytes(configure.Configuration),

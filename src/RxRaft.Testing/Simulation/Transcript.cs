@@ -42,6 +42,7 @@ public static class Transcript
         RaftMessage.InstallSnapshotReply m =>
             $" {m.Round}, up to {m.LastIncluded}, {(m.Installed ? "installed" : $"{m.ReceivedBytes} bytes received")}",
         RaftMessage.TimeoutNow m => $" {m.Round}",
+        RaftMessage.ReportDigest m => TextFormat.Invariant($" {m.Digest.Value:x16} at {m.Digest.Index}"),
         RaftMessage.ReadIndex m => $" {m.Round}",
         RaftMessage.ReadIndexReply m => $" {m.Round}, {m.Index.Match(index => $"commit index {index}", "not available")}",
         RaftMessage.Forward m => $", {string.Join(' ', m.Proposals.Map(proposal => proposal.Request))}",

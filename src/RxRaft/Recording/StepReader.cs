@@ -33,6 +33,7 @@ internal sealed class StepReader
             Kind.ChangeMembership => new Input.ChangeMembership(
                 ReadSingleRequest(step), TreeCodec.Read<MembershipChange>(step.Value ?? new())),
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
+            Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.Applied => new Input.Applied(new(step.Index)),
             Kind.SnapshotTaken => new Input.SnapshotTaken(TreeCodec.Read<Snapshot>(step.Value ?? new())),
             Kind.SnapshotFailed => new Input.SnapshotFailed(TreeCodec.Read<string>(step.Value ?? new())),

@@ -37,6 +37,7 @@ internal sealed class StepWriter
             CreateRequestStep(Kind.ChangeMembership, Seq1(request)), TreeCodec.Write(change)),
         Input.TransferLeadership(var request, var target) => SetNode(
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
+        Input.DigestComputed(var digest) => SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write(digest)),
         Input.Applied(var index) => new() { Kind = Kind.Applied, Index = index.Value },
         Input.SnapshotTaken(var snapshot) => SetValue(new() { Kind = Kind.SnapshotTaken }, TreeCodec.Write(snapshot)),
         Input.SnapshotFailed(var problem) => SetValue(new() { Kind = Kind.SnapshotFailed }, TreeCodec.Write(problem)),

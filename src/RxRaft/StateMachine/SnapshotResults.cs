@@ -7,7 +7,7 @@ namespace RxRaft;
 internal static class SnapshotResults
 {
     /// <summary>Returns whether a failure costs only the snapshot. All other failures halt the node.</summary>
-    public static bool IsRecoverable(Exception failure) => failure is IOException;
+    public static bool IsRecoverable(Exception failure) => failure is IOException or SerializationLossException;
 
     /// <summary>Emits <see cref="Input.SnapshotTaken"/> or <see cref="Input.SnapshotFailed"/>.</summary>
     public static IObservable<Input> ToInput(this IObservable<Snapshot> save) => save.FirstAsync()

@@ -1,26 +1,40 @@
 using System.Buffers;
+using System.Collections.Generic;
 
 namespace RxRaft;
 
-/// <summary>Checks a state machine before a node starts.</summary>
+/// <summary>Checks a state machine before a node starts. Otherwise its first snapshot would fail, perhaps days later.</summary>
 internal static class StateMachineValidation
 {
-    /// <summary>Checks that the initial state can be serialized. Otherwise the first snapshot would fail, perhaps days later.</summary>
-    /// <exception cref="ArgumentException">The initial state cannot be serialized, or not be deserialized again.</exception>
+    /// <summary>Checks the JSON contracts of all three types, and that the initial state survives its serializer.</summary>
+    /// <exception cref="ArgumentException">Data would be lost; the message names the members.</exception>
     public static void RequireSerializableState<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine)
     {
-        var bytes = new ArrayBufferWriter<byte>();
+        string[] problems =
+        [
+            .. FindProblems(stateMachine.StateSerializer, "state"),
+            .. FindProblems(stateMachine.CommandSerializer, "command"),
+            .. FindProblems(stateMachine.ResultSerializer, "result"),
+        ];
+        if (problems.Length > 0)
+            throw new ArgumentException(
+                $"{stateMachine.GetType().Name} would lose data in JSON: {string.Join("; ", problems)}", nameof(stateMachine));
+
         try
         {
-            stateMachine.StateSerializer.Serialize(stateMachine.InitialState, bytes);
-            stateMachine.StateSerializer.Deserialize(bytes.WrittenMemory);
+            new SnapshotVerifier<TState, TCommand, TResult>(stateMachine, long.MaxValue)
+                .Write(ReplicatedState.CreateInitial(stateMachine), new ArrayBufferWriter<byte>());
         }
         catch (Exception failure)
         {
+            var cause = failure is SerializationLossException { InnerException: { } inner } ? inner : failure;
             throw new ArgumentException(
-                $"The initial {typeof(TState)} cannot be written into a snapshot and read back: {failure.Message}",
-                nameof(stateMachine), failure);
+                $"The initial {typeof(TState)} cannot be written into a snapshot and read back: {cause.Message}",
+                nameof(stateMachine), cause);
         }
     }
+
+    private static IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name) =>
+        serializer is SystemTextJsonSerializer<T> json ? JsonContractCheck.FindProblems(typeof(T), json.Options, name) : [];
 }

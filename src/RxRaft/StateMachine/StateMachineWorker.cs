@@ -3,6 +3,7 @@ using System.Collections.Generic;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Threading;
 
 namespace RxRaft;
 
@@ -14,7 +15,7 @@ namespace RxRaft;
 /// <param name="scheduler">
 /// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that has just run the node's steps.
 /// </param>
-/// <param name="snapshotScheduler">Writes snapshots while commands are being applied.</param>
+/// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
 internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
     LatestValueSubject<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler)
@@ -29,6 +30,15 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     private readonly List<Option<RequestOutcome<TResult>>> outcomes = new(MaxBatchSize);
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
+    /// <summary>The state at the last <see cref="Payload.CheckState"/> entry of the current work item.</summary>
+    private ReplicatedState<TState, TResult>? stateToCheck;
+
+    /// <summary>The state that waits for its digest. A newer one replaces it, so that slow digests do not form a queue.</summary>
+    private ReplicatedState<TState, TResult>? queuedCheck;
+
+    /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
+    public long MaxVerifiedBytes { get; init; } = SnapshotPolicy.Default.MaxVerifiedBytes;
+
     public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => work
         .ObserveOn(scheduler)
         .SelectMany(Process)
@@ -37,7 +47,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Apply(var entries) => new SingleValueObservable<Input>(Apply(entries)),
+        StateMachineWorkItem.Apply(var entries) => Apply(entries),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) =>
             TakeSnapshot(replicatedState.ReplicatedState, last, configuration),
@@ -45,12 +55,33 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         _ => throw Unreachable.Case(workItem),
     };
 
-    private Input.Applied Apply(Seq<LogEntry> entries)
+    private IObservable<Input> Apply(Seq<LogEntry> entries)
     {
         for (var first = 0; first < entries.Count; first += MaxBatchSize)
             ApplyBatch(entries, first, Math.Min(entries.Count, first + MaxBatchSize));
 
-        return new Input.Applied(replicatedState.LastApplied);
+        var applied = new SingleValueObservable<Input>(new Input.Applied(replicatedState.LastApplied));
+        if (stateToCheck is null) return applied;
+
+        var isScheduled = Interlocked.Exchange(ref queuedCheck, stateToCheck) is not null;
+        stateToCheck = null;
+        return isScheduled ? applied : applied.Concat(RunInBackground(Observable.Defer(() => Observable.Return(ComputeDigest()))));
+    }
+
+    private Input.DigestComputed ComputeDigest()
+    {
+        var (index, state, _) = Interlocked.Exchange(ref queuedCheck, null)!;
+        try
+        {
+            // The schema must not depend on the current state: a difference could otherwise hide itself.
+            var comparedType = stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
+            var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(comparedType));
+            return new(new StateDigest(index, schema, ValueDigest.Compute(stateMachine.GetComparedValue(state))));
+        }
+        catch (Exception failure)
+        {
+            throw CreateException($"cannot compare its state at {index}; implement or correct GetComparedValue", failure);
+        }
     }
 
     /// <summary>
@@ -63,7 +94,9 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         {
             for (var i = first; i < end; i++)
             {
-                outcomes.Add(ApplyEntry(entries[i]));
+                var entry = entries[i];
+                outcomes.Add(ApplyEntry(entry));
+                if (entry.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
                 appliedStates.Add((replicatedState.LastApplied, replicatedState.State));
             }
         }
@@ -137,7 +170,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     {
         try
         {
-            ReplicatedStateFormat.Write(stateMachine, state, writer);
+            new SnapshotVerifier<TState, TCommand, TResult>(stateMachine, MaxVerifiedBytes).Write(state, writer);
         }
         catch (Exception failure) when (!SnapshotResults.IsRecoverable(failure))
         {

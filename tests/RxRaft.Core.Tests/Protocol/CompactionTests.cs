@@ -302,6 +302,17 @@ public class CompactionTests
         }
     }
 
+    [Theory]
+    [InlineData(9, 1)]
+    [InlineData(10, 0)]
+    [InlineData(0, 0)]
+    public void Snapshot_that_is_too_large_to_be_verified_causes_a_warning(long limit, int warnings)
+    {
+        var follower = CreateFollower(commit: 4, Given.Settings with { Snapshots = new() { MaxVerifiedBytes = limit } });
+
+        Assert.Equal(warnings, follower.SnapshotTaken().Reasons.OfType<Reason.SettingsWarning>().Count());
+    }
+
     /// <summary>A follower with ten entries, some of them committed and none applied.</summary>
     private static NodeState CreateFollower(ulong commit, ProtocolSettings? settings = null) =>
         (Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Settings = settings ?? EveryFourEntries })

@@ -8,6 +8,11 @@ public class ProtocolSettingsTests
     private static readonly ProtocolSettings Defaults = ProtocolSettings.Default;
 
     [Fact]
+    public void Settings_of_the_state_checks_must_not_be_negative() => Assert.Equal(
+        ["StateCheckInterval is -1 ms: it must be at least 0 ms", "Snapshots.MaxVerifiedBytes is -1: it must be at least 0"],
+        (Defaults with { StateCheckInterval = Ms(-1), Snapshots = new() { MaxVerifiedBytes = -1 } }).FindProblems().ToArray());
+
+    [Fact]
     public void Defaults_are_valid()
     {
         Assert.Empty(Defaults.FindProblems(S1, ClusterOf(3)));

@@ -25,6 +25,7 @@ internal static class Samples
         new InstallSnapshot(T(term), R(1), Snapshot, Offset: 0, new byte[2]),
         new InstallSnapshotReply(T(term), R(1), Snapshot.LastIncluded, ReceivedBytes: 2, Installed: false),
         new TimeoutNow(T(term), R(1)),
+        new ReportDigest(T(term), default),
         new ReadIndex(T(term), R(1)),
         new ReadIndexReply(T(term), R(1), LogIndex.Zero),
         new Forward(T(term), Seq1(Proposal(7))),
@@ -51,6 +52,7 @@ internal static class Samples
         new Input.Read(Seq1(Request(2))) { At = node.Now },
         new Input.ChangeMembership(Request(3), new MembershipChange.Add(S4)) { At = node.Now },
         new Input.TransferLeadership(Request(4), S2) { At = node.Now },
+        new Input.DigestComputed(default(StateDigest)) { At = node.Now },
         new Input.Applied(node.CommitIndex) { At = node.Now },
         new Input.SnapshotTaken(Snapshot) { At = node.Now },
         new Input.SnapshotFailed("no space") { At = node.Now },
@@ -76,6 +78,7 @@ internal static class Samples
     public static readonly Payload[] Payloads =
     [
         Payload.Noop.Instance,
+        Payload.CheckState.Instance,
         new Payload.Command(Request(1), FirstUnanswered: 0, new byte[3]),
         new Payload.OpenSession(Request(2), MaxSessions: 4),
         new Payload.Configure(ClusterOf(3)),

@@ -104,6 +104,24 @@ public sealed class StateMachineWorkerTests
         Assert.Equal([new Input.SnapshotFailed("no space"), new Input.Applied(new(1))], inputs);
     }
 
+    [Fact]
+    public void Digest_is_computed_in_the_background_for_the_latest_check_only()
+    {
+        var (background, digests) = (new TestScheduler(), new List<(ulong, ulong)>());
+        var worker = new StateMachineWorker<Arr<string>, string, int>(
+            ListStateMachine.Instance, new InMemoryStorage(), requests, new(default), ImmediateScheduler.Instance, background);
+        using var subscription = worker.Run(workItems).OfType<Input.DigestComputed>()
+            .Subscribe(input => digests.Add((input.Digest.Index.Value, input.Digest.Value)));
+
+        workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession.Append(Check(2)))));
+        workItems.OnNext(new StateMachineWorkItem.Apply(Seq(Command(3, 1, "a"), Check(4), Command(5, 2, "b"))));
+        background.Start();
+
+        Assert.Equal([(4, ValueDigest.Compute(Array("a")))], digests);
+
+        static LogEntry Check(ulong index) => new(new(new Term(1), new LogIndex(index)), Payload.CheckState.Instance);
+    }
+
     private static IEnumerable<LogEntry> OpenSession =>
         [new LogEntry(new(new Term(1), new LogIndex(1)), new Payload.OpenSession(new(SessionId.None, 1), MaxSessions: 4))];
 

@@ -35,6 +35,8 @@ internal static class GeneratedInputs
         GeneratedMessages.Request.Select(request => (Input)new Input.Bootstrap(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.TrustStorage(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
+        Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
+            (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
         Gen.String[Gen.Char.AlphaNumeric, 0, 20].Select(problem => (Input)new Input.SnapshotFailed(problem)),
         Snapshot.Select(snapshot => (Input)new Input.SnapshotTaken(snapshot)));

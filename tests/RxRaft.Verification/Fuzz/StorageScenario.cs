@@ -92,7 +92,7 @@ internal sealed class StorageScenario
 
     private Payload CreatePayload() => random.Next(7) switch
     {
-        0 => Payload.Noop.Instance,
+        0 => random.Next(2) == 0 ? Payload.Noop.Instance : Payload.CheckState.Instance,
         1 => new Payload.OpenSession(new(SessionId.None, (ulong)random.Next()), random.Next(1, 1000)),
         2 => new Payload.Configure(Configurations[random.Next(Configurations.Length)]),
         3 => new Payload.Command(new(new SessionId(4), ulong.MaxValue), 3, new byte[random.Next(2000)]),            // zeros

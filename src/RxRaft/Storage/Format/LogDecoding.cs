@@ -58,11 +58,12 @@ internal static class LogDecoding
     private static Payload ReadPayload(this StorageByteReader bytes) => bytes.ReadByte() switch
     {
         LogEncoding.Noop => Payload.Noop.Instance,
+        LogEncoding.CheckState => Payload.CheckState.Instance,
         LogEncoding.Command => new Payload.Command(
             bytes.ReadRequestId(), bytes.ReadVarint(), bytes.ReadBytes(bytes.ReadCount(minItemLength: 1))),
         LogEncoding.OpenSession => new Payload.OpenSession(bytes.ReadRequestId(), bytes.ReadMaxSessions()),
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
-        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.Configure}"),
+        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.CheckState}"),
     };
 
     private static RequestId ReadRequestId(this StorageByteReader bytes) => new(new SessionId(bytes.ReadVarint()), bytes.ReadVarint());

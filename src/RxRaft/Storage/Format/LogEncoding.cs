@@ -9,7 +9,7 @@ internal static class LogEncoding
     public const byte Checkpoint = 1, Change = 2, CheckpointWithMetadata = 3, ChangeWithMetadata = 4;
 
     /// <summary>The first byte of an entry's payload: its kind.</summary>
-    public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3;
+    public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4;
 
     /// <summary>The first byte of a configuration: its kind.</summary>
     public const byte Simple = 0, Joint = 1, WithMetadata = 2;
@@ -70,6 +70,7 @@ internal static class LogEncoding
         _ = entry.Payload switch
         {
             Payload.Noop => buffer.WriteKind(Noop),
+            Payload.CheckState => buffer.WriteKind(CheckState),
             Payload.Command command => buffer.Write(command),
             Payload.OpenSession(var request, var maxSessions) =>
                 buffer.WriteKind(OpenSession).Write(request).WriteNumber((ulong)maxSessions),

@@ -29,6 +29,7 @@ internal static class ControlMessageReader
             Kind.InstallSnapshot => FromProto(Proto.InstallSnapshot.Parser.ParseFrom(message), attachment),
             Kind.InstallSnapshotReply => FromProto(Proto.InstallSnapshotReply.Parser.ParseFrom(message)),
             Kind.TimeoutNow => FromProto(Proto.TimeoutNow.Parser.ParseFrom(message)),
+            Kind.ReportDigest => FromProto(Proto.ReportDigest.Parser.ParseFrom(message)),
             Kind.ReadIndex => FromProto(Proto.ReadIndex.Parser.ParseFrom(message)),
             Kind.ReadIndexReply => FromProto(Proto.ReadIndexReply.Parser.ParseFrom(message)),
             Kind.ForwardReply => FromProto(Proto.ForwardReply.Parser.ParseFrom(message)),
@@ -87,6 +88,9 @@ internal static class ControlMessageReader
     }
 
     private static RaftMessage.TimeoutNow FromProto(Proto.TimeoutNow proto) => new(new(proto.Term), new(proto.Round));
+
+    private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
+        new(new(proto.Term), new(new(proto.Index), proto.Schema, proto.Value));
 
     private static RaftMessage.ReadIndex FromProto(Proto.ReadIndex proto) => new(new(proto.Term), new(proto.Round));
 

@@ -22,6 +22,7 @@ internal static class ControlMessageWriter
         RaftMessage.InstallSnapshot => Kind.InstallSnapshot,
         RaftMessage.InstallSnapshotReply => Kind.InstallSnapshotReply,
         RaftMessage.TimeoutNow => Kind.TimeoutNow,
+        RaftMessage.ReportDigest => Kind.ReportDigest,
         RaftMessage.ReadIndex => Kind.ReadIndex,
         RaftMessage.ReadIndexReply => Kind.ReadIndexReply,
         RaftMessage.Forward => Kind.Forward,
@@ -46,6 +47,8 @@ internal static class ControlMessageWriter
         RaftMessage.InstallSnapshot chunk => ToProto(chunk),
         RaftMessage.InstallSnapshotReply reply => ToProto(reply),
         RaftMessage.TimeoutNow(var term, var round) => new Proto.TimeoutNow { Term = term.Value, Round = round.Value },
+        RaftMessage.ReportDigest(var term, var digest) =>
+            new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
         RaftMessage.ReadIndex(var term, var round) => new Proto.ReadIndex { Term = term.Value, Round = round.Value },
         RaftMessage.ReadIndexReply reply => ToProto(reply),
         RaftMessage.ForwardReply reply => ToProto(reply),

@@ -61,6 +61,7 @@ internal ref struct PayloadReader
     {
         Kind.Command => ReadCommand(),
         Kind.Noop => Payload.Noop.Instance,
+        Kind.CheckState => Payload.CheckState.Instance,
         Kind.OpenSession => ReadOpenSession(),
         Kind.ConfigureWithMetadata => new Payload.Configure(ReadConfiguration() with { Metadata = ReadMetadata() }),
         Kind.Configure => new Payload.Configure(ReadConfiguration()),

@@ -109,6 +109,7 @@ internal ref struct PayloadWriter
     {
         Payload.Command => Kind.Command,
         Payload.Noop => Kind.Noop,
+        Payload.CheckState => Kind.CheckState,
         Payload.OpenSession => Kind.OpenSession,
         Payload.Configure { Configuration.Metadata.IsEmpty: false } => Kind.ConfigureWithMetadata,
         Payload.Configure => Kind.Configure,

@@ -59,7 +59,7 @@ internal static class GeneratedMessages
         (Payload)new Payload.OpenSession(request, maxSessions));
 
     private static readonly Gen<Payload> AnyPayload = Gen.Frequency(
-        (6, Command), (1, Register), (1, Gen.Const((Payload)Payload.Noop.Instance)),
+        (6, Command), (1, Register), (1, Gen.OneOfConst<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),
         (1, Configuration.Select(configuration => (Payload)new Payload.Configure(configuration))));
 
     private static readonly Gen<AppendResult> Result = Gen.OneOf(
@@ -112,6 +112,8 @@ internal static class GeneratedMessages
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new TimeoutNow(term, round)),
+        Gen.Select(Term, Index, Number, Number, (term, index, schema, value) =>
+            (RaftMessage)new ReportDigest(term, new(index, schema, value))),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new ReadIndex(term, round)),
         Gen.Select(Term, Round, Gen.Bool, Index, (term, round, hasIndex, index) =>
             (RaftMessage)new ReadIndexReply(term, round, hasIndex ? index : None)),

@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Collections.Generic;
+
+namespace RxRaft;
+
+/// <summary>Deserializes the parts of a snapshot while it is written, and compares them with the originals by value.</summary>
+/// <remarks>
+/// It uses the bytes that are in memory anyway. The checksums of the storage cover their way to the disk and back.
+/// </remarks>
+/// <param name="stateMachine">Has the serializers, and selects what is compared.</param>
+/// <param name="maxBytes">A larger state is not read back, because its copy needs too much memory. 0 turns all checks off.</param>
+internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, long maxBytes)
+{
+    /// <summary>Writes a snapshot.</summary>
+    /// <exception cref="SerializationLossException">The state or a stored result would not be restored from it.</exception>
+    public void Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer)
+    {
+        if (maxBytes == 0) ReplicatedStateFormat.Write(stateMachine, state, writer);
+        else ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyState, VerifyResult);
+    }
+
+    private void VerifyState(TState state, ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Length > maxBytes) return;
+
+        var copy = Deserialize(stateMachine.StateSerializer, bytes, "state");
+        RequireEqual(state, copy, stateMachine.GetComparedValue, "state", "leave it out in GetComparedValue");
+    }
+
+    // A snapshot can have thousands of results, and their own equality is much faster.
+    private void VerifyResult(TResult result, ReadOnlyMemory<byte> bytes)
+    {
+        var copy = Deserialize(stateMachine.ResultSerializer, bytes.ToArray(), "result");       // the buffer will be reused
+        if (!EqualityComparer<TResult>.Default.Equals(result, copy))
+            RequireEqual(result, copy, static value => value, "result", "leave it out in Equals");
+    }
+
+    private static T Deserialize<T>(ISerializer<T> serializer, ReadOnlyMemory<byte> bytes, string name)
+    {
+        try
+        {
+            return serializer.Deserialize(bytes);
+        }
+        catch (Exception failure)
+        {
+            throw new SerializationLossException($"the {name} cannot be read back: {failure.Message}", failure);
+        }
+    }
+
+    private static void RequireEqual<T>(T original, T copy, Func<T, object?> select, string name, string remedy)
+    {
+        string? path;
+        try
+        {
+            path = ValueDifference.Find(select(original), select(copy), name);
+        }
+        catch (Exception failure)                   // an incomplete copy can make any code of the application throw
+        {
+            throw new SerializationLossException($"the {name} cannot be read back and compared: {failure.Message}", failure);
+        }
+
+        if (path is not null)
+            throw new SerializationLossException(
+                $"{path} is read back with another value: correct the serializer or, if that member is only a cache, {remedy}");
+    }
+}
