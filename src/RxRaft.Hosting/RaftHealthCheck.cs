@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Hosting;
 
 /// <summary>
-/// Checks whether the node runs, has a leader, applies entries fast enough, and has a storage that completes its writes.
+/// Checks whether the node runs, has a leader and no alarm, applies entries fast enough, and has a storage that completes its writes.
 /// </summary>
 internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> options) : IHealthCheck
 {
@@ -34,6 +34,8 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     /// <summary>Finds the reason why a running node is degraded; none if it is healthy.</summary>
     internal static Option<string> FindProblem(NodeState state, TimeSpan currentWrite, RaftHealthOptions options)
     {
+        if (!state.Alarms.IsEmpty) return string.Join("; ", state.Alarms.Map(alarm => $"Alarm {alarm.Kind}: {alarm.Message}"));
+
         var unappliedEntries = NodeGauges.CountUnappliedEntries(state);
         var joinProblem = state.Identity?.Discovery.Problem is { Length: > 0 } problem ? $": {problem}" : "";
         return state.LeaderId.IsNone ? $"{state.Self} has no leader in {state.CurrentTerm}{joinProblem}"
@@ -60,6 +62,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
             ["currentWriteSeconds"] = currentWrite.TotalSeconds,
         };
         state.LeaderId.IfSome(leader => data["leader"] = leader.Value);
+        if (!state.Alarms.IsEmpty) data["alarms"] = string.Join(",", state.Alarms.Map(alarm => alarm.Kind));
         return data;
     }
 }

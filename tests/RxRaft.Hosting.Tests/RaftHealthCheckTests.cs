@@ -119,6 +119,15 @@ public sealed class RaftHealthCheckTests
         Assert.Equal((HealthStatus.Degraded, "The node has not started"), GetStatus(report.Entries["node"]));
     }
 
+    [Fact]
+    public void Node_with_alarms_is_degraded_and_reports_all_of_them()
+    {
+        var state = CreateFollower() with { Alarms = Seq<Alarm>(new(AlarmKind.SnapshotFailed, "a"), new(AlarmKind.StateDiverged, "b")) };
+
+        Assert.Equal("Alarm SnapshotFailed: a; Alarm StateDiverged: b", RaftHealthCheck.FindProblem(state, TimeSpan.Zero, new()));
+        Assert.Equal("SnapshotFailed,StateDiverged", RaftHealthCheck.GetData(state, TimeSpan.Zero)["alarms"]);
+    }
+
     /// <summary>Creates the state of S1 with an empty log and S2 as its leader.</summary>
     private static NodeState CreateFollower() =>
         Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2), ProtocolSettings.Default, PersistentState.Empty).State with

@@ -25,6 +25,8 @@ internal static class NodeGauges
             state => state.Configuration.Members.Count);
 
         meter.CreateObservableGauge(
+            "rxraft.alarm", () => Measure(MeasureAlarms), "1", "1 for each kind of alarm that is active, 0 for the others");
+        meter.CreateObservableGauge(
             "rxraft.role", () => Measure(MeasureRole), "1", "1 for the current role of the node, 0 for the others");
         meter.CreateObservableGauge(
             "rxraft.follower.lag", () => Measure(MeasureFollowerLag), "{entry}",
@@ -54,6 +56,9 @@ internal static class NodeGauges
             ? localReads + leaderRequests.QueuedReads.Count + leaderRequests.Reads.Sum(read => read.Requests.Count)
             : localReads;
     }
+
+    private static IEnumerable<Measurement<long>> MeasureAlarms(NodeState state) => Enum.GetValues<AlarmKind>().Select(kind =>
+        new Measurement<long>(state.HasAlarm(kind) ? 1 : 0, RaftMetrics.Tag("rxraft.alarm", MetricTagValues.ToSnakeCase($"{kind}"))));
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {

@@ -93,6 +93,9 @@ public sealed class RaftOptions
     /// <summary>When the node takes snapshots.</summary>
     public SnapshotPolicy Snapshots { get; set; } = new();
 
+    /// <inheritdoc cref="ProtocolSettings.StateCheckInterval"/>
+    public TimeSpan StateCheckInterval { get; set; } = ProtocolSettings.Default.StateCheckInterval;
+
     /// <summary>
     /// Whether a leader transfers leadership before it stops with its host. By default on. Turn it off if all nodes stop at the same
     /// time, because then no node can take over.

@@ -126,5 +126,6 @@ internal sealed record ResolvedRaftOptions(
         DeferredReplicationThreshold = options.DeferredReplicationThreshold,
         Limits                       = options.Limits,
         Snapshots                    = options.Snapshots,
+        StateCheckInterval           = options.StateCheckInterval,
     };
 }

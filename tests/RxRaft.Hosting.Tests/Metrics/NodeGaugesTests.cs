@@ -39,6 +39,14 @@ public sealed class NodeGaugesTests : IDisposable
     }
 
     [Fact]
+    public void Alarm_gauge_is_1_for_active_alarms_and_0_for_the_others()
+    {
+        NodeGauges.Add(meter, () => CreateLeader() with { Alarms = Seq1(new Alarm(AlarmKind.StateDiverged, "")) });
+
+        Assert.Matches("=snapshot_failed 0, .*=state_diverged 1", Format(meter, "rxraft.alarm"));
+    }
+
+    [Fact]
     public void Gauges_have_no_values_while_the_node_is_not_running()
     {
         NodeGauges.Add(meter, () => null);

@@ -48,6 +48,8 @@ public sealed class ResolvedRaftOptionsTests
             ("DeferredReplicationThreshold", "00:00:00.002"),
             ("Limits:MaxSessions", "7"),
             ("Snapshots:TrailingEntries", "5"),
+            ("Snapshots:MaxVerifiedBytes", "9"),
+            ("StateCheckInterval", "00:00:10"),
             ("AllowPlaintext", "true"),
             ("Transport:MaxFrameBytes", "5000"),
             ("Transport:MaxQueuedBytes", "6000"),
@@ -70,7 +72,8 @@ public sealed class ResolvedRaftOptionsTests
                 ForwardProposals = false,
                 DeferredReplicationThreshold = TimeSpan.FromMilliseconds(2),
                 Limits = new() { MaxSessions = 7 },
-                Snapshots = new() { TrailingEntries = 5 },
+                Snapshots = new() { TrailingEntries = 5, MaxVerifiedBytes = 9 },
+                StateCheckInterval = TimeSpan.FromSeconds(10),
             },
             resolved.Settings);
         Assert.Equal(
