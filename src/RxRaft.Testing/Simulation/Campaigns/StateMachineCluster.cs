@@ -122,6 +122,7 @@ public class StateMachineCluster<TState, TCommand, TResult> : IDisposable
         if (statesByIndex.TryAdd(index, state) || stateComparer.Equals(statesByIndex[index], state)) return;
 
         throw new InvalidOperationException(Serialize(state).SequenceEqual(Serialize(statesByIndex[index]))
+            && ValueDigest.Compute(state) == ValueDigest.Compute(statesByIndex[index])
             ? $"{node}'s state after {index} has the same bytes as another node's, but is not equal to it: states must be "
                 + $"compared by value. Implement equality in {typeof(TState)}, or set the StateComparer of the workload"
             : $"{node}'s state after {index} is {state}, but another node's is {statesByIndex[index]}");

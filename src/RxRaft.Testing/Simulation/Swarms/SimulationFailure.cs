@@ -15,6 +15,9 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// <summary>The property that the results of all clients can be explained by one order of their commands.</summary>
     public const string Linearizability = "Linearizability";
 
+    /// <summary>The property that states survive their serializer, and have the same digest on all nodes.</summary>
+    public const string StateIntegrity = "State Integrity";
+
     /// <summary>
     /// Identifies the kind of failure: two failures of the same kind are treated as the same. It is the property, with more
     /// detail where possible, but does not depend on node ids, times or counts.

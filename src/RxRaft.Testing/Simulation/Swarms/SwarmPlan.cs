@@ -14,6 +14,9 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
     private static readonly int DefaultMaxSessions = Limits.Default.MaxSessions;
     private static readonly Seq<int> ClusterSizes = Seq(3, 5, 3, 5, 4, 7, 2, 6, 1);
 
+    /// <summary>The probability that the state serializer loses data in a snapshot, from 0 to 1. In most plans it is 0.</summary>
+    public double SerializerLossProbability { get; init; }
+
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout =>
         TimeSpan.FromSeconds(3) + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
@@ -41,7 +44,8 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             CustomizeSettings = ChooseSettingsCustomization(seed),
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
-        return AddDeployments(new(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount));
+        return AddDeployments(new(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount))
+            .ChooseStateChecks(seed);
     }
 
     /// <summary>
@@ -65,6 +69,8 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             + TextFormat.Invariant($"heartbeats every {settings.HeartbeatInterval.TotalMilliseconds:0} ms, ")
             + TextFormat.Invariant($"snapshots every {settings.Snapshots.Entries} entries")
             + (Options.Origin is ClusterOrigin.Blank ? ", blank storage" : "")
+            + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
+            + (settings.StateCheckInterval == ProtocolSettings.Default.StateCheckInterval ? "" : ", frequent state checks")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(
@@ -151,6 +157,21 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             LeaseReads         = random.NextBool(0.3),
             Snapshots          = random.NextBool(0.6) ? ChooseSnapshotPolicy(random) : SnapshotPolicy.Default,
             Limits             = hasSmallLimits ? ChooseLimits(random) : Limits.Default,
+        };
+    }
+
+    /// <summary>Chooses whether the serializer is unreliable, and whether the nodes compare their states during the run.</summary>
+    /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
+    private SwarmPlan ChooseStateChecks(ulong seed)
+    {
+        var random   = new SeededRandom(seed ^ 0xD16E57);
+        var interval = random.NextBool(0.3)
+            ? random.NextBetween(TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(2))
+            : Options.Settings.StateCheckInterval;
+        return this with
+        {
+            Options = Options with { Settings = Options.Settings with { StateCheckInterval = interval } },
+            SerializerLossProbability = random.NextBool(0.2) ? random.NextBetween(0.05, 0.5) : 0,
         };
     }
 

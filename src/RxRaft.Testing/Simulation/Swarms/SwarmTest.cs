@@ -23,16 +23,21 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     /// <summary>Executes the run of a seed. The result is the same in every process.</summary>
     /// <param name="seed">The seed; any number.</param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
-    public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null)
+    public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null) => Run(seed, SwarmPlan.FromSeed(seed), onCreated);
+
+    /// <summary>Executes the run of a seed with a changed plan.</summary>
+    internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
     {
-        var plan = SwarmPlan.FromSeed(seed);
+        var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
+            definition.StateMachine, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
-            plan.Options with { Step = AlgorithmFactory() }, definition.StateMachine, new HistoricalScheduler(),
+            plan.Options with { Step = AlgorithmFactory() }, stateMachine, new HistoricalScheduler(),
             definition.Model.StateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
+        var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         onCreated?.Invoke(cluster.Cluster);
         var failure = RunPlan(plan, cluster, new SeededRandom(seed).Fork());
-        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure);
+        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure | alarmCheck.Failure);
     }
 
     /// <summary>Reduces a failing run to a short schedule of events that fails in the same way: see <see cref="Shrinker"/>.</summary>

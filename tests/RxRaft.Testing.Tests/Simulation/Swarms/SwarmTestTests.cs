@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 
 namespace RxRaft.Tests;
@@ -31,5 +32,59 @@ public sealed class SwarmTestTests
         var failure = new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(definition).Run(1).Failure.Single();
 
         Assert.Contains("a client failed", failure.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Unreliable_serializer_loses_data_only_if_snapshots_are_not_read_back()
+    {
+        var seed = FindSeeds(plan => plan is { SerializerLossProbability: > 0.2, Options.Settings.Snapshots.Entries: < 25 })
+            .First(seed => RunWithoutReadBack(seed).Exists(failure => failure.Detail.Contains("state after", StringComparison.Ordinal)));
+
+        Assert.Equal(Option<SimulationFailure>.None, KeyValueSwarm.Test.Run(seed).Failure);
+
+        static Option<SimulationFailure> RunWithoutReadBack(ulong seed)
+        {
+            var plan     = SwarmPlan.FromSeed(seed);
+            var settings = plan.Options.Settings with { Snapshots = plan.Options.Settings.Snapshots with { MaxVerifiedBytes = 0 } };
+            return KeyValueSwarm.Test.Run(seed, plan with { Options = plan.Options with { Settings = settings } }).Failure;
+        }
+    }
+
+    [Theory]
+    [InlineData(true, "is read back with another value")]
+    [InlineData(false, "differs from that of")]
+    public void False_alarm_is_a_failure(bool takesSnapshots, string alarm)
+    {
+        var seed = FindSeeds(plan => plan is { SerializerLossProbability: 0, Options.Configuration.Members.Count: 3 }
+            && plan.Options.Settings.Snapshots.Entries < 25 == takesSnapshots
+            && plan.Options.Settings.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
+        var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine() };
+
+        var failure = new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
+
+        Assert.Equal(SimulationFailure.StateIntegrity, failure.Property);
+        Assert.Contains(alarm, failure.Detail, StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<ulong> FindSeeds(Func<SwarmPlan, bool> condition) =>
+        Enumerable.Range(1, 200).Select(seed => (ulong)seed).Where(seed => condition(SwarmPlan.FromSeed(seed)));
+
+    /// <summary>A correct store whose comparison always finds a difference, except in the initial state.</summary>
+    private sealed class NeverEqualStateMachine : IStateMachine<Map<string, string>, KeyValueCommand, Option<string>>
+    {
+        private int comparisons;
+
+        public Map<string, string> InitialState => [];
+
+        public ISerializer<Map<string, string>> StateSerializer => KeyValueStateMachine.Instance.StateSerializer;
+
+        public ISerializer<KeyValueCommand> CommandSerializer => KeyValueStateMachine.Instance.CommandSerializer;
+
+        public ISerializer<Option<string>> ResultSerializer => KeyValueStateMachine.Instance.ResultSerializer;
+
+        public (Map<string, string> State, Option<string> Result) Apply(Map<string, string> state, KeyValueCommand command) =>
+            KeyValueStateMachine.Instance.Apply(state, command);
+
+        public object GetComparedValue(Map<string, string> state) => state.IsEmpty ? 0 : ++comparisons;
     }
 }

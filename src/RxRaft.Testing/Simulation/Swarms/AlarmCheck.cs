@@ -1,0 +1,20 @@
+namespace RxRaft.Testing;
+
+/// <summary>Finds the first alarm about a state that no injected fault explains.</summary>
+/// <remarks>Such an alarm is either false, or it shows a defect of the state machine or of its serializers.</remarks>
+internal sealed class AlarmCheck
+{
+    public AlarmCheck(SimulatedCluster cluster, SwarmPlan plan) => cluster.Events.Subscribe(simulationEvent =>
+    {
+        if (Failure.IsNone && simulationEvent is SimulationEvent.Stepped { Transition.State.Alarms: { IsEmpty: false } alarms } step)
+            Failure = alarms.Find(alarm => IsUnexpected(alarm, plan))
+                .Map(alarm => new SimulationFailure(SimulationFailure.StateIntegrity, $"{step.Node} raised an alarm: {alarm.Message}"));
+    });
+
+    public Option<SimulationFailure> Failure { get; private set; }
+
+    // A snapshot can also fail because a disk is full.
+    private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind == AlarmKind.StateDiverged
+        || (alarm.Kind == AlarmKind.SnapshotFailed && plan.SerializerLossProbability == 0
+            && alarm.Message.Contains("read back", StringComparison.Ordinal));
+}
