@@ -25,6 +25,9 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     public ISerializer<Seq<ChangeResult>> ResultSerializer { get; } = new ChangeResultsSerializer();
 
+    /// <summary>The other members are indexes of the values. Comparing them would only take time.</summary>
+    public object GetComparedValue(Store state) => (state.Values, state.Now);
+
     public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch)
     {
         var newStore = store.AdvanceClock(batch.Time, MaxRemovalsPerBatch);

@@ -34,7 +34,9 @@ public sealed class SerializerTests
         var copy = StateMachine.StateSerializer.Deserialize(StateMachine.StateSerializer.SerializeToArray(store));
 
         Assert.Null(ValueDifference.Find(store, copy, "store"));
-        Assert.NotNull(ValueDifference.Find(store.Put(K, new(V, None)), copy.Put(K, new(Bytes.Empty, None)), "store"));
+        Assert.NotNull(ValueDifference.Find(
+            StateMachine.GetComparedValue(store.Put(K, new(V, None))),
+            StateMachine.GetComparedValue(copy.Put(K, new(Bytes.Empty, None))), "store"));
     }, iter: 100);
 
     [Fact]
