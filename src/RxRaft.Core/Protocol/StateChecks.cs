@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>Checks that all members have the same state at the same index.</summary>
 /// <remarks>
-/// Raft guarantees equal logs, not equal states: a snapshot may have lost data, or a state machine may not be deterministic. So the
+/// §2.1. Raft guarantees equal logs, not equal states: a snapshot may have lost data, or a state machine may not be deterministic. So the
 /// leader appends a <see cref="Payload.CheckState"/> entry from time to time, and each member sends its digest at that entry to all
 /// others. A lost digest is not sent again, because the next check replaces it.
 /// </remarks>

@@ -6,6 +6,7 @@ namespace RxRaft.Hosting;
 internal static class EventLogLevels
 {
     /// <summary>
+    /// Error: alarms.
     /// Warning: an operator should look at it. Information: elections, leaders, members and installed snapshots. Debug: single
     /// votes, rejections and own snapshots. Trace: everything that happens for each command.
     /// </summary>

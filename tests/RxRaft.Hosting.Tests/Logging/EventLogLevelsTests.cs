@@ -8,14 +8,15 @@ namespace RxRaft.Hosting;
 public sealed class EventLogLevelsTests
 {
     public static TheoryData<Type> Reasons => [.. typeof(Reason).GetNestedTypes(BindingFlags.Public)
-        .Where(type => type.BaseType == typeof(Reason))];
+        .Where(type => type.BaseType == typeof(Reason) && type != typeof(Reason.AlarmRaised))];
 
     [Theory]
     [MemberData(nameof(Reasons))]
-    public void Every_reason_has_a_level_below_error(Type reason) =>
+    public void Every_reason_but_an_alarm_has_a_level_below_error(Type reason) =>
         Assert.True(GetLevel(reason) is >= LogLevel.Trace and < LogLevel.Error);
 
     [Theory]
+    [InlineData(typeof(Reason.AlarmRaised), LogLevel.Error)]
     [InlineData(typeof(Reason.SettingsWarning), LogLevel.Warning)]
     [InlineData(typeof(Reason.FollowerExcluded), LogLevel.Warning)]
     [InlineData(typeof(Reason.TransferAborted), LogLevel.Warning)]
