@@ -86,7 +86,7 @@ internal sealed class NodeRunner
     public StepRunner Boot(NodeId node, PersistentState persistentState)
     {
         var initialConfiguration = options.Configuration.Members.Contains(node) ? options.Configuration : ClusterConfiguration.Empty;
-        var settings = options.Settings with { Seed = 0 };
+        var settings = options.Settings with { Seed = 0, StateCheckInterval = TimeSpan.Zero };      // the model has no state machine
         return StepRunner.Boot(node, initialConfiguration, settings, persistentState, options.Step);
     }
 
