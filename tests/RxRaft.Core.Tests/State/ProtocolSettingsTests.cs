@@ -9,7 +9,7 @@ public class ProtocolSettingsTests
 
     [Fact]
     public void Settings_of_the_state_checks_must_not_be_negative() => Assert.Equal(
-        ["StateCheckInterval is -1 ms: it must be at least 0 ms", "Snapshots.MaxVerifiedBytes is -1: it must be at least 0"],
+        ["StateCheckInterval is -1.0 ms: it must be at least 0 ms", "Snapshots.MaxVerifiedBytes is -1: it must be at least 0"],
         (Defaults with { StateCheckInterval = Ms(-1), Snapshots = new() { MaxVerifiedBytes = -1 } }).FindProblems().ToArray());
 
     [Fact]
