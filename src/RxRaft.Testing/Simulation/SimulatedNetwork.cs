@@ -115,7 +115,8 @@ public sealed class SimulatedNetwork
     private void CountMessage(RaftMessage message)
     {
         var isRequest = message is RaftMessage.PreVote or RaftMessage.RequestVote or RaftMessage.AppendEntries
-            or RaftMessage.InstallSnapshot or RaftMessage.TimeoutNow or RaftMessage.ReadIndex or RaftMessage.Forward or RaftMessage.Discover;
+            or RaftMessage.InstallSnapshot or RaftMessage.TimeoutNow or RaftMessage.ReadIndex or RaftMessage.Forward
+            or RaftMessage.Discover;
         Traffic = Traffic with
         {
             RpcCount = Traffic.RpcCount + (isRequest ? 1 : 0),

@@ -18,8 +18,8 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
     public double SerializerLossProbability { get; init; }
 
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
-    public TimeSpan RecoveryTimeout =>
-        TimeSpan.FromSeconds(3) + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
+    public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
+        + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
 
     /// <summary>Creates the plan of a seed. It is the same in every process.</summary>
     /// <remarks>The order of the random choices determines the plans of all seeds: a change gives other plans.</remarks>
@@ -90,7 +90,11 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
 
         // Library level 1 does not survive the other kinds.
         if (random.NextBool(0.15))
-            return plan with { Options = options with { Origin = ClusterOrigin.LibraryLevel1 }, Faults = plan.Faults with { Upgrades = true } };
+            return plan with
+            {
+                Options = options with { Origin = ClusterOrigin.LibraryLevel1 },
+                Faults = plan.Faults with { Upgrades = true },
+            };
 
         var size = options.Configuration.Members.Count;
         var faults = plan.Faults with

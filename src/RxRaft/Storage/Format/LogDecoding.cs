@@ -13,7 +13,8 @@ internal static class LogDecoding
         LogEncoding.Change => bytes.ReadChange(metadata: null),
         LogEncoding.CheckpointWithMetadata => bytes.ReadCheckpoint(bytes.ReadNodeMetadata()),
         LogEncoding.ChangeWithMetadata => bytes.ReadChange(bytes.ReadNodeMetadata()),
-        var kind => throw bytes.CreateException($"a record of kind {kind}, not {LogEncoding.Checkpoint} to {LogEncoding.ChangeWithMetadata}"),
+        var kind => throw bytes.CreateException(
+            $"a record of kind {kind}, not {LogEncoding.Checkpoint} to {LogEncoding.ChangeWithMetadata}"),
     };
 
     private static LogRecord.Checkpoint ReadCheckpoint(this StorageByteReader bytes, NodeMetadata? metadata) =>
@@ -52,7 +53,8 @@ internal static class LogDecoding
         for (var i = 0; i < count; i++)
             entries[i] = new(new(new Term(bytes.ReadVarint()), lastKept + (i + 1)), bytes.ReadPayload());
         var snapshot = file.Map(snapshotFile => snapshotFile.Snapshot);
-        return new(new(term, vote, snapshot, start, lastKept, entries.AsSeq(), new(lastTerm, lastKept + count)) { Metadata = metadata }, file);
+        var lastLog  = new LogPosition(lastTerm, lastKept + count);
+        return new(new(term, vote, snapshot, start, lastKept, entries.AsSeq(), lastLog) { Metadata = metadata }, file);
     }
 
     private static Payload ReadPayload(this StorageByteReader bytes) => bytes.ReadByte() switch

@@ -40,7 +40,8 @@ internal static class MetadataEncoding
         ? ClusterMetadata.Empty
         : new(
             ReadLevel(proto.LibraryLevel), new(proto.Identity), FromProto(proto.Timeouts),
-            toMap(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))), ConfigurationEncoding.ReadSet(proto.Removed));
+            toMap(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))),
+            ConfigurationEncoding.ReadSet(proto.Removed));
 
     public static Proto.NodeMetadata ToProto(NodeMetadata metadata)
     {

@@ -1,0 +1,126 @@
+using static RxRaft.Protocol.RaftMessage;
+
+namespace RxRaft.Tests;
+
+/// <summary>Single steps of S1 at library level 2. The tests in Simulation/Deployments show the same rules in whole clusters.</summary>
+public class IdentityTests
+{
+    private static readonly Timeouts Long = new(Ms(1_000), Ms(2_000), Ms(100), 0.05);
+
+    [Fact]
+    public void Start_is_durable_before_the_node_announces_it()
+    {
+        var restart = Boot(S1, GetStorage(Member()), startId: 7);
+
+        Assert.Equal(2UL, Assert.IsType<Effect.Persist>(restart.Effects[0]).Metadata!.Info.StartCount);
+        Assert.Equal([S2, S3], restart.ReceiversOf<Discover>());
+    }
+
+    [Fact]
+    public void Blank_node_bootstraps_only_when_all_listed_members_have_answered()
+    {
+        var waiting = Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State;
+
+        Assert.True(waiting.IsBlank);
+        Assert.Equal(ClusterOf(3), waiting.Receive(S3, BlankReplyOf(S3)).State.Configuration);
+    }
+
+    [Fact]
+    public void Blank_node_does_not_bootstrap_if_a_listed_member_has_data() => Assert.True(
+        Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State.Receive(S3, BlankReplyOf(S3) with { IsBlank = false }).State.IsBlank);
+
+    [Fact]
+    public void Reply_to_an_earlier_start_does_not_count_for_a_bootstrap() => Assert.True(
+        Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State.Receive(S3, BlankReplyOf(S3) with { StartId = 9 }).State.IsBlank);
+
+    [Fact]
+    public void Leader_of_another_cluster_does_not_change_the_term()
+    {
+        var step = Member().Receive(S2, Messages.Heartbeat(5) with { Sender = InfoOf(S2) with { Cluster = new(99) } });
+
+        Assert.Equal((T(0), SenderRejectionCause.OtherCluster), (step.State.CurrentTerm, step.Reply<SenderRejected>().Cause));
+    }
+
+    [Fact]
+    public void Second_node_with_the_id_of_a_voter_does_not_count_but_the_first_still_does()
+    {
+        var leader = Leader().Propose(1).State.Persisted().State;
+        var reply = Messages.AppendSucceeded(leader);
+
+        var afterSecond = leader.Receive(S2, reply with { Sender = InfoOf(S2) with { Disk = new(99) } }).State;
+        var afterFirst = afterSecond.Receive(S2, reply with { Sender = InfoOf(S2) }).State;
+
+        Assert.Equal((Index(1), Index(2)), (afterSecond.CommitIndex, afterFirst.CommitIndex));
+    }
+
+    [Fact]
+    public void Copy_of_a_disk_with_the_same_start_count_is_rejected() => Assert.Equal(
+        SenderRejectionCause.EarlierStart,
+        Member().Receive(S2, Messages.PreVote(0) with { Sender = InfoOf(S2) with { StartId = 99 } }).Reply<SenderRejected>().Cause);
+
+    [Fact]
+    public void Rejection_of_a_delayed_message_from_before_a_restart_changes_nothing()
+    {
+        var restarted = Boot(S1, GetStorage(Member()), startId: 7).State;
+
+        restarted.Receive(S2, new SenderRejected(T(0), SenderRejectionCause.EarlierStart, restarted.Identity!.Info))
+            .ChangesNothing(restarted);
+    }
+
+    [Fact]
+    public void Leader_adds_a_blank_node_that_asks_as_a_learner() =>
+        Assert.Equal(new ClusterConfiguration.Simple(Set(S1, S2, S3), Set(S4)), AskToJoin(Leader()).State.Configuration);
+
+    [Fact]
+    public void Leader_remembers_a_removed_node_and_does_not_add_it()
+    {
+        var withLearner = Commit(AskToJoin(Leader()).State);
+        var leader = Commit(withLearner.ChangeMembership(new MembershipChange.Remove(S4)).State);
+
+        Assert.Equal(SenderRejectionCause.Removed, AskToJoin(leader).MessageTo<SenderRejected>(S4).Cause);
+    }
+
+    [Fact]
+    public void Follower_stores_the_timeout_of_its_leader_before_it_answers() =>
+        Assert.Equal(Ms(1_000), Assert.IsType<Effect.Persist>(FollowSlowLeader().Effects[0]).Metadata!.PromisedTimeout);
+
+    [Fact]
+    public void Restarted_node_neither_votes_nor_campaigns_before_its_promise_ends()
+    {
+        var restarted = Boot(S1, GetStorage(FollowSlowLeader().State), startId: 7).State;
+        var request = Messages.PreVote(1) with { Sender = InfoOf(S3) };
+
+        Assert.False(restarted.Receive(S3, request, afterMs: 999).Reply<PreVoteReply>().VoteGranted);
+        Assert.True(restarted.Receive(S3, request, afterMs: 1_000).Reply<PreVoteReply>().VoteGranted);
+        Assert.True(restarted.ElectionDeadline.SinceStart >= Ms(1_000));
+    }
+
+    private static Transition Boot(NodeId node, PersistentState? storage = null, ulong? startId = null) =>
+        Raft.Boot(node, ClusterOf(3), Given.Settings, storage ?? PersistentState.Empty, startId ?? node.Value);
+
+    private static DiscoverReply BlankReplyOf(NodeId node) =>
+        Boot(node).State.Receive(S1, Boot(S1).MessageTo<Discover>(node)).Reply<DiscoverReply>();
+
+    private static NodeState Member() => Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State.Receive(S3, BlankReplyOf(S3)).State;
+
+    private static NodeInfo InfoOf(NodeId node) => Boot(node).State.Identity!.Info with { Cluster = Member().Identity!.Info.Cluster };
+
+    private static PersistentState GetStorage(NodeState node) =>
+        new(node.CurrentTerm, node.VotedFor, node.Log) { Metadata = node.Identity!.Stored };
+
+    private static Transition FollowSlowLeader() =>
+        Member().Receive(S2, Messages.Heartbeat(1) with { Sender = InfoOf(S2) with { Timeouts = Long } });
+
+    private static NodeState Leader()
+    {
+        var preCandidate = Member().TickAt(Member().ElectionDeadline).State;
+        var candidate = preCandidate.Receive(S2, Messages.PreVoteGranted(preCandidate) with { Sender = InfoOf(S2) }).State;
+        return Commit(candidate.Persisted().State.Receive(S2, Messages.VoteGranted(1) with { Sender = InfoOf(S2) }).State);
+    }
+
+    private static NodeState Commit(NodeState leader) =>
+        leader.Persisted().State.Receive(S2, Messages.AppendSucceeded(leader) with { Sender = InfoOf(S2) }).State;
+
+    private static Transition AskToJoin(NodeState leader) =>
+        leader.Receive(S4, Raft.Boot(S4, ClusterOf(4), Given.Settings, PersistentState.Empty, startId: 4).MessageTo<Discover>(S1));
+}
