@@ -49,6 +49,7 @@ internal sealed class JsonContractCheck
             if (isBuiltIn && Nullable.GetUnderlyingType(type) is { } underlying) CheckType(underlying, path);
             else if (contract.Kind == JsonTypeInfoKind.Object) CheckObject(contract, path);
             else if (contract.Kind != JsonTypeInfoKind.None) CheckCollection(contract, path);
+            else if (isBuiltIn && type.IsVariableBoundArray) problems.Add($"{path} has several dimensions: use an array of arrays");
             else if (LanguageExtConverters.Contains(contract.Converter))
                 foreach (var item in type.GetGenericArguments()) CheckType(item, $"{path}[]");
         }
@@ -66,6 +67,10 @@ internal sealed class JsonContractCheck
         if (contract.KeyType is { } key && options.GetTypeInfo(key) is var keyContract
             && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
             problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use a Map or HashMap of LanguageExt");
+        problems.AddRange(DataMember.FindAll(contract.Type)
+            .Where(member => member is { IsAutoProperty: true, Property.SetMethod.IsPublic: true }
+                && !ValueShape.IsLibraryType(member.Field.DeclaringType!))
+            .Select(member => $"{path}.{member.Name} belongs to a collection, of which only the items are written: move it out{OrIgnore}"));
         CheckType(contract.ElementType!, $"{path}[]");
     }
 

@@ -22,7 +22,8 @@ internal static class JsonOptions
         var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, JsonSerializerOptions.Default.TypeInfoResolver);
         var copy = new JsonSerializerOptions(options)
         {
-            TypeInfoResolver = resolver.WithAddedModifier(IncludeTupleItems).WithAddedModifier(RejectUnknownDerivedTypes),
+            TypeInfoResolver = resolver.WithAddedModifier(IncludeTupleItems).WithAddedModifier(RejectUnknownDerivedTypes)
+                .WithAddedModifier(OmitEndlessProperties),
             Converters = { new LanguageExtConverters() },
         };
         copy.MakeReadOnly();
@@ -44,6 +45,14 @@ internal static class JsonOptions
             (item.Get, item.Set, item.AttributeProvider) = (field.GetValue, field.SetValue, field);
             contract.Properties.Add(item);
         }
+    }
+
+    /// <summary>A struct cannot contain itself. So a property like <see cref="Term.Next"/> is computed, and would never end.</summary>
+    private static void OmitEndlessProperties(JsonTypeInfo contract)
+    {
+        foreach (var property in contract.Properties)
+            if (contract.Type.IsValueType && property.PropertyType == contract.Type && property is { Set: null, CustomConverter: null })
+                property.Get = null;
     }
 
     /// <summary>By default an object of a derived type is written as its declared type. Only the value can reveal that.</summary>

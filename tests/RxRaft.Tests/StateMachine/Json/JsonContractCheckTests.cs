@@ -20,6 +20,8 @@ public sealed class JsonContractCheckTests
     [InlineData(typeof(Named), "(x as NamedCase).Price.Cents is set by")]
     [InlineData(typeof(ImmutableStack<int>), "x is a stack")]
     [InlineData(typeof(ImmutableDictionary<(int, int), int>), "x has keys of type")]
+    [InlineData(typeof(Page), "x.Total belongs to a collection")]
+    [InlineData(typeof(int[,]), "x has several dimensions")]
     [InlineData(typeof(Que<int>), "x cannot be read back")]
     [InlineData(typeof(System.Numerics.BigInteger), "x.Sign is set by")]
     public void Member_that_would_be_lost_is_named(Type type, string problem) =>
@@ -55,6 +57,11 @@ public sealed class JsonContractCheckTests
     private sealed class PrivateSetter
     {
         public int Count { get; private set; }
+    }
+
+    private sealed class Page : List<int>
+    {
+        public int Total { get; init; }
     }
 
     private sealed class PublicField

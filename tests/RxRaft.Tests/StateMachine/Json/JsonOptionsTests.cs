@@ -39,6 +39,10 @@ public sealed class JsonOptionsTests
     }
 
     [Fact]
+    public void Terms_and_indexes_survive() =>
+        Assert.Equal((new Term(2), new LogIndex(3)), Read<(Term, LogIndex)>(Write((new Term(2), new LogIndex(3)))));
+
+    [Fact]
     public void Format_is_the_one_that_earlier_versions_wrote_with_IncludeFields()
     {
         var value = (1, Some("a"), Seq(1, 2), Array<byte>(1), Set(2), Map(("k", 3)), HashMap(("k", 4)));
