@@ -48,7 +48,10 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// Members with <c>JsonIgnore</c>, <c>IgnoreDataMember</c> or <c>NonSerialized</c> are left out, as are delegates and <c>Lazy</c>.
     /// Implement this method if equal states can still differ, as caches and the shapes of balanced trees do.
     /// </para>
-    /// <para>Runs on the thread that writes snapshots, while commands are applied. An exception can halt the node.</para>
+    /// <para>
+    /// Runs on the thread that writes snapshots, while commands are applied. After an exception, a snapshot is discarded with an alarm,
+    /// and a comparison with other nodes is skipped.
+    /// </para>
     /// </remarks>
     object? GetComparedValue(TState state) => state;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 
@@ -20,6 +21,10 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
     /// <summary>Whether the field can change after construction although it has no setter. In an immutable type, that is a cache.</summary>
     public bool MayBeCache => Field is { IsInitOnly: false, IsPrivate: true } && Property?.SetMethod is null;
 
+    /// <summary>Whether the property has a hand-written getter that reflection can call.</summary>
+    public bool HasCustomGetter =>
+        Property is { PropertyType.IsByRefLike: false, GetMethod: { } getter } && !getter.IsDefined(typeof(CompilerGeneratedAttribute));
+
     /// <summary>Returns the data of a type and its base types, ordered by name, without what is marked as not serialized.</summary>
     public static DataMember[] FindAll(Type type)
     {
@@ -36,7 +41,19 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
         !IsIgnored(Field) && (Property is null || !IsIgnored(Property))
         && !Field.FieldType.IsAssignableTo(typeof(Delegate)) && !Field.FieldType.IsPointer
         && !(Field.FieldType.IsGenericType && Field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>))
+        && !IsCache
         && !(Field.IsPrivate && Property is null && Name.EndsWith("HashCode", StringComparison.OrdinalIgnoreCase));   // per process
+
+    /// <summary>
+    /// Whether the field is a cache that cannot be compared through a property: it has none, or one like <c>Inverse</c>, which creates
+    /// objects of its own type without end. What a constructor can set is data.
+    /// </summary>
+    private bool IsCache => MayBeCache
+        && (Property is null
+            ? HasName("hash") || Name.StartsWith("cached", StringComparison.OrdinalIgnoreCase)
+            : Field.FieldType == Field.DeclaringType)
+        && !Field.DeclaringType!.GetConstructors(Declared).SelectMany(constructor => constructor.GetParameters())
+            .Any(parameter => HasName(parameter.Name));
 
     private static DataMember Create(FieldInfo field)
     {

@@ -31,8 +31,19 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
     private void VerifyResult(TResult result, ReadOnlyMemory<byte> bytes)
     {
         var copy = Deserialize(stateMachine.ResultSerializer, bytes.ToArray(), "result");       // the buffer will be reused
-        if (!EqualityComparer<TResult>.Default.Equals(result, copy))
-            RequireEqual(result, copy, static value => value, "result", "leave it out in Equals");
+        if (!AreKnownToBeEqual(result, copy)) RequireEqual(result, copy, static value => value, "result", "leave it out in Equals");
+    }
+
+    private static bool AreKnownToBeEqual(TResult result, TResult copy)
+    {
+        try
+        {
+            return EqualityComparer<TResult>.Default.Equals(result, copy);
+        }
+        catch (Exception)                           // the members decide instead
+        {
+            return false;
+        }
     }
 
     private static T Deserialize<T>(ISerializer<T> serializer, ReadOnlyMemory<byte> bytes, string name)
@@ -52,7 +63,7 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         string? path;
         try
         {
-            path = ValueDifference.Find(select(original), select(copy), name);
+            path = ValueDifference.Find(DeclaredOrder.Apply<T>(select(original)), DeclaredOrder.Apply<T>(select(copy)), name);
         }
         catch (Exception failure)                   // an incomplete copy can make any code of the application throw
         {

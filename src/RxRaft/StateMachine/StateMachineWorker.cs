@@ -65,10 +65,10 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
         var isScheduled = Interlocked.Exchange(ref queuedCheck, stateToCheck) is not null;
         stateToCheck = null;
-        return isScheduled ? applied : applied.Concat(RunInBackground(Observable.Defer(() => Observable.Return(ComputeDigest()))));
+        return isScheduled ? applied : applied.Concat(RunInBackground(Observable.Defer(ComputeDigest)));
     }
 
-    private Input.DigestComputed ComputeDigest()
+    private IObservable<Input> ComputeDigest()
     {
         var (index, state, _) = Interlocked.Exchange(ref queuedCheck, null)!;
         try
@@ -76,11 +76,13 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
             // The schema must not depend on the current state: a difference could otherwise hide itself.
             var comparedType = stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
             var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(comparedType));
-            return new(new StateDigest(index, schema, ValueDigest.Compute(stateMachine.GetComparedValue(state))));
+            var value = ValueDigest.Compute(DeclaredOrder.Apply<TState>(stateMachine.GetComparedValue(state)));
+            return Observable.Return(new Input.DigestComputed(new(index, schema, value)));
         }
-        catch (Exception failure)
+        catch (Exception)
         {
-            throw CreateException($"cannot compare its state at {index}; implement or correct GetComparedValue", failure);
+            // All nodes would halt at the same entry. The next verified snapshot runs the same code, and raises an alarm with the cause.
+            return EffectInterpreter.Completed;
         }
     }
 

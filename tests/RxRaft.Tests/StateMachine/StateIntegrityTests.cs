@@ -83,6 +83,16 @@ public sealed class StateIntegrityTests
     }
 
     [Fact]
+    public void State_that_cannot_be_compared_raises_an_alarm_and_halts_no_node()
+    {
+        var cluster = new Cluster<int>(
+            new(0, (sum, _, amount) => sum + amount) { Select = sum => sum == 0 ? 0 : throw new FormatException("no value") });
+
+        Assert.Equal(Deposits, cluster.Read(1));
+        Assert.Contains("no value", Assert.Single(cluster[1].State.Alarms).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Bad_restore_in_an_idle_cluster_raises_an_alarm_until_the_states_agree()
     {
         var cluster = new Cluster<Accounts>(CreateBank(), snapshotEntries: Deposits) { StateMachine = CreateBank(Lossy) };

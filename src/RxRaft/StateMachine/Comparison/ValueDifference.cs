@@ -31,7 +31,7 @@ internal static class ValueDifference
 
         var (items, actualItems) = (shape.GetItems(expected).Cast<object?>(), actualShape.GetItems(actual).Cast<object?>());
         if (Subtract(items, actualItems).FirstOrDefault() is not { } missing) return null;
-        if (missing is ValueShape.CaseInsensitiveComparer) return (".Comparer", null, null);
+        if (missing is ValueShape.CustomComparer) return (".Comparer", null, null);
 
         // The first member of an entry of a dictionary is its key.
         var added = Subtract(actualItems, items).ToList();

@@ -18,6 +18,12 @@ internal sealed class ValueShape
 {
     private static readonly ConcurrentDictionary<Type, ValueShape> Shapes = new();
 
+    private static readonly Type[] DelegateComparers =
+    [
+        Comparer<int>.Create((_, _) => 0).GetType().GetGenericTypeDefinition(),
+        EqualityComparer<int>.Create((_, _) => true).GetType().GetGenericTypeDefinition(),
+    ];
+
     /// <summary>Computes the digest of a value without parts; null for all others.</summary>
     public Func<object, ulong>? GetScalarDigest { get; private init; }
 
@@ -39,6 +45,9 @@ internal sealed class ValueShape
     /// <summary>Returns whether a type belongs to .NET or to LanguageExt.</summary>
     public static bool IsLibraryType(Type type) =>
         type.IsArray || IsInNamespace(type, nameof(System)) || IsInNamespace(type, nameof(LanguageExt));
+
+    public static bool IsOneOf(Type type, params Type[] definitions) =>
+        type.IsGenericType && definitions.Contains(type.GetGenericTypeDefinition());
 
     private static ValueShape Create(Type type)
     {
@@ -66,12 +75,12 @@ internal sealed class ValueShape
         if (isOrdered && type.IsAssignableTo(typeof(IEnumerable<byte>)))
             return new() { GetScalarDigest = value => StableHash.Compute(GetItems(value).Cast<byte>().ToArray()) };
 
-        // Serializers do not write comparers. A dictionary that ignored the case of its keys would stop finding them.
+        // Serializers do not write comparers. A dictionary would stop finding its keys, or sort them differently.
         if (IsLibraryType(type) && (type.GetProperty("KeyComparer") ?? type.GetProperty("Comparer")) is { } comparer)
             return new()
             {
-                GetItems = value => IgnoresCase(comparer.GetValue(value))
-                    ? GetItems(value).Cast<object>().Prepend(new CaseInsensitiveComparer())
+                GetItems = value => IsCustom(comparer.GetValue(value))
+                    ? GetItems(value).Cast<object>().Prepend(new CustomComparer())
                     : GetItems(value),
             };
 
@@ -95,18 +104,23 @@ internal sealed class ValueShape
     private static (string, Type, Func<object, object?>) CreateMember(DataMember member)
     {
         var type = member.Field.FieldType;
-        var isLazy = member is { MayBeCache: true, Property.PropertyType.IsByRefLike: false }
-            && !IsLibraryType(member.Field.DeclaringType!) && (!type.IsValueType || IsOneOf(type, typeof(Nullable<>)));
-        Func<object, object?> read = isLazy ? value => ReadLazyMember(member, value) : member.Field.GetValue;
+        Func<object, object?> read = member.Field.GetValue;
 
-        // These interfaces promise no order: a set in such a member is read back as a list.
-        return IsOneOf(type, typeof(IEnumerable<>), typeof(ICollection<>), typeof(IReadOnlyCollection<>))
-            ? (member.Name, type, value => read(value) is IEnumerable items ? new UnorderedItems(items) : null)
-            : (member.Name, type, read);
+        // A getter may fill a cache or replace a missing value. A getter of the type itself could create objects without end.
+        if (member.HasCustomGetter && !IsLibraryType(member.Field.DeclaringType!))
+        {
+            var isRecursive = type.IsAssignableFrom(member.Field.DeclaringType);
+            var isNullable = !type.IsValueType || IsOneOf(type, typeof(Nullable<>));
+            var hasSameType = type.IsAssignableFrom(member.Property!.PropertyType);
+            if (member.MayBeCache && (isNullable || hasSameType)) read = value => ReadProperty(member, value);
+            else if (hasSameType && !isRecursive) read = value => member.Field.GetValue(value) ?? ReadProperty(member, value);
+        }
+
+        return (member.Name, type, DeclaredOrder.FindConversion(type) is { } convert ? value => convert(read(value)) : read);
     }
 
-    /// <summary>Reads the property, which has the same value whether or not its cache has been filled.</summary>
-    private static object? ReadLazyMember(DataMember member, object value)
+    /// <summary>Reads the property, which has the same value whether or not its field has been filled.</summary>
+    private static object? ReadProperty(DataMember member, object value)
     {
         try
         {
@@ -130,16 +144,15 @@ internal sealed class ValueShape
         };
     }
 
-    private static bool IgnoresCase(object? comparer) =>
-        comparer is StringComparer strings && strings.Equals("a", "A");
+    /// <summary>Returns whether a comparer ignores case, or runs code of the application.</summary>
+    private static bool IsCustom(object? comparer) => comparer is StringComparer strings
+        ? strings.Equals("a", "A")
+        : comparer?.GetType() is { } type && (!IsLibraryType(type) || IsOneOf(type, DelegateComparers));
 
-    private static bool IsOneOf(Type type, params Type[] definitions) =>
-        type.IsGenericType && definitions.Contains(type.GetGenericTypeDefinition());
+    /// <summary>An additional item of each collection that has a custom comparer.</summary>
+    internal sealed class CustomComparer;
 
-    /// <summary>An additional item of each collection that ignores the case of its keys.</summary>
-    internal sealed class CaseInsensitiveComparer;
-
-    private sealed class UnorderedItems(IEnumerable items) : IEnumerable
+    internal sealed class UnorderedItems(IEnumerable items) : IEnumerable
     {
         public IEnumerator GetEnumerator() => items.GetEnumerator();
     }

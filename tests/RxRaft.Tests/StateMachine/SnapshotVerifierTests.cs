@@ -1,0 +1,146 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace RxRaft.Tests;
+
+/// <summary>Ordinary types, as states and as stored results. A false difference would keep the log from being compacted.</summary>
+public sealed class SnapshotVerifierTests
+{
+    [Fact]
+    public void Values_of_the_base_class_library_are_accepted()
+    {
+        AssertAccepted(Enum.GetValues<DateTimeKind>().Select(kind => new DateTime(2020, 3, 29, 2, 30, 0, kind)).ToArray());
+        AssertAccepted((1.50m, decimal.Negate(0.00m), 1e-20m, -0.0, 0.1f, (Half)0.1, Int128.MaxValue, TimeOnly.MaxValue));
+        AssertAccepted((new Uri("HTTP://A:80/a b/../%7e"), new Uri("../a", UriKind.Relative), new Version(1, 2)));
+        AssertAccepted((JsonElement.Parse("[1.0, null, {}]"), new JsonObject { ["a"] = 1.50m, ["b"] = DateTime.UnixEpoch }));
+        AssertAccepted<(IReadOnlyDictionary<int, int>, IReadOnlyList<int>)>((new SortedList<int, int> { [1] = 2 }, [1]));
+        AssertAccepted((ImmutableHashSet.Create(StringComparer.Ordinal, "a"), ImmutableQueue.Create(1, 2).Enqueue(3)));
+    }
+
+    [Fact]
+    public void Keys_that_are_read_back_as_a_list_are_accepted() =>
+        AssertAccepted(ImmutableDictionary<string, int>.Empty.Add("a", 1).Add("b", 2).Keys);
+
+    [Fact]
+    public void Nested_queries_that_are_read_back_as_lists_are_accepted()
+    {
+        AssertAccepted(ImmutableList.Create("abc".Where(char.IsLetter)));
+        AssertAccepted<Tuple<IEnumerable<IEnumerable<int>>>>(new(new[] { ImmutableHashSet.Create(1, 2) }));
+    }
+
+    [Fact]
+    public void Sorted_set_that_is_read_back_as_a_list_is_accepted() =>
+        AssertAccepted(new Tuple<IReadOnlyList<int>>(ImmutableSortedSet.Create(1, 2)));
+
+    [Fact]
+    public void Getter_that_replaces_null_is_accepted() => AssertAccepted(new Defaults());
+
+    [Fact]
+    public void Cached_number_is_accepted() => AssertAccepted(Use(new Caches("a"), value => value.Length));
+
+    [Fact]
+    public void Cached_hash_is_accepted() => AssertAccepted(Use(new Caches("a"), value => value.GetHashCode()));
+
+    [Fact]
+    public void Cache_of_a_method_is_accepted() => AssertAccepted(Use(new Caches("a"), value => value.ToUpper()));
+
+    [Fact]
+    public void Lazy_properties_that_create_objects_without_end_are_not_evaluated()
+    {
+        var value = new Endless(0);
+        AssertAccepted(value);
+        Assert.Equal(new(0), value);            // records compare their caches, too
+    }
+
+    [Fact]
+    public void Result_whose_equality_throws_is_compared_by_its_members() => AssertAccepted(new Careless(null));
+
+    [Fact]
+    public void Lost_sort_order_is_rejected() => Assert.Contains(
+        "state.Comparer",
+        Verify(ImmutableSortedSet.Create(Comparer<int>.Create((first, second) => second.CompareTo(first)), 1, 2)),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Lost_private_field_is_not_taken_for_a_cache() =>
+        Assert.Contains("state.Count", Verify(new Counter().Increment()), StringComparison.Ordinal);
+
+    private static T Use<T>(T value, Func<T, object> use)
+    {
+        use(value);
+        return value;
+    }
+
+    private static void AssertAccepted<T>(T value) => Assert.Null(Verify(value));
+
+    private static string? Verify<T>(T value) => Xunit.Record.Exception(() =>
+    {
+        var stateMachine = new Constant<T>(value);
+        stateMachine.RequireSerializableState();
+
+        var state = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
+        stateMachine.Apply(state, new LogEntry(new(new(1), new(1)), new Payload.OpenSession(new(SessionId.None, 1), MaxSessions: 1)));
+        stateMachine.Apply(state, new LogEntry(new(new(1), new(2)), new Payload.Command(new(new(1), 1), 1, "0"u8.ToArray())));
+        new SnapshotVerifier<T, int, T>(stateMachine, long.MaxValue).Write(state.ReplicatedState, new ArrayBufferWriter<byte>());
+    })?.Message;
+
+    private sealed class Constant<T>(T value) : JsonStateMachine<T, int, T>
+    {
+        public override T InitialState => value;
+
+        public override (T State, T Result) Apply(T state, int command) => (state, state);
+    }
+
+    private sealed record Defaults
+    {
+        private readonly int? limit;
+
+        public ImmutableList<int> Items { get => field ?? []; init; }
+
+        public ImmutableArray<int> Array { get => field.IsDefault ? [] : field; init; }
+
+        public int Limit { get => limit ?? 10; init => limit = value; }
+    }
+
+    private sealed class Caches(string text)
+    {
+        private int length = -1;
+        private int hash;
+        private string? cachedUpper;
+
+        public string Text => text;
+
+        public int Length => length < 0 ? length = text.Length : length;
+
+        public string ToUpper() => cachedUpper ??= text.ToUpperInvariant();
+
+        public override int GetHashCode() => hash == 0 ? hash = text.GetHashCode(StringComparison.Ordinal) : hash;
+    }
+
+    private sealed record Endless(int Number)
+    {
+        private Endless? previous;
+
+        internal Endless Previous => previous ??= new(Number - 1);
+    }
+
+    private sealed record Careless(int[]? Items)
+    {
+        public bool Equals(Careless? other) => Enumerable.SequenceEqual(Items!, other!.Items!);
+
+        public override int GetHashCode() => 0;
+    }
+
+    private sealed class Counter
+    {
+        private int count;
+
+        public int Count => count;
+
+        public Counter Increment() => new() { count = count + 1 };
+    }
+}
