@@ -21,6 +21,13 @@ internal sealed record Store(HashMap<Key, StoredValue> Values, Set<Key> SortedKe
     /// <summary>All keys with their values, in the order of the keys. Includes expired keys.</summary>
     public Seq<(Key Key, StoredValue Value)> Entries => toSeq(SortedKeys).Map(key => (key, Values[key]));
 
+    /// <summary>Creates a store from entries with distinct keys. Unlike <see cref="Put"/>, it copies no paths of trees.</summary>
+    public static Store Create((Key Key, StoredValue Value)[] entries, long now) => new(
+        toHashMap(entries),
+        toSet(entries.Map(entry => entry.Key)),
+        toSet(entries.Choose(entry => entry.Value.Deadline.Map(deadline => new Expiration(deadline, entry.Key)))),
+        now);
+
     /// <summary>Returns the value of a key with its deadline; none if the key is missing or has expired.</summary>
     public Option<StoredValue> Find(Key key) =>
         Values.Find(key).Case is StoredValue stored && !stored.HasExpired(Now) ? stored : None;

@@ -25,12 +25,12 @@ internal sealed class StoreSerializer : ISerializer<Store>
     {
         var decoder = new BinaryDecoder(bytes);
         decoder.RequireVersion(Version);
-        var store = Store.Empty with { Now = decoder.ReadSigned() };
-        for (var remaining = decoder.ReadCount(); remaining > 0; remaining--)
-            store = store.Put(
-                decoder.ReadKey().Copy(), new StoredValue(decoder.ReadBytes().Copy(), ReadDeadline(ref decoder)));
+        var now     = decoder.ReadSigned();
+        var entries = new (Key, StoredValue)[decoder.ReadCount()];
+        for (var i = 0; i < entries.Length; i++)
+            entries[i] = (decoder.ReadKey().Copy(), new StoredValue(decoder.ReadBytes().Copy(), ReadDeadline(ref decoder)));
         decoder.RequireEnd();
-        return store;
+        return Store.Create(entries, now);
     }
 
     private static Option<long> ReadDeadline(ref BinaryDecoder decoder) => decoder.ReadByte() switch
