@@ -99,7 +99,14 @@ public abstract record Effect
     /// <param name="Offset">Offset of the first byte, which is the number of bytes stored so far.</param>
     /// <param name="Data">The data; empty only if the snapshot is empty.</param>
     /// <remarks>§5.1. Durable at the latest with the <see cref="Persist"/> that installs the snapshot.</remarks>
-    public sealed record WriteSnapshotChunk(Snapshot Snapshot, long Offset, ReadOnlyMemory<byte> Data) : Effect;
+    public sealed record WriteSnapshotChunk(Snapshot Snapshot, long Offset, ReadOnlyMemory<byte> Data) : Effect
+    {
+        /// <summary>
+        /// Whether the node needs an <see cref="Input.SnapshotChunkEnded"/> even if the write succeeds: for the last chunk, after
+        /// the storage has reported its <see cref="DiskSpace"/>.
+        /// </summary>
+        public bool IsAwaited { get; init; }
+    }
 
     /// <summary>
     /// Applies committed entries to the state machine, which also completes the local client requests among them.

@@ -60,6 +60,14 @@ public abstract record Input
     /// <param name="Target">The voter that should become leader.</param>
     public sealed record TransferLeadership(RequestId Request, NodeId Target) : Input;
 
+    /// <summary>The storage reports how much space it has left.</summary>
+    public sealed record DiskSpaceChanged(DiskSpace Space) : Input;
+
+    /// <summary>An <see cref="Effect.WriteSnapshotChunk"/> has failed, or one with an awaited result has ended.</summary>
+    /// <param name="IsStored">False if the snapshot does not fit on the disk. The storage has then dropped all its chunks.</param>
+    /// <param name="IsAwaited">The <see cref="Effect.WriteSnapshotChunk.IsAwaited"/> of the chunk.</param>
+    public sealed record SnapshotChunkEnded(bool IsStored, bool IsAwaited) : Input;
+
     /// <summary>The state machine has applied entries.</summary>
     /// <param name="Index">Inclusive: the last applied index.</param>
     public sealed record Applied(LogIndex Index) : Input;

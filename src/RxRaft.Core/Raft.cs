@@ -90,6 +90,8 @@ public static class Raft
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
+        Input.DiskSpaceChanged(var space) => SpaceShortage.OnDiskSpaceChanged(state, space),
+        Input.SnapshotChunkEnded result => SnapshotInstallation.OnChunkEnded(state, result),
         Input.Applied(var index) => Compaction.OnApplied(state, index),
         Input.SnapshotTaken(var snapshot) => Compaction.OnSnapshotTaken(state, snapshot),
         Input.SnapshotFailed(var problem) => Compaction.OnSnapshotFailed(state, problem),
@@ -101,6 +103,8 @@ public static class Raft
 
     private static Transition OnDeadline(NodeState state) => state.Role switch
     {
+        Role.Leader leader when state.HasLostQuorum(leader) && MembershipRollback.IsAllowed(state, leader) =>
+            MembershipRollback.RollBack(state, leader).Then(OnTick),    // steps down unless the old quorum has answered
         Role.Leader leader when state.HasLostQuorum(leader) => LeaderLifecycle.StepDownWithoutQuorum(state, leader),
         Role.Leader leader when state.Now < leader.HeartbeatDeadline && state.Now < state.GetQuorumDeadline(leader) =>
             Replication.SendPendingEntries(state),                      // only deferred replication is due

@@ -16,7 +16,7 @@ public static class RaftPipeline
     /// one at a time and in order, with two exceptions: an effect with <see cref="Effect.CanPrecedePersist"/> or
     /// <see cref="Effect.DependsOnlyOnCommit"/> does not wait for earlier writes, and waiting writes are merged into one.
     /// </param>
-    /// <param name="scheduler">Runs all steps and timers of this node, on a single thread, and is the node's clock.</param>
+    /// <param name="scheduler">Runs all steps and timers of this node, on a single thread, and is the clock in virtual time.</param>
     /// <param name="step">The step function; by default <see cref="Raft.Step"/>. Tests pass variants of it.</param>
     /// <returns>A cold observable: each subscription runs a separate node. Observers see a step before its effects start.</returns>
     /// <exception cref="ArgumentNullException">An argument other than <paramref name="step"/> is null.</exception>
@@ -34,7 +34,7 @@ public static class RaftPipeline
 
         return Observable.Defer(() =>
         {
-            var stopwatch = scheduler.StartStopwatch();         // monotonic, unlike scheduler.Now
+            var stopwatch = NodeClock.Start(scheduler);         // monotonic, unlike scheduler.Now
             var inputSources = new InputSources(
                 Seq1(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>(), Observable.Never<Proposal>());
             return Run(

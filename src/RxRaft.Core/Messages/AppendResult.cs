@@ -13,7 +13,7 @@ public abstract record AppendResult
 
     /// <summary>
     /// The follower's log contains the previous entry, but the follower accepts no more entries until its state machine
-    /// has caught up.
+    /// has caught up, or its disk has space again.
     /// </summary>
     /// <param name="MatchIndex">As in <see cref="Success"/>.</param>
     public sealed record Overloaded(LogIndex MatchIndex) : AppendResult;

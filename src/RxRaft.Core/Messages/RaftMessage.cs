@@ -89,6 +89,9 @@ public abstract record RaftMessage
     public sealed record AppendEntries(
         Term Term, Round Round, LogPosition PrevLog, Seq<LogEntry> Entries, LogIndex LeaderCommit) : RaftMessage(Term)
     {
+        /// <summary>Whether the leader rejects commands for lack of disk space. Followers then do not forward them.</summary>
+        public bool RejectsCommands { get; init; }
+
         /// <summary>The index of the last entry that this message covers.</summary>
         public LogIndex LastIndex => PrevLog.Index + Entries.Count;
     }
@@ -98,7 +101,11 @@ public abstract record RaftMessage
     /// <param name="Round">The round of the request.</param>
     /// <param name="Result">Whether the follower's log now agrees with the leader's, and up to which index.</param>
     /// <remarks>§3.5.</remarks>
-    public sealed record AppendEntriesReply(Term Term, Round Round, AppendResult Result) : RaftMessage(Term);
+    public sealed record AppendEntriesReply(Term Term, Round Round, AppendResult Result) : RaftMessage(Term)
+    {
+        /// <summary>Whether the follower's free disk space is below its reserve.</summary>
+        public bool IsShortOfSpace { get; init; }
+    }
 
     /// <summary>
     /// Sends a chunk of the leader's snapshot to a follower that needs entries the leader has already discarded.

@@ -37,6 +37,7 @@ internal static class Commitment
         leaderCommit > state.CommitIndex
             ? (state with { CommitIndex = leaderCommit })
                 .WithReason(new Reason.CommitAdvanced(leaderCommit))
+                .Then(AlarmExtensions.ClearAlarm, AlarmKind.IncomingSnapshotDropped)    // another leader may still have the entries
                 .Then(LinearizableReads.OnCommitAdvanced)
             : state.ToTransition();
 

@@ -76,12 +76,12 @@ internal static class Compaction
         var bytes = state.AppliedSize - compaction.SizeAtSnapshot;
         var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
             ? state.Now >= retryAt
-            : entries >= policy.Entries || bytes >= policy.Bytes;
+            : entries >= policy.Entries || bytes >= policy.Bytes || state.Space.NeedsSnapshot;
         if (!isDue) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait while a follower installs the current
         // snapshot, but only until four times the usual amount has been applied.
-        if (entries / 4 < policy.Entries && bytes / 4 < policy.Bytes && IsSendingSnapshot(state))
+        if (entries / 4 < policy.Entries && bytes / 4 < policy.Bytes && IsSendingSnapshot(state) && !state.Space.IsShort)
             return state.ToTransition();
 
         // A snapshot must contain the configuration. A new member has none before it receives the entry that adds it.
@@ -94,6 +94,7 @@ internal static class Compaction
             state with
             {
                 Compaction = compaction with { SnapshotInProgress = lastIncluded, SizeAtSnapshot = state.AppliedSize },
+                Space = state.Space with { NeedsSnapshot = false },
             },
             Seq1<Effect>(takeSnapshot), Seq1<Reason>(new Reason.SnapshotStarted(lastIncluded)));
     }

@@ -14,12 +14,12 @@ internal static class FollowerReplication
     {
         Require(request.Term == state.CurrentTerm);
 
-        var follower = FollowLeader(state, leader, request.Round);
+        var follower = FollowLeader(SpaceShortage.RecordAppend(state, request), leader, request.Round);
         return HasNoData(state) && request.Entries.IsEmpty
                 ? follower.Then(Reply, leader, request, new AppendResult.NeverJoined())
             : !state.Log.Contains(request.PrevLog)
                 ? follower.Then(ReplyConflict, leader, request)
-            : IsOverloaded(state)
+            : IsOverloaded(state) || SpaceShortage.RefusesAppends(follower.State)
                 ? follower.Then(ReplyOverloaded, leader, request)
             : follower.Then(AcceptEntries, leader, request);
     }
@@ -71,7 +71,11 @@ internal static class FollowerReplication
             .Then(Reply, leader, request, new AppendResult.Success(request.LastIndex));
 
     private static Transition Reply(NodeState state, NodeId leader, AppendEntries request, AppendResult result) =>
-        state.Send(leader, new AppendEntriesReply(state.CurrentTerm, request.Round, result) { Sender = state.Identity?.Info });
+        state.Send(leader, new AppendEntriesReply(state.CurrentTerm, request.Round, result)
+        {
+            Sender = state.Identity?.Info,
+            IsShortOfSpace = state.Space.IsShort,
+        });
 
     /// <summary>Whether the node has received nothing from any leader so far.</summary>
     private static bool HasNoData(NodeState state) => state.HasNeverJoined && state.LastLog == LogPosition.Zero;

@@ -28,7 +28,7 @@ internal static class LeadershipTransfer
     public static Transition OnTransferLeadership(NodeState state, RequestId request, NodeId target)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
-        if (target == state.Self) return state.Answer(request, new RequestOutcome.Done());
+        if (target == state.Self && leader.Requests.Transfer.IsNone) return state.Answer(request, new RequestOutcome.Done());
         if (!state.Configuration.IsVoter(target))
             return state.Answer(request, new RequestOutcome.Rejected($"{target} is not a voter ({state.Configuration})"));
         if (leader.Requests.Transfer.Case is PendingTransfer pending)

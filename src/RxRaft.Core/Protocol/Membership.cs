@@ -20,11 +20,15 @@ internal static class Membership
             return state.Answer(request, new RequestOutcome.Rejected(
                 $"another membership change is in progress ({state.Configuration})"));
 
+        if (leader.Requests.Transfer.Case is PendingTransfer transfer)
+            return state.Answer(request, new RequestOutcome.Rejected(
+                $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended"));
+
         var target = requestedChange.ApplyTo(current);
         if (FindProblem(target).Case is string problem) return state.Answer(request, new RequestOutcome.Rejected(problem));
 
         var change = new PendingMembershipChange(request, target.Voters, target.Learners, GetCatchUpDeadline(state));
-        return (state with { Role = leader with { Requests = leader.Requests with { Change = change } } })
+        return WithChange(state, leader, change)
             .WithReason(new Reason.MembershipChangeStarted(change.TargetConfiguration))
             .Then(AdvanceChange);
     }
@@ -36,6 +40,10 @@ internal static class Membership
     public static Transition AdvanceChange(NodeState state)
     {
         if (state.Role is not Leader leader) return state.ToTransition();
+
+        // §3.10: with another entry, the log of the transfer's target would be behind, and it would lose its election.
+        if (leader.Requests.Transfer.IsSome) return state.ToTransition();
+        if (MembershipRollback.IsDue(state, leader)) return MembershipRollback.RollBack(state, leader);
         if (HasUncommittedConfiguration(state) || state.CommitIndex < leader.TermStartIndex) return state.ToTransition();
 
         return state.Configuration switch
@@ -69,6 +77,10 @@ internal static class Membership
     private static Transition ContinueChange(NodeState state, Leader leader, Simple current, PendingMembershipChange change)
     {
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
+        if (change.RollbackCause.Case is Set<NodeId> missing)
+            return EndChange(state, leader, change, new RequestOutcome.Rejected(
+                $"{TextFormat.Nodes(missing)} did not store the change in time, so the cluster has returned to {current}"));
+        if (change.CheckRound != Round.Zero) return AppendJointIfReachable(state, leader, current, change);
 
         var newVoters = change.Voters.Except(current.Voters);
         var newMembers = newVoters.Except(current.Learners);
@@ -77,9 +89,10 @@ internal static class Membership
 
         var behind = newVoters.Filter(node => !HasCaughtUp(state, leader, node));
         if (behind.IsEmpty)
-            return AppendConfiguration(state, current.Voters.Equals(change.Voters)
-                ? new Simple(change.Voters, change.Learners)            // same quorums: no joint configuration needed
-                : new Joint(current.Voters, change.Voters, change.Learners));
+            return current.Voters.Equals(change.Voters)                 // same quorums: no joint configuration needed
+                ? AppendConfiguration(state, new Simple(change.Voters, change.Learners))
+                : current.Metadata.IsEmpty ? AppendJointIfReachable(state, leader, current, change)
+                : StartReachabilityCheck(state, leader, change);
 
         return state.Now < change.Deadline
             ? state.ToTransition()
@@ -87,6 +100,48 @@ internal static class Membership
                 $"{TextFormat.Nodes(behind)} did not catch up in time and "
                 + (behind.Count == 1 ? "remains a learner" : "remain learners")));
     }
+
+    /// <summary>Starts a round for the change. Earlier replies prove nothing: their senders may have failed since.</summary>
+    private static Transition StartReachabilityCheck(NodeState state, Leader leader, PendingMembershipChange change) =>
+        Replication.StartRoundWithAll(WithChange(state, leader, change with
+        {
+            CheckRound = state.Round.Next,
+            Deadline = state.Now + state.Settings.MaxElectionTimeout,
+        }));
+
+    /// <summary>
+    /// Appends the joint configuration as soon as a quorum of it, and every node that becomes a voter, has answered the check
+    /// and accepts entries. Without that quorum, nothing could be committed any more.
+    /// </summary>
+    /// <remarks>
+    /// At library level 1, answers to the latest confirmed round are enough, which is usually at most a heartbeat interval old.
+    /// Healthy clusters then take the same steps as in the journals of version 1.
+    /// </remarks>
+    private static Transition AppendJointIfReachable(
+        NodeState state, Leader leader, Simple current, PendingMembershipChange change)
+    {
+        var joint = new Joint(current.Voters, change.Voters, change.Learners);
+        var round = change.CheckRound == Round.Zero ? state.GetQuorumRound(leader) : change.CheckRound;
+        var missing = current.Voters.Union(change.Voters).Remove(state.Self).Filter(node =>
+            leader.Followers[node] is not FollowerProgress.Replicate progress || progress.LastAnsweredRound < round);
+        var unready = change.Voters.Except(current.Voters).Filter(node => missing.Contains(node) || !HasCaughtUp(state, leader, node));
+        var isQuorumReachable = joint.GetQuorumValue(voter => !missing.Contains(voter));
+
+        if (isQuorumReachable && unready.IsEmpty)
+            return AppendConfiguration(WithChange(state, leader, change with { Deadline = GetCatchUpDeadline(state) }), joint);
+        if (change.CheckRound == Round.Zero) return StartReachabilityCheck(state, leader, change);
+        if (state.Now < change.Deadline) return state.ToTransition();
+
+        return EndChange(state, leader, change, new RequestOutcome.Rejected(unready.IsEmpty
+            ? $"the voters {TextFormat.Nodes(change.Voters)} would have no quorum: {TextFormat.Nodes(missing)} did not answer or "
+                + "cannot accept entries; repair or remove such nodes first"
+            : $"{TextFormat.Nodes(unready)} did not answer or fell behind, and "
+                + (unready.Count == 1 ? "remains a learner" : "remain learners")));
+    }
+
+    /// <summary>Replaces the leader's pending change.</summary>
+    public static NodeState WithChange(NodeState state, Leader leader, PendingMembershipChange change) =>
+        state with { Role = leader with { Requests = leader.Requests with { Change = change } } };
 
     /// <summary>
     /// Appends a configuration, which is in force at the leader immediately. New members receive it with the entry.

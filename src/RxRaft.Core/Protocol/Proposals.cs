@@ -18,6 +18,8 @@ internal static class Proposals
     public static Transition OnPropose(NodeState state, Seq<Proposal> proposals) => state.Role switch
     {
         Leader leader => AppendOrHold(state, leader, None, proposals),
+        Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderRejectsCommands =>
+            AnswerAll(state, None, proposals, SpaceShortage.CreateRejection($"the leader {leader} or its quorum")),
         Follower { LeaderId.Case: NodeId leader } when state.Settings.ForwardProposals =>
             ForwardOrAnswerNotLeader(state, leader, proposals),
         Follower or PreCandidate or Candidate =>
@@ -116,7 +118,10 @@ internal static class Proposals
         new(state, proposals.Map(proposal => CreateAnswer(state, from, proposal, outcome)).Strict(), []);
 
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
-        leader.Requests.Transfer.Case is PendingTransfer transfer
+        SpaceShortage.RejectsCommands(state, leader)
+            ? AnswerAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
+                .WithReason(new Reason.ProposalsRejected(proposals.Count))
+        : leader.Requests.Transfer.Case is PendingTransfer transfer
             ? HoldProposals(state, leader, transfer, from, proposals)
             : AppendAndReplicate(state, from, proposals);
 

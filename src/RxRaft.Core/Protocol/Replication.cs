@@ -85,7 +85,7 @@ internal static class Replication
         var progress = ProgressTracker.ApplyReply(state, follower, reply);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
 
-        return LeaderLifecycle.ConfirmLeadership(state, updatedLeader)
+        return LeaderLifecycle.ConfirmLeadership(state, SpaceShortage.RecordReply(updatedLeader, from, reply))
             .Then(OnProgressChanged, from, follower, reply.Result is AppendResult.Conflict)
             .Then(SendPendingEntries);
 
@@ -111,7 +111,8 @@ internal static class Replication
         return needsEntries || needsCommitIndex;
     }
 
-    private static bool HasInflightCapacity(Limits limits, FollowerProgress.Replicate follower) =>
+    /// <summary>Whether the limits allow another append with entries to the follower.</summary>
+    public static bool HasInflightCapacity(Limits limits, FollowerProgress.Replicate follower) =>
         follower.InflightAppends.Count < limits.MaxInflightAppends
         && GetInflightBytes(follower) < limits.MaxInflightBytes;
 
@@ -151,7 +152,9 @@ internal static class Replication
             FollowerProgress.Excluded when before is not FollowerProgress.Excluded => state
                 .WithReason(new Reason.FollowerExcluded(follower, before.MatchIndex)),
             FollowerProgress.Probe or FollowerProgress.Replicate or FollowerProgress.Install or FollowerProgress.Excluded =>
-                ReportIfMatched(state, follower, before, after).Then(MetadataUpdates.UpdateIfIdle),
+                ReportIfMatched(state, follower, before, after)
+                    .Then(Membership.AdvanceChange)                     // its reachability check may wait for this reply
+                    .Then(MetadataUpdates.UpdateIfIdle),
             _ => throw Unreachable.Case(after),
         };
     }
@@ -236,5 +239,6 @@ internal static class Replication
             LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count))
         {
             Sender = state.Identity?.Info,
+            RejectsCommands = state.Role is Leader leader && SpaceShortage.RejectsCommands(state, leader),
         };
 }

@@ -48,7 +48,7 @@ internal static class SnapshotInstallation
 
     /// <summary>Stores a chunk from the leader, and installs the snapshot after the last one.</summary>
     /// <param name="state">A node in the request's term.</param>
-    /// <returns>One reply, with the number of bytes received so far.</returns>
+    /// <returns>One reply, with the number of bytes received so far; none while the node waits for its storage.</returns>
     public static Transition OnInstallSnapshot(NodeState state, NodeId leader, InstallSnapshot request)
     {
         Require(request.Term == state.CurrentTerm);
@@ -60,6 +60,25 @@ internal static class SnapshotInstallation
             ? follower.WithReason(new Reason.SnapshotIgnored(leader, request.Snapshot.LastIncluded, state.CommitIndex))
                 .Then(now => Reply(now, leader, request, request.Snapshot.Size, installed: true))
             : follower.Then(StoreChunk, leader, request);
+    }
+
+    /// <summary>Installs a snapshot that is completely stored. One that does not fit is requested again after a pause.</summary>
+    public static Transition OnChunkEnded(NodeState state, Input.SnapshotChunkEnded result)
+    {
+        var space = state.Space with { IsStoringLastChunk = state.Space.IsStoringLastChunk && !result.IsAwaited };
+        var ended = state with { Space = space, Compaction = state.Compaction with { Incoming = None } };
+        if (!result.IsStored)
+            return (ended with { Space = space with { NextIncomingSnapshot = state.Now + state.Settings.MaxElectionTimeout * 3 } })
+                .RaiseAlarm(
+                    AlarmKind.IncomingSnapshotDropped,
+                    "The leader's snapshot does not fit on the disk, so this node stays behind. Free some space or enlarge the disk");
+
+        // Meanwhile the node may have lost its leader, or received the entries.
+        return state is { Space.IsStoringLastChunk: true, Role: Follower { LeaderId.Case: NodeId leader } }
+            && state.Compaction.Incoming.Case is IncomingSnapshot(var snapshot, _) && snapshot.LastIncluded.Index > state.CommitIndex
+                ? CompleteInstallation(ended, leader, snapshot).Send(leader, new InstallSnapshotReply(
+                    state.CurrentTerm, state.LastLeaderRound, snapshot.LastIncluded, snapshot.Size, Installed: true))
+                : ended.ToTransition();
     }
 
     /// <summary>Updates the follower's progress, and sends the next chunks.</summary>
@@ -167,15 +186,23 @@ internal static class SnapshotInstallation
 
     private static Transition StoreChunk(NodeState state, NodeId leader, InstallSnapshot request)
     {
+        if (state.Space.IsStoringLastChunk) return state.ToTransition();
+        if (state.Now < state.Space.NextIncomingSnapshot) return Reply(state, leader, request, receivedBytes: 0, installed: false);
+
         var current = state.Compaction.Incoming.Filter(incoming => incoming.Snapshot.Equals(request.Snapshot));
         var receivedBytes = current.Map(incoming => incoming.ReceivedBytes).IfNone(0);
         var isMissingOrRepeated = request.Offset != receivedBytes || (current.IsSome && request.Data.IsEmpty);
         if (isMissingOrRepeated) return Reply(state, leader, request, receivedBytes, installed: false);
 
         var updated = new IncomingSnapshot(request.Snapshot, receivedBytes + request.Data.Length);
+
+        // An installation cannot be undone. So if the snapshot may not fit, it waits until the storage has all of it.
+        var isAwaited = updated.ReceivedBytes == request.Snapshot.Size && state.Space.Disk != DiskSpace.Unlimited;
         var stored = new Transition(
             state with { Compaction = state.Compaction with { Incoming = updated } },
-            Seq1<Effect>(new Effect.WriteSnapshotChunk(request.Snapshot, request.Offset, request.Data)), []);
+            Seq1<Effect>(new Effect.WriteSnapshotChunk(request.Snapshot, request.Offset, request.Data) { IsAwaited = isAwaited }), []);
+        if (isAwaited) return stored with { State = stored.State with { Space = state.Space with { IsStoringLastChunk = true } } };
+
 
         return updated.ReceivedBytes < request.Snapshot.Size
             ? stored.Then(now => Reply(now, leader, request, updated.ReceivedBytes, installed: false))
@@ -200,6 +227,8 @@ internal static class SnapshotInstallation
             Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None },
         })
         .WithReason(new Reason.SnapshotInstalled(leader, snapshot.LastIncluded, snapshot.Size))
+        .Then(AlarmExtensions.ClearAlarm, AlarmKind.IncomingSnapshotDropped)
+        .Then(AlarmExtensions.ClearAlarm, AlarmKind.SnapshotFailed)         // this snapshot has replaced the log
         .Then(AbandonForwardedProposals)
         .Then(LinearizableReads.OnCommitAdvanced);
     }

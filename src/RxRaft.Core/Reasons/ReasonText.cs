@@ -61,6 +61,7 @@ internal static class ReasonText
         Reason.ProposalsRejected r => TextFormat.Invariant($"Proposals rejected because of a limit: {r.Count}"),
         Reason.MembershipChangeStarted r => $"Membership change started: {r.TargetConfiguration}",
         Reason.MembershipChangeEnded r => $"Membership change {(r.Succeeded ? "completed" : "failed")}: {r.TargetConfiguration}",
+        Reason.MembershipChangeRolledBack r => $"Membership change rolled back: {TextFormat.Nodes(r.Missing)} did not store it",
         Reason.ConfigurationAppended r => $"Configuration appended at {r.Index}: {r.Configuration}",
         Reason.TransferStarted r => $"Leadership transfer from {r.Leader} to {r.Target} started",
         Reason.TransferTargetNotified r => $"Leadership transfer from {r.Leader} to {r.Target}: TimeoutNow sent",

@@ -17,6 +17,12 @@ public enum AlarmKind
 
     /// <summary>The state of this node differs from that of another member after the same commands.</summary>
     StateDiverged = 5,
+
+    /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>
+    LowDiskSpace = 10,
+
+    /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
+    IncomingSnapshotDropped = 11,
 }
 
 /// <summary>Raises and clears the alarms of a node.</summary>

@@ -44,10 +44,24 @@ public abstract record ReadRequest
 /// <param name="Request">The operator's request.</param>
 /// <param name="Voters">The voters after the change.</param>
 /// <param name="Learners">The learners after the change.</param>
-/// <param name="Deadline">The change fails if new voters have not caught up by then.</param>
+/// <param name="Deadline">
+/// The change fails if its current phase has not ended by then: new voters catch up, the voters answer, or the joint
+/// configuration is committed.
+/// </param>
 /// <remarks>§4.</remarks>
 public sealed record PendingMembershipChange(RequestId Request, Set<NodeId> Voters, Set<NodeId> Learners, MonotonicTime Deadline)
 {
+    /// <summary>
+    /// The round that checks whether the voters are reachable, directly before the joint configuration is appended;
+    /// <see cref="Round.Zero"/> until then.
+    /// </summary>
+    public Round CheckRound { get; init; }
+
+    /// <summary>
+    /// The voters that lacked the joint configuration when the leader returned to the old one; none unless it has done so.
+    /// </summary>
+    public Option<Set<NodeId>> RollbackCause { get; init; }
+
     /// <summary>The configuration after the change.</summary>
     public ClusterConfiguration TargetConfiguration => new ClusterConfiguration.Simple(Voters, Learners);
 }

@@ -84,6 +84,9 @@ public sealed record NodeState(
     /// <summary>The configuration in force: the latest one in the log (§4.1).</summary>
     public ClusterConfiguration Configuration => Log.Configuration;
 
+    /// <summary>The free disk space, and what follows from a shortage.</summary>
+    public SpaceState Space { get; init; } = SpaceState.Initial;
+
     /// <summary>The snapshot that replaces the beginning of the log.</summary>
     public Snapshot Snapshot => Log.Snapshot;
 

@@ -69,5 +69,8 @@ public abstract record Role
         /// </summary>
         /// <remarks>See <see cref="ProtocolSettings.DeferredReplicationThreshold"/>.</remarks>
         public MonotonicTime DeferralDeadline { get; init; } = MonotonicTime.Never;
+
+        /// <summary>The followers whose last reply said that their free disk space is below the reserve.</summary>
+        public Set<NodeId> FollowersShortOfSpace { get; init; } = [];
     }
 }

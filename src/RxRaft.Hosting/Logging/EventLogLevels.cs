@@ -22,6 +22,8 @@ internal static class EventLogLevels
 
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,
 
+        Reason.MembershipChangeRolledBack => LogLevel.Warning,
+
         Reason.Started or Reason.LeaderTimedOut or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaseGained
             or Reason.SteppedDown or Reason.LeaderRecognised or Reason.MembershipChangeStarted or Reason.MembershipChangeEnded
             or Reason.ConfigurationAppended or Reason.TransferStarted or Reason.TransferTargetNotified or Reason.TransferAccepted

@@ -23,6 +23,9 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     public Option<NodeId> Owner => storage.Owner;
 
     /// <inheritdoc/>
+    public IObservable<DiskSpace> DiskSpace => storage.DiskSpace;
+
+    /// <inheritdoc/>
     public PersistentState Recover() => storage.Recover();
 
     /// <inheritdoc/>

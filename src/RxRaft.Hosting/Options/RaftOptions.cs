@@ -48,7 +48,7 @@ public sealed class RaftOptions
     /// </summary>
     public RaftJournalOptions? Journal { get; set; }
 
-    /// <summary>Sizes of files and writes in <see cref="DataDirectory"/>.</summary>
+    /// <summary>Sizes of files and writes in <see cref="DataDirectory"/>, and its reserve of free space.</summary>
     public FileStorageOptions Storage { get; set; } = new();
 
     /// <summary>Certificates for mutual TLS between the nodes. By default plain text.</summary>

@@ -96,7 +96,8 @@ internal static class NodeFingerprint
                 builder.AddWord(reads.Round.Value).AddWord(reads.ReadIndex.Value).AddOrdered(reads.Requests, AddReadRequest))
             .AddOrdered(requests.QueuedReads, AddReadRequest).AddWord(requests.LastTransferRound.Value);
         if (requests.Change.Case is PendingMembershipChange change)
-            fingerprint.AddWord(1UL).AddRequestId(change.Request).Add(change.Voters).Add(change.Learners);
+            fingerprint.AddWord(1UL).AddRequestId(change.Request).Add(change.Voters).Add(change.Learners)
+                .AddWord(change.CheckRound.Value).AddWord(change.RollbackCause.IsSome);
         if (requests.Transfer.Case is PendingTransfer transfer)
             fingerprint.AddWord(2UL).AddRequestId(transfer.Request).AddNode(transfer.Target).AddWord(transfer.IsTargetNotified)
                 .AddOrdered(transfer.HeldProposals, static (builder, held) => builder.AddNode(held.From).Add(held.Proposal.Payload));

@@ -55,6 +55,7 @@ internal static class NodeProperties
     /// </summary>
     private static Option<PropertyViolation> CheckConfigurationChange(NodeState before, NodeState after)
     {
+        if (IsRollbackOfOwnChange(before, after)) return None;
         if (before.Log.ConfigurationIndex > after.CommitIndex)
             return new PropertyViolation("Membership Safety",
                 $"{after.Self} changed to {after.Configuration} before {before.Configuration} was committed");
@@ -63,6 +64,13 @@ internal static class NodeProperties
             : new PropertyViolation("Membership Safety",
                 $"{after.Self} changed from {before.Configuration} to {after.Configuration}, but their quorums need not overlap");
     }
+
+    /// <summary>The one exception: the leader returns from an uncommitted joint configuration of its own term.</summary>
+    private static bool IsRollbackOfOwnChange(NodeState before, NodeState after) =>
+        (before.Configuration, after.Configuration) is (ClusterConfiguration.Joint joint, ClusterConfiguration.Simple simple)
+        && simple.Voters.Equals(joint.OldVoters)
+        && before.Log.ConfigurationIndex > before.CommitIndex
+        && before.Log[before.Log.ConfigurationIndex].Term == before.CurrentTerm;
 
     private static bool QuorumsOverlap(ClusterConfiguration old, ClusterConfiguration next) => (old, next) switch
     {

@@ -39,6 +39,8 @@ public static class ReplayTranscript
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
+        Input.DiskSpaceChanged(var space) => $"{self}  disk space: {space}",
+        Input.SnapshotChunkEnded result => $"{self}  the leader's snapshot {(result.IsStored ? "is stored" : "does not fit")}",
         Input.Applied(var index) => $"{self}  applied through {index}",
         Input.SnapshotFailed(var problem) => $"{self}  snapshot failed: {problem}",
         Input.SnapshotTaken(var snapshot) =>

@@ -53,11 +53,18 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
             runner.TryApply(new ScheduleEvent.MessageDelivery(runner.NextEventNumber, at, to, from, origin));
         foreach (var node in runner.Nodes)
         {
+            if (runner.FindState(node).Exists(state => state.Space.IsShort))
+                ReportSpace(node, new Input.DiskSpaceChanged(DiskSpace.Sufficient));
+            if (runner.FindState(node).Exists(state => state.Space.IsStoringLastChunk))
+                ReportSpace(node, new Input.SnapshotChunkEnded(IsStored: true, IsAwaited: true));
             runner.TryApply(new ScheduleEvent.TimerTick(runner.NextEventNumber, at, node));
             runner.TryApply(new ScheduleEvent.WriteCompletion(runner.NextEventNumber, at, node, IsNodeNotified: true));
             while (runner.TryApply(new ScheduleEvent.ApplyCompletion(runner.NextEventNumber, at, node))) { }
             while (runner.TryApply(new ScheduleEvent.SnapshotCompletion(runner.NextEventNumber, at, node, SnapshotSize))) { }
         }
+
+        void ReportSpace(NodeId node, Input input) =>
+            runner.TryApply(new ScheduleEvent.SpaceReport(runner.NextEventNumber, at, node, input));
     }
 
     /// <summary>Proposes a command to a leader of a later term than the previous one. Older committed entries prove nothing.</summary>

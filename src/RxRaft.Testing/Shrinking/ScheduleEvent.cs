@@ -50,6 +50,9 @@ public abstract record ScheduleEvent
     /// </param>
     public sealed record WriteCompletion(int Number, TimeSpan At, NodeId Node, bool IsNodeNotified) : ScheduleEvent(Number, At, Node);
 
+    /// <summary>The storage reports its free space, or whether the snapshot of a leader fits.</summary>
+    public sealed record SpaceReport(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);
+
     /// <summary>The state machine completes its oldest pending work: it has applied entries or restored a snapshot.</summary>
     public sealed record ApplyCompletion(int Number, TimeSpan At, NodeId Node) : ScheduleEvent(Number, At, Node);
 

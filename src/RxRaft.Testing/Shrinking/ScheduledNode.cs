@@ -58,6 +58,7 @@ internal sealed class ScheduledNode(
             ScheduleEvent.NodeCrash crash => Crash(crash.IsWriteCompleted),
             ScheduleEvent.TimerTick => Clock >= state!.NextDeadline && ProcessInput(new Input.Tick()),
             ScheduleEvent.MessageDelivery delivery => message.Case is RaftMessage sent && ReceiveMessage(delivery.From, sent),
+            ScheduleEvent.SpaceReport report => ProcessInput(report.Input),
             ScheduleEvent.WriteCompletion => CompleteWrite(),
             ScheduleEvent.DigestCompletion completion => ProcessInput(new Input.DigestComputed(completion.Digest)),
             ScheduleEvent.ApplyCompletion => pendingApplies.TryDequeue(out var index) && ProcessInput(new Input.Applied(index)),

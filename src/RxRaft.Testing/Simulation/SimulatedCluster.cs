@@ -143,10 +143,30 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void CrashAt(CrashPoint point) => crashPoint = point;
 
     /// <summary>
-    /// Pauses the process of a running node, like a garbage collection or a suspended virtual machine. The clock of the node
+    /// Pauses the process of a running node, like a garbage collection. The clock of the node
     /// continues. Work that becomes due during the pause is done after it.
     /// </summary>
     public void Pause(NodeId node, TimeSpan duration) => nodesById[node].Pause(duration);
+
+    /// <summary>Suspends the machine of a running node: a <see cref="Pause"/> in which its timers stand still, too.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="duration">The duration, in simulated time.</param>
+    /// <param name="stopsClock">
+    /// Whether the node's clock misses this time, as in some paused virtual machines. Leases are not safe then (§6.4.1).
+    /// </param>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
+    public void Suspend(NodeId node, TimeSpan duration, bool stopsClock = false) => nodesById[node].Suspend(duration, stopsClock);
+
+    /// <summary>
+    /// Fills or frees the disk of a node, running or not. With low space some snapshots do not fit, with exhausted space none.
+    /// </summary>
+    /// <exception cref="InvalidOperationException"><see cref="StorageFaults.CanFillUp"/> is not set.</exception>
+    public void SetDiskSpace(NodeId node, DiskSpace space)
+    {
+        if (!options.Storage.CanFillUp)
+            throw new InvalidOperationException($"The disks are unlimited: set {nameof(StorageFaults.CanFillUp)} in the storage options");
+        nodesById[node].Storage.Space.OnNext(space == DiskSpace.Unlimited ? DiskSpace.Sufficient : space);
+    }
 
     /// <summary>Advances virtual time.</summary>
     /// <exception cref="PropertyViolationException">A safety property did not hold.</exception>
@@ -199,6 +219,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         field |= options.Configuration.Members.ForAll(member => !GetDurableState(member).Log.Configuration.IsEmpty);
 
     internal SimulatedClusterOptions Options => options;
+
+    internal bool IsPaused(NodeId node) => nodesById[node].IsPaused;
 
     internal double GetClockRate(NodeId node) => nodesById[node].ClockRate;
 

@@ -53,6 +53,8 @@ internal sealed class SimulatedNode
     /// <summary>Time on the node's clock per simulated time.</summary>
     public double ClockRate { get; }
 
+    public bool IsPaused => processScheduler.IsPaused;
+
     /// <summary>The running node; null while it is not running.</summary>
     public RaftNode? Node { get; private set; }
 
@@ -113,6 +115,14 @@ internal sealed class SimulatedNode
         if (Node is null) throw new InvalidOperationException($"{id} is not running");
 
         processScheduler.Pause(duration);
+        publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
+    }
+
+    public void Suspend(TimeSpan duration, bool stopsClock)
+    {
+        if (Node is null) throw new InvalidOperationException($"{id} is not running");
+
+        processScheduler.Suspend(duration, stopsClock);
         publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 
 namespace RxRaft.Testing;
 
@@ -10,6 +11,12 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private Option<Effect.Persist> pendingWrite;
     private Option<(bool IsWriteCompleted, Action Crash)> pendingCrash;
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
+    private bool isIncomingDropped;
+
+    public IObservable<DiskSpace> DiskSpace => faults.CanFillUp ? Space.DistinctUntilChanged() : Observable.Never<DiskSpace>();
+
+    /// <summary>The free space. It survives crashes.</summary>
+    public BehaviorSubject<DiskSpace> Space { get; } = new(Protocol.DiskSpace.Sufficient);
 
     /// <summary>The state that is certain to remain after a crash at this moment.</summary>
     public PersistentState DurableState { get; private set; } = PersistentState.Empty;
@@ -49,8 +56,9 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
 
     public IObservable<Unit> WriteSnapshotChunk(Effect.WriteSnapshotChunk chunk) => Observable.Defer(() =>
     {
-        snapshotStore = snapshotStore.Add(chunk);
-        return Observable.Return(Unit.Default);
+        isIncomingDropped = (isIncomingDropped && chunk.Offset > 0) || IsOutOfSpace();
+        snapshotStore = isIncomingDropped ? snapshotStore with { Incoming = None } : snapshotStore.Add(chunk);
+        return isIncomingDropped ? Observable.Throw<Unit>(CreateDiskFullException()) : Observable.Return(Unit.Default);
     });
 
     public IObservable<Snapshot> SaveSnapshot(
@@ -60,6 +68,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         var snapshot = new Snapshot(last, configuration, bytes.Length);
         return Observable.Timer(random.NextBetween(faults.MinLatency, faults.MaxLatency), scheduler).Select(_ =>
         {
+            if (IsOutOfSpace()) throw CreateDiskFullException();
             snapshotStore = snapshotStore.Add(snapshot, bytes);
             return snapshot;
         });
@@ -84,6 +93,11 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         (pendingWrite, pendingCrash) = (None, None);
         snapshotStore = snapshotStore with { Incoming = None, Saved = None };
     }
+
+    private bool IsOutOfSpace() =>
+        Space.Value == Protocol.DiskSpace.Exhausted || (Space.Value == Protocol.DiskSpace.Low && random.NextBool(0.3));
+
+    private static DiskFullException CreateDiskFullException() => new("The snapshot does not fit on the simulated disk");
 
     private void CompleteWrite()
     {

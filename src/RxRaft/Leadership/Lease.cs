@@ -10,6 +10,12 @@ internal static class Lease
     private static readonly Option<Term> NotHeld = None;
 
     /// <summary>
+    /// Timers stand still while the machine is suspended. So the clock is read this often, and leader work is cancelled at most
+    /// this long after the machine has woken up.
+    /// </summary>
+    private static readonly TimeSpan ClockCheckInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>
     /// Emits the term in which this node is the leader and no other node can have been elected; none while that is not certain.
     /// </summary>
     /// <param name="transitions">The steps of the node.</param>
@@ -35,5 +41,16 @@ internal static class Lease
 
     // Reads the clock again, because the observer of the lease may have taken some time.
     private static IObservable<Option<Term>> NotHeldAfter(MonotonicTime end, Func<MonotonicTime> now, IScheduler timers) =>
-        Observable.Defer(() => Observable.Timer(end - now(), timers)).Select(_ => NotHeld);
+        Observable.Create<Option<Term>>(observer => timers.Schedule(GetNextCheck(end - now()), checkAgainAfter =>
+        {
+            var remaining = end - now();
+            if (remaining > TimeSpan.Zero) checkAgainAfter(GetNextCheck(remaining));
+            else
+            {
+                observer.OnNext(NotHeld);
+                observer.OnCompleted();
+            }
+        }));
+
+    private static TimeSpan GetNextCheck(TimeSpan remaining) => remaining < ClockCheckInterval ? remaining : ClockCheckInterval;
 }

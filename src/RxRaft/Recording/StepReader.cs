@@ -34,6 +34,8 @@ internal sealed class StepReader
                 ReadSingleRequest(step), TreeCodec.Read<MembershipChange>(step.Value ?? new())),
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
+            Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
+            Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),
             Kind.SnapshotTaken => new Input.SnapshotTaken(TreeCodec.Read<Snapshot>(step.Value ?? new())),
             Kind.SnapshotFailed => new Input.SnapshotFailed(TreeCodec.Read<string>(step.Value ?? new())),
@@ -73,6 +75,12 @@ internal sealed class StepReader
                 proposals[count++] = new(reader.ReadNext(columns.RunKind[run]));
         reader.RequireFullyRead();
         return proposals.AsSeq();
+    }
+
+    private static Input.SnapshotChunkEnded ReadChunkResult(Journals.Step step)
+    {
+        var (isStored, isAwaited) = TreeCodec.Read<(bool, bool)>(step.Value ?? new());
+        return new(isStored, isAwaited);
     }
 
     private static RequestId ReadSingleRequest(Journals.Step step) =>

@@ -38,6 +38,9 @@ internal sealed class StepWriter
         Input.TransferLeadership(var request, var target) => SetNode(
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
         Input.DigestComputed(var digest) => SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write(digest)),
+        Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),
+        Input.SnapshotChunkEnded(var isStored, var isAwaited) =>
+            SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),
         Input.Applied(var index) => new() { Kind = Kind.Applied, Index = index.Value },
         Input.SnapshotTaken(var snapshot) => SetValue(new() { Kind = Kind.SnapshotTaken }, TreeCodec.Write(snapshot)),
         Input.SnapshotFailed(var problem) => SetValue(new() { Kind = Kind.SnapshotFailed }, TreeCodec.Write(problem)),

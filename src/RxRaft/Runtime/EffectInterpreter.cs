@@ -27,7 +27,7 @@ internal sealed class EffectInterpreter(
 
         Effect.Send(var to, var message) => Send(to, message),
         Effect.SendSnapshotChunk chunk => SendChunk(chunk),
-        Effect.WriteSnapshotChunk chunk => storage.WriteSnapshotChunk(chunk).FirstAsync().SelectMany(_ => Completed),
+        Effect.WriteSnapshotChunk chunk => WriteChunk(chunk),
 
         Effect.Apply(var entries) => EnqueueStateMachineWork(new StateMachineWorkItem.Apply(entries)),
         Effect.ServeReads(var reads) => EnqueueStateMachineWork(new StateMachineWorkItem.Read(reads)),
@@ -44,6 +44,12 @@ internal sealed class EffectInterpreter(
         if (transport.IsKnownNode(to)) transport.Send(to, message);
         return Completed;
     }
+
+    private IObservable<Input> WriteChunk(Effect.WriteSnapshotChunk chunk) =>
+        Observable.Defer(() => storage.WriteSnapshotChunk(chunk)).FirstAsync()
+            .Where(_ => chunk.IsAwaited).Select(_ => true)
+            .Catch((DiskFullException _) => Observable.Return(false))
+            .Select(isStored => new Input.SnapshotChunkEnded(isStored, chunk.IsAwaited));
 
     private IObservable<Input> SendChunk(Effect.SendSnapshotChunk chunk) =>
         storage.ReadSnapshot(chunk.Snapshot, chunk.Offset, chunk.Length).SelectMany(bytes =>

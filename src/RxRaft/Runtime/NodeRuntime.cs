@@ -36,7 +36,7 @@ internal sealed class NodeRuntime : IDisposable
         Threads = options.CreateThreads(() => Requests!);
         Requests = new PendingRequests(Threads.RunContinuation);
 
-        var stopwatch = Threads.Node.StartStopwatch();
+        var stopwatch = NodeClock.Start(Threads.Node);
         now = () => bootTransition.State.Now + stopwatch.Elapsed;
         var lease = transitions
             .ObserveLease(now, Threads.Timers)
@@ -165,7 +165,8 @@ internal sealed class NodeRuntime : IDisposable
     {
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var messages = options.Transport.Received.Select(RejectUnknownSenders);
-        var inputSources = new InputSources(Seq1(stateMachine.Run(stateMachineWork)), messages, clientRequests, proposals);
+        var diskSpace = options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
+        var inputSources = new InputSources(Seq(stateMachine.Run(stateMachineWork), diskSpace), messages, clientRequests, proposals);
         var inputQueue = Threads.InputQueue;
         var interpreter = new EffectInterpreter(
             options.Transport, options.Storage, stateMachineWork, Requests, inputQueue.RunExclusively);

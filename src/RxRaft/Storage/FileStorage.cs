@@ -26,6 +26,8 @@ namespace RxRaft.Storage;
 /// </remarks>
 public sealed class FileStorage : IStorage, IDisposable
 {
+    private static readonly TimeSpan SpacePollInterval = TimeSpan.FromSeconds(1);
+
     private readonly StorageEngine engine;
     private readonly BatchWorker<StorageWorkItem> worker;
     private readonly BatchWorker<Action> backgroundWorker;
@@ -80,6 +82,11 @@ public sealed class FileStorage : IStorage, IDisposable
 
     /// <inheritdoc/>
     public Option<NodeId> Owner { get; }
+
+    /// <inheritdoc/>
+    public IObservable<DiskSpace> DiskSpace => Observable.Using(
+        () => new Timer(_ => engine.PollDiskSpace(), null, SpacePollInterval, SpacePollInterval),
+        _ => engine.SpaceMonitor.Reports);
 
     /// <inheritdoc/>
     public PersistentState Recover()

@@ -28,6 +28,16 @@ public sealed record FileStorageOptions
     /// </summary>
     public int MaxBatchBytes { get; init; } = 4 << 20;
 
+    /// <summary>
+    /// The free space that commands leave on the disk, in bytes, in addition to the size of the current snapshot. At least 0, by
+    /// default 64 MiB.
+    /// </summary>
+    /// <remarks>
+    /// With less, the storage reports <see cref="DiskSpace.Low"/>, until an eighth more than this is free again. The reserve is for
+    /// commands that are already accepted, and for the growth of the next snapshot. Use several times <see cref="SegmentBytes"/>.
+    /// </remarks>
+    public long ReservedBytes { get; init; } = 64 << 20;
+
     /// <summary>Returns these options if all are valid.</summary>
     /// <exception cref="ArgumentException">An option is out of range; the message names each such option and its value.</exception>
     internal FileStorageOptions Validate()
@@ -39,7 +49,8 @@ public sealed record FileStorageOptions
     /// <summary>A message for each option that is out of range, with its value.</summary>
     internal Seq<string> Problems => Seq(
             FindRangeProblem(nameof(SegmentBytes), SegmentBytes, MinSegmentBytes),
-            FindRangeProblem(nameof(MaxBatchBytes), MaxBatchBytes, minimum: 1))
+            FindRangeProblem(nameof(MaxBatchBytes), MaxBatchBytes, minimum: 1),
+            ReservedBytes >= 0 ? None : Some(TextFormat.Invariant($"{nameof(ReservedBytes)} is {ReservedBytes}: it must be at least 0")))
         .Somes().Strict();
 
     private static Option<string> FindRangeProblem(string name, int value, int minimum) =>

@@ -25,6 +25,7 @@ namespace RxRaft.Storage;
 /// After a failed write the storage cannot know what is durable. It must not confirm any later write until it is reopened.
 /// The only exception is a <see cref="SaveSnapshot"/> that fails with an <see cref="System.IO.IOException"/>: it means that the
 /// snapshot was discarded and the storage is still usable. The node raises an alarm and tries again later.
+/// For a snapshot from a leader that does not fit, see <see cref="DiskSpace"/>.
 /// </para>
 /// <para>
 /// <b>Shutdown:</b> a node that stops unsubscribes from running operations. These may still become durable or not. But each
@@ -35,6 +36,15 @@ public interface IStorage
 {
     /// <summary>The node to which the storage belongs; none if the storage does not record it.</summary>
     Option<NodeId> Owner => None;
+
+    /// <summary>How much space is left. By default it emits nothing: the storage never runs out of space.</summary>
+    /// <remarks>
+    /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time.
+    /// A storage that emits values may fail <see cref="SaveSnapshot"/> and
+    /// <see cref="WriteSnapshotChunk"/> with a <see cref="DiskFullException"/>, after it has dropped the unfinished snapshot. The
+    /// remaining chunks of that snapshot must fail in the same way. The node then continues, and tries again later.
+    /// </remarks>
+    IObservable<DiskSpace> DiskSpace => System.Reactive.Linq.Observable.Never<DiskSpace>();
 
     /// <summary>
     /// Returns the state that was durable when the node last stopped; <see cref="PersistentState.Empty"/> for new storage.

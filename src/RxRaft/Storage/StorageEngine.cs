@@ -33,7 +33,13 @@ internal sealed class StorageEngine : IDisposable
         (RecoveryReport, RecoveredState) = (contents.RecoveryReport, contents.State);
         logWriter = new LogWriter(contents, activeSegment, segmentAllocator, options.MaxBatchBytes);
         snapshotStore = new SnapshotStore(files, contents.Summary.SnapshotFile, this.runInBackground);
+        SpaceMonitor = new DiskSpaceMonitor(files, logWriter, segmentAllocator, snapshotStore, options.ReservedBytes);
+        SpaceMonitor.Measure();
+        segmentAllocator.OnPrepared = SpaceMonitor.Measure;
     }
+
+    /// <summary>Reports how much space is left.</summary>
+    public DiskSpaceMonitor SpaceMonitor { get; }
 
     /// <summary>The name of the directory in messages.</summary>
     public string Directory => files.Directory;
@@ -92,7 +98,8 @@ internal sealed class StorageEngine : IDisposable
                 else
                 {
                     SyncAndComplete(workItems, i, newSnapshot);
-                    if (workItems[i] is StorageWorkItem.WriteSnapshotChunk write) snapshotStore.WriteChunk(write.Chunk);
+                    if (workItems[i] is StorageWorkItem.WriteSnapshotChunk write && snapshotStore.WriteChunk(write.Chunk) is { } full)
+                        workItems[completedCount++].Fail(full);
                     newSnapshot = None;
                 }
             }
@@ -134,6 +141,9 @@ internal sealed class StorageEngine : IDisposable
         }
     }
 
+    /// <summary>Checks the free space soon, in the background.</summary>
+    public void PollDiskSpace() => runInBackground(SpaceMonitor.Poll);
+
     /// <summary>Closes all files. No operation may be running.</summary>
     public void Dispose()
     {
@@ -159,6 +169,7 @@ internal sealed class StorageEngine : IDisposable
     private void SyncAndComplete(IReadOnlyList<StorageWorkItem> workItems, int end, Option<SnapshotFile> newSnapshot)
     {
         logWriter.Sync();
+        if (segmentAllocator.IsDiskFull) PollDiskSpace();
         if (newSnapshot.Case is SnapshotFile snapshot)
         {
             snapshotStore.SetCurrent(snapshot);

@@ -85,7 +85,7 @@ public class MembershipTests
     {
         var leader = ClientScenario.CreateLeader();
 
-        var joint = leader.ChangeMembership(new MembershipChange.Replace(Set(S1, S2), Set(S3))).State;
+        var joint = leader.EnterJoint(new MembershipChange.Replace(Set(S1, S2), Set(S3)));
         var after = Commit(joint, S2);
 
         Assert.Equal(
@@ -137,7 +137,7 @@ public class MembershipTests
     public void Removed_leader_steps_down_when_its_removal_is_committed()
     {
         var leader = ClientScenario.CreateLeader();
-        var joint = leader.ChangeMembership(new MembershipChange.Remove(S1)).State;
+        var joint = leader.EnterJoint(new MembershipChange.Remove(S1));
 
         var leaving = Commit(joint, S2, S3);
         var after = leaving.Persisted().State.AcknowledgedBy(S2).Receive(S3, Messages.AppendSucceeded(leaving));
@@ -177,7 +177,7 @@ public class MembershipTests
     [Fact]
     public void Leader_that_is_being_removed_replicates_but_does_not_count_itself()
     {
-        var leaving = Commit(ClientScenario.CreateLeader().ChangeMembership(new MembershipChange.Remove(S1)).State, S2, S3);
+        var leaving = Commit(ClientScenario.CreateLeader().EnterJoint(new MembershipChange.Remove(S1)), S2, S3);
 
         var half = leaving.Persisted().State.AcknowledgedBy(S2);
 
@@ -229,7 +229,8 @@ public class MembershipTests
     {
         var leader = ClientScenario.CreateLeader(cluster: ClusterOf(2)).TickAtDeadline().State
             .Propose(1).State.Persisted().State.AcknowledgedBy(S2);
-        var joint = leader.Process(new Input.ChangeMembership(Samples.Request(90), new MembershipChange.Remove(S2)), afterMs: 9).State;
+        var joint = leader.Process(new Input.ChangeMembership(Samples.Request(90), new MembershipChange.Remove(S2)), afterMs: 9).State
+            .PassReachabilityCheck();
         var late = Messages.AppendSucceeded(joint);
         joint = joint.Persisted().State;
         while (joint.NextDeadline < joint.GetStepDownTime()) joint = joint.TickAtDeadline().State;

@@ -42,6 +42,14 @@ internal static class When
     public static Transition ChangeMembership(this NodeState state, MembershipChange change, ulong request = 90) =>
         state.Process(new Input.ChangeMembership(Samples.Request(request), change));
 
+    /// <summary>An operator requests other voters, and the followers answer the check, until the joint entry is appended.</summary>
+    public static NodeState EnterJoint(this NodeState state, MembershipChange change) =>
+        state.ChangeMembership(change).State.PassReachabilityCheck();
+
+    /// <summary>One follower after the other answers the latest round without delay, until the joint entry is appended.</summary>
+    public static NodeState PassReachabilityCheck(this NodeState leader) => leader.GetLeaderRole().Followers.Keys.Aggregate(
+        leader, (state, follower) => state.Configuration is ClusterConfiguration.Joint ? state : state.AcknowledgedBy(follower, 0));
+
     public static Transition TransferLeadership(this NodeState state, NodeId target, ulong request = 80) =>
         state.Process(new Input.TransferLeadership(Samples.Request(request), target));
 

@@ -74,6 +74,48 @@ public sealed class ModelCheckerDefectTests
             MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Remove(new NodeId(3))),
         });
 
+    /// <summary>S4 replaces all voters. Only S1 has the new configuration, so that the vote of S4 is enough to elect it.</summary>
+    [Fact]
+    public void Rollback_by_a_later_leader_loses_committed_entries()
+    {
+        var (s1, s2, s3, s4) = (new NodeId(1), new NodeId(2), new NodeId(3), new NodeId(4));
+        var joint = Append(PersistentStates.Create(1, s1), new ClusterConfiguration.Joint(Set(s1, s2, s3), Set(s4), []));
+
+        AssertDetected(
+            ModelCheckerDefects.RollBackInLaterTerm, "Leader Completeness",
+            CreateOptions(SmallBounds with { Terms = 3, Timeouts = 3, Entries = 3, InFlight = 2 }) with
+            {
+                NewMembers = Set(s4),
+                InitialPersistentStates = Map((s1, Append(joint, ClusterConfiguration.Of(4))), (s2, joint), (s3, joint), (s4, joint)),
+            });
+
+        static PersistentState Append(PersistentState state, ClusterConfiguration next) => state with
+        {
+            Log = state.Log.Append(Seq1(new LogEntry(new(state.CurrentTerm, state.Log.LastIndex.Next), new Payload.Configure(next)))),
+        };
+    }
+
+    [Fact]
+    public void Rollback_by_the_leader_of_the_change_is_safe_with_any_next_leader()
+    {
+        var committed = new System.Collections.Generic.HashSet<string>();
+        var result = ModelChecker.Run(
+            CreateOptions(SmallBounds with { MembershipChanges = 1, Heartbeats = 1, Entries = 4, InFlight = 2 }) with
+            {
+                Configuration = ClusterConfiguration.Of(1, 2),
+                MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Remove(new NodeId(2))),
+                CommittedLogInvariant = entries =>
+                {
+                    if (entries.Last.Payload is Payload.Configure last) committed.Add($"{entries.Last.Position} {last.Configuration}");
+                    return None;
+                },
+            });
+
+        Assert.True(result.IsExhaustive, result.ToString());
+        Assert.Contains("T1#3 voters S1 S2", committed);         // the search has reached the rollback,
+        Assert.Contains("T2#4 voters S1", committed);            // and a leader that completes the change
+    }
+
     [Fact]
     public void Cluster_without_vote_requests_does_not_recover() => AssertDetected(
         ModelCheckerDefects.SendNoVoteRequests, "Liveness", CreateOptions(SmallBounds) with { LivenessCheckInterval = 1 });

@@ -127,6 +127,17 @@ internal static class ModelCheckerDefects
             ? throw new InvariantViolationException($"{from} acknowledges a lost entry")
             : Raft.Step(state, input);
 
+    /// <summary>A newly elected leader returns from the joint configuration of an earlier leader to the old one.</summary>
+    public static Transition RollBackInLaterTerm(NodeState state, Input input)
+    {
+        var step = Raft.Step(state, input);
+        if (state.Role is Role.Leader || step.State is not { Role: Role.Leader leader, Configuration: ClusterConfiguration.Joint })
+            return step;
+
+        var rolledBack = step.Then(MembershipRollback.RollBack, leader);
+        return ReplaceState(state, rolledBack.State, rolledBack);
+    }
+
     /// <summary>A node halts in the second term.</summary>
     public static Transition HaltInSecondTerm(NodeState state, Input input) =>
         Raft.Step(state, input) is var step && step.State.CurrentTerm.Value > 1

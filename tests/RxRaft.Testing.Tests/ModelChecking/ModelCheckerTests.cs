@@ -44,7 +44,7 @@ public sealed class ModelCheckerTests
         AssertExhaustive(1_581, 16, new() { Bounds = OneElection with { Reads = 1, InFlight = 3 }, ModelPreVoteMessages = false });
 
     [Fact]
-    public void Removal_of_a_node_has_no_violation() => AssertExhaustive(345, 17, new()
+    public void Removal_of_a_node_has_no_violation() => AssertExhaustive(762, 20, new()
     {
         Bounds = TwoTerms with { MembershipChanges = 1, Timeouts = 1, Entries = 4, Proposals = 0, InFlight = 4 },
         MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Remove(new NodeId(3))),

@@ -36,6 +36,40 @@ public sealed class LeaderLeaseTests
         Assert.Equal("Lease Safety", seeds.Map(seed => RestartVoterRepeatedly(seed, VoteRightAfterStart)).Somes().Head.Property);
     }
 
+    [Theory]
+    [InlineData(false, "none")]
+    [InlineData(true, "Lease Safety")]
+    public void Suspend_breaks_the_lease_only_if_the_clock_stands_still(bool stopsClock, string violation)
+    {
+        using var cluster = StartWithLeader(nodes: 3, seed: 1, Raft.Step);
+        cluster.RunFor(TimeSpan.FromMilliseconds(200));
+
+        cluster.Suspend(cluster.Leaders[0], TimeSpan.FromSeconds(11), stopsClock);
+
+        Assert.Equal(violation, CatchViolation(() => cluster.RunFor(TimeSpan.FromSeconds(12))).Match(found => found.Property, "none"));
+    }
+
+    [Fact]
+    public void Leader_work_is_cancelled_within_10_ms_after_a_suspend()
+    {
+        using var cluster = StartWithLeader(nodes: 3, seed: 1, Raft.Step);
+        var (leader, cancelled) = (cluster.Leaders[0], new TaskCompletionSource());
+        _ = cluster[leader].RunWhileLeaderAsync((_, leadershipLost) =>
+        {
+            leadershipLost.Register(cancelled.SetResult);
+            return cancelled.Task;
+        });
+        cluster.RunFor(TimeSpan.FromMilliseconds(215));             // the next heartbeat is more than 30 ms away
+        cluster.Network.IsolateNode(leader);
+
+        cluster.Suspend(leader, TimeSpan.FromSeconds(2));
+
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        Assert.False(cancelled.Task.IsCompleted);                   // its timers have stood still
+        cluster.RunFor(TimeSpan.FromMilliseconds(10));
+        Assert.True(cancelled.Task.IsCompleted);
+    }
+
     /// <summary>The node behaves as if it had started long ago.</summary>
     private static Transition VoteRightAfterStart(NodeState state, Input input) => Raft.Step(
         state.HasNoLeaderContact

@@ -37,6 +37,8 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
             (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),
+        Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
+        Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
         Gen.String[Gen.Char.AlphaNumeric, 0, 20].Select(problem => (Input)new Input.SnapshotFailed(problem)),
         Snapshot.Select(snapshot => (Input)new Input.SnapshotTaken(snapshot)));

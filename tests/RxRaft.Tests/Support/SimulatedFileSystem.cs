@@ -39,6 +39,11 @@ internal sealed class SimulatedFileSystem : IFileSystem
     /// <summary>The name and length of each file, for messages.</summary>
     public IEnumerable<string> FileSizes => files.Select(file => $"{file.Key} {file.Value.Content.Length}");
 
+    /// <summary>The size of the disk in bytes. A write that needs more fails with ENOSPC.</summary>
+    public long Capacity { get; set; } = long.MaxValue;
+
+    public long GetFreeBytes() => Math.Max(0, Capacity - files.Values.Sum(file => (long)file.Content.Length));
+
     public string GetPath(string name) => $"/disk/{name}";
 
     public ulong CreateSalt() => salt = salt * 6364136223846793005 + 1442695040888963407;
@@ -171,6 +176,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
 
         public void Write(ReadOnlySpan<byte> bytes, long offset)
         {
+            if (offset + bytes.Length - Length > fileSystem.GetFreeBytes()) throw new IOException("No space left on device", 28);
             try
             {
                 fileSystem.OnChange($"write {name}");

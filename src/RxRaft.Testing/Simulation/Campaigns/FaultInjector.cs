@@ -28,6 +28,7 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
     public void StopFaults()
     {
         cluster.CrashAt(default);
+        if (faultKinds.FullDisks) FreeDisks();
         cluster.Network.Faults = NetworkFaults.None;
         cluster.Network.HealAll();
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
@@ -66,6 +67,10 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
             actions += Seq<Action<NodeId>>(_ => ScheduleCrash(), _ => ScheduleCrash());
         if (faultKinds.Crashes || faultKinds.MidStepCrashes)
             actions += Seq<Action<NodeId>>(_ => cluster.Start(), _ => cluster.Start());
+        if (faultKinds.Suspends)
+            actions += Seq<Action<NodeId>>(SuspendIfRunning, _ => cluster.Leader.IfSome(SuspendIfRunning));
+        if (faultKinds.FullDisks)
+            actions += Seq<Action<NodeId>>(ChangeDiskSpace, ChangeDiskSpace, _ => cluster.Nodes.Iter(ChangeDiskSpace), _ => FreeDisks());
         if (faultKinds.Pauses)
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
         if (faultKinds.StorageLosses)
@@ -85,6 +90,16 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
     {
         var duration = random.NextBetween(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(700));
         if (cluster.IsRunning(node)) cluster.Pause(node, duration);
+    }
+
+    private void ChangeDiskSpace(NodeId node) => cluster.SetDiskSpace(node, DiskSpace.Sufficient + random.NextInt(3));
+
+    private void FreeDisks() => cluster.Nodes.Iter(node => cluster.SetDiskSpace(node, DiskSpace.Sufficient));
+
+    private void SuspendIfRunning(NodeId node)
+    {
+        var duration = random.NextBetween(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(900));
+        if (cluster.IsRunning(node) && !cluster.IsPaused(node)) cluster.Suspend(node, duration);
     }
 
     /// <summary>Requests a random membership change or leadership transfer from the leader, and does not wait for it.</summary>

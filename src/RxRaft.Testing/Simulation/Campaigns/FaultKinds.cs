@@ -40,6 +40,12 @@ public sealed record FaultKinds
     /// <summary>Nodes of <see cref="ClusterOrigin.LibraryLevel1"/> are upgraded, some at a time.</summary>
     public bool Upgrades { get; init; }
 
+    /// <summary>The machines of nodes are suspended: their timers stand still, and their clocks continue.</summary>
+    public bool Suspends { get; init; }
+
+    /// <summary>Disks run short of space, one or all together. Needs <see cref="StorageFaults.CanFillUp"/>.</summary>
+    public bool FullDisks { get; init; }
+
     /// <summary>Operators change the membership.</summary>
     public bool MembershipChanges { get; init; }
 
@@ -56,6 +62,7 @@ public sealed record FaultKinds
                 (TimeoutChanges, "timeout changes"), (ScaleUps, "scale-ups"), (DetachedDisks, "detached disks"),
                 (RestoredBackups, "restored backups"), (Upgrades, "upgrades"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
+            (Suspends, "suspends"), (FullDisks, "full disks"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))
             .Filter(kind => kind.IsEnabled).Map(kind => kind.Name).Strict();

@@ -11,43 +11,67 @@ internal sealed class PausingScheduler(IScheduler inner) : IScheduler, IStopwatc
 {
     private readonly Queue<Action> deferredActions = new();
     private IDisposable resumeTimer = Disposable.Empty;
-    private bool isPaused;
+    private TimeSpan suspendedTime;                         // of all suspends so far, with the whole current one
+    private (TimeSpan Total, DateTimeOffset Until) clockStop;
 
     public DateTimeOffset Now => inner.Now;
+
+    public bool IsPaused { get; private set; }
 
     /// <summary>Starts a pause. It replaces a current one.</summary>
     public void Pause(TimeSpan duration)
     {
-        isPaused = true;
+        IsPaused = true;
         resumeTimer.Dispose();
         resumeTimer = inner.Schedule(duration, Resume);
+    }
+
+    /// <summary>Starts a pause that also delays all running timers by its duration, as the suspend of a machine does.</summary>
+    /// <param name="duration">The duration.</param>
+    /// <param name="stopsClock">Whether stopwatches stand still, too.</param>
+    public void Suspend(TimeSpan duration, bool stopsClock)
+    {
+        Pause(duration);
+        suspendedTime += duration;
+        if (stopsClock) clockStop = (StoppedTime + duration, Now + duration);
     }
 
     /// <summary>Ends a pause without running the deferred actions.</summary>
     public void DiscardDeferredActions()
     {
-        isPaused = false;
+        IsPaused = false;
         resumeTimer.Dispose();
         deferredActions.Clear();
+        clockStop = (StoppedTime, Now);
     }
 
     public IDisposable Schedule<TState>(TState state, Func<IScheduler, TState, IDisposable> action) =>
         inner.Schedule(state, (_, scheduledState) => RunOrDefer(scheduledState, action));
 
-    public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action) =>
-        inner.Schedule(state, dueTime, (_, scheduledState) => RunOrDefer(scheduledState, action));
+    public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
+    {
+        var suspendedBefore = suspendedTime;
+        return inner.Schedule(state, dueTime, (_, scheduledState) => suspendedTime == suspendedBefore
+            ? RunOrDefer(scheduledState, action)
+            : Schedule(scheduledState, suspendedTime - suspendedBefore, action));
+    }
 
     public IDisposable Schedule<TState>(
         TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
         inner.Schedule(state, dueTime, (_, scheduledState) => RunOrDefer(scheduledState, action));
 
-    public IStopwatch StartStopwatch() => inner.StartStopwatch();
+    public IStopwatch StartStopwatch() => new StoppableStopwatch(this, inner.StartStopwatch());
 
     public object? GetService(Type serviceType) => serviceType == typeof(IStopwatchProvider) ? this : null;
 
+    /// <summary>The time for which stopwatches have stood still until now.</summary>
+    private TimeSpan StoppedTime => clockStop.Total > TimeSpan.Zero && clockStop.Until > Now
+        ? clockStop.Total - (clockStop.Until - Now)
+        : clockStop.Total;
+
     private IDisposable RunOrDefer<TState>(TState state, Func<IScheduler, TState, IDisposable> action)
     {
-        if (!isPaused) return action(this, state);
+        if (!IsPaused) return action(this, state);
 
         var deferred = new SingleAssignmentDisposable();
         deferredActions.Enqueue(() =>
@@ -59,7 +83,14 @@ internal sealed class PausingScheduler(IScheduler inner) : IScheduler, IStopwatc
 
     private void Resume()
     {
-        isPaused = false;
-        while (!isPaused && deferredActions.TryDequeue(out var action)) action();       // an action may start a new pause
+        IsPaused = false;
+        while (!IsPaused && deferredActions.TryDequeue(out var action)) action();       // an action may start a new pause
+    }
+
+    private sealed class StoppableStopwatch(PausingScheduler scheduler, IStopwatch inner) : IStopwatch
+    {
+        private readonly TimeSpan stoppedBefore = scheduler.StoppedTime;
+
+        public TimeSpan Elapsed => inner.Elapsed - (scheduler.StoppedTime - stoppedBefore);
     }
 }

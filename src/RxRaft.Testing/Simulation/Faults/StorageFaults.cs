@@ -11,4 +11,7 @@ public sealed record StorageFaults(TimeSpan MinLatency, TimeSpan MaxLatency)
 
     /// <summary>A slow storage: 1-60 ms for each write.</summary>
     public static readonly StorageFaults Slow = new(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(60));
+
+    /// <summary>Whether the storage reports its free space, so that <see cref="SimulatedCluster.SetDiskSpace"/> can fill it.</summary>
+    public bool CanFillUp { get; init; }
 }

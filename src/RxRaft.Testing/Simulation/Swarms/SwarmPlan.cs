@@ -26,7 +26,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
     public static SwarmPlan FromSeed(ulong seed)
     {
         var random        = new SeededRandom(~seed);
-        var faultKinds    = ChooseFaultKinds(random);
+        var faultKinds    = AddMachineFaults(ChooseFaultKinds(random), seed);
         var size          = ClusterSizes[random.NextInt(ClusterSizes.Count)];
         var isStorageSlow = random.NextBool(0.3);
         var settings      = ChooseSettings(random);
@@ -34,7 +34,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
         {
             NewMembers    = faultKinds.MembershipChanges ? CreateNewMembers(size, random.NextInt(3)) : [],
             Network       = ChooseNetworkFaults(random),
-            Storage       = isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random),
+            Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random)) with { CanFillUp = faultKinds.FullDisks },
             MaxClockDrift = settings.ClockDriftBound,
             Settings      = settings with
             {
@@ -128,6 +128,13 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
         MembershipChanges   = random.NextBool(0.4),
         LeadershipTransfers = random.NextBool(0.4),
     };
+
+    /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
+    private static FaultKinds AddMachineFaults(FaultKinds faultKinds, ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0x51EE9);
+        return faultKinds with { Suspends = random.NextBool(0.25), FullDisks = random.NextBool(0.25) };
+    }
 
     private static NetworkFaults ChooseNetworkFaults(SeededRandom random)
     {

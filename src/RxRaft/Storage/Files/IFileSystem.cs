@@ -20,6 +20,9 @@ internal interface IFileSystem
     /// <summary>Returns all names in the directory.</summary>
     Seq<string> GetFileNames();
 
+    /// <summary>Returns the number of bytes that new files may use; <see cref="long.MaxValue"/> if that is unknown.</summary>
+    long GetFreeBytes();
+
     /// <summary>Creates a file that does not exist yet.</summary>
     IFile Create(string name);
 

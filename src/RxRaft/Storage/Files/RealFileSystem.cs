@@ -43,6 +43,19 @@ internal sealed class RealFileSystem : IFileSystem
         return toSeq(paths).Map(path => Path.GetFileName(path)).Strict();
     }
 
+    public long GetFreeBytes()
+    {
+        try
+        {
+            var drive = new DriveInfo(Directory);
+            return drive.TotalSize > 0 ? drive.AvailableFreeSpace : long.MaxValue;      // some file systems report no sizes
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return long.MaxValue;                           // for example, a network share on Windows
+        }
+    }
+
     public IFile Create(string name) => OpenHandle(name, FileMode.CreateNew);
 
     public IFile Open(string name) => OpenHandle(name, FileMode.Open);

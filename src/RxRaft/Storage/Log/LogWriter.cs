@@ -27,12 +27,16 @@ internal sealed class LogWriter
         (this.segmentAllocator, this.activeSegment, this.maxBatchBytes) = (segmentAllocator, activeSegment, maxBatchBytes);
         (segments, durableSummary, summary) = (contents.Segments, contents.Summary, contents.Summary);
         (endOffset, nextSequence) = (contents.ActiveEnd.Offset, Math.Max(1, contents.ActiveEnd.NextSequence));
+        IsSegmentHalfFull = endOffset > activeSegment.Header.Size / 2;
         segmentAllocator.Prepare(activeSegment.Header.Number + 1);
         BeginFrame(IsAtSegmentStart);
     }
 
     /// <summary>The first segment that the log needs. Later segments stay at least until the next write.</summary>
     public ulong FirstSegmentNumber => segments.All[0].Number;
+
+    /// <summary>Whether more than half of the active segment is used. May be read on any thread.</summary>
+    public bool IsSegmentHalfFull { get; private set; }
 
     /// <summary>
     /// Adds a change to the next frame. First makes earlier changes durable if the frame or the segment has no space for it.
@@ -72,6 +76,7 @@ internal sealed class LogWriter
         activeSegment.File.Write(frameBuffer.Written, endOffset);
         activeSegment.File.Sync();
         (endOffset, nextSequence, durableSummary, recordCount) = (frameEnd, nextSequence + 1, summary, 0);
+        IsSegmentHalfFull = endOffset > activeSegment.Header.Size / 2;
         BeginFrame(isFirst: false);
         MarkPreviousSegmentComplete();
     }
@@ -124,6 +129,7 @@ internal sealed class LogWriter
         var next = segmentAllocator.TakePrepared(number, FrameLengthWithRecord);
         (previousFile, activeSegment, endOffset) = (activeSegment.File, next, next.Header.FirstFrameOffset);
         segments = segments.Add(number, durableSummary.Last.Index);
+        IsSegmentHalfFull = false;
         segmentAllocator.Prepare(number + 1);
     }
 }

@@ -1,4 +1,5 @@
 using System.IO;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Storage;
@@ -26,6 +27,7 @@ internal sealed class SegmentAllocator(
     private static readonly byte[] Zeros = new byte[1 << 18];
 
     private readonly long segmentSize = SegmentHeader.RoundUpToSector(size);
+    private readonly Lock gate = new();                     // the background may start another attempt to prepare a segment
     private ulong preparedNumber;
     private Task<LogSegment> preparedSegment = Task.FromResult<LogSegment>(null!);
     private volatile bool isNeededNow = true;               // false while a segment is created ahead
@@ -35,11 +37,23 @@ internal sealed class SegmentAllocator(
     private readonly StorageByteWriter recycledTable = new();       // kept, because it is large and often needed
     private Option<string> spareFileName;
 
+    /// <summary>Called in the background after each attempt to prepare a segment.</summary>
+    public Action OnPrepared { get; set; } = () => { };
+
+    /// <summary>Whether the last attempt to prepare a segment found the disk full.</summary>
+    public bool IsDiskFull { get; private set; }
+
+    /// <summary>Prepares the segment again if it did not fit, and may fit now. Call it in the background.</summary>
+    public void RetryIfSpaceIsFree()
+    {
+        if (IsDiskFull && (spareFileName.IsSome || files.GetFreeBytes() >= segmentSize)) _ = GetOrRetryPrepared();
+    }
+
     /// <summary>Starts to create a segment in the background.</summary>
     public void Prepare(ulong number)
     {
         var completion = new TaskCompletionSource<LogSegment>();
-        (preparedNumber, preparedSegment, isNeededNow) = (number, completion.Task, false);
+        lock (gate) (preparedNumber, preparedSegment, isNeededNow) = (number, completion.Task, false);
         runInBackground(() =>
         {
             try
@@ -50,6 +64,8 @@ internal sealed class SegmentAllocator(
             {
                 completion.SetException(exception);         // thrown by TakePrepared; until then the storage keeps working
             }
+            IsDiskFull = completion.Task.Exception?.InnerException is DiskFullException;
+            OnPrepared();
         });
     }
 
@@ -59,8 +75,9 @@ internal sealed class SegmentAllocator(
     public LogSegment TakePrepared(ulong number, long minCapacity)
     {
         Requirements.Require(number == preparedNumber);
+        var preparation = GetOrRetryPrepared();
         isNeededNow = true;
-        var prepared = preparedSegment.GetAwaiter().GetResult();
+        var prepared = preparation.GetAwaiter().GetResult();
         if (prepared.Header.Size - prepared.Header.FirstFrameOffset >= minCapacity) return prepared;
 
         prepared.File.Dispose();
@@ -109,6 +126,15 @@ internal sealed class SegmentAllocator(
         }
     }
 
+    private Task<LogSegment> GetOrRetryPrepared()
+    {
+        lock (gate)
+        {
+            if (preparedSegment.Exception?.InnerException is DiskFullException) Prepare(preparedNumber);
+            return preparedSegment;
+        }
+    }
+
     private bool HasStandardSize(string name)
     {
         using var file = files.Open(name);
@@ -119,8 +145,9 @@ internal sealed class SegmentAllocator(
     {
         var header = new SegmentHeader(cluster, self, number, fileSize, createSalt());
         var name   = StorageFileNames.ForSegment(number) + StorageFileNames.UnfinishedSuffix;
-        using (var file = files.Create(name))
+        try
         {
+            using var file = files.Create(name);
             for (var offset = 0L; offset < fileSize; offset += Zeros.Length)
             {
                 file.Write(Zeros.AsSpan(0, (int)Math.Min(Zeros.Length, fileSize - offset)), offset);
@@ -128,6 +155,11 @@ internal sealed class SegmentAllocator(
             }
 
             WriteHeader(file, header);
+        }
+        catch (IOException exception) when (DiskFullException.IsCause(exception))
+        {
+            files.Delete(name);
+            throw new DiskFullException($"The next log segment does not fit on the disk ({exception.Message})", exception);
         }
 
         return RenameAndOpen(header);

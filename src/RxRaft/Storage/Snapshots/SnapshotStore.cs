@@ -16,12 +16,25 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
     private Option<SnapshotFile> savedFile;                 // the last complete one that the node took itself
     private Option<SnapshotFile> receivedFile;              // the last complete one from a leader
     private (Snapshot Snapshot, SnapshotWriter Writer)? incoming;
+    private DiskFullException? incomingError;               // why the snapshot that a leader sends was dropped
+    private int extraFileCount;                             // files that are being saved or deleted
+
+    /// <summary>The size of the current snapshot in bytes, and whether another snapshot takes space at the moment.</summary>
+    public (long CurrentSize, bool HasSecondFile) Usage
+    {
+        get
+        {
+            lock (gate) return (current.SnapshotFile.Snapshot.Size, savedFile.IsSome || Volatile.Read(ref extraFileCount) > 0);
+        }
+    }
 
     /// <summary>Writes a snapshot that the node took itself, on the calling thread.</summary>
+    /// <exception cref="DiskFullException">The snapshot does not fit.</exception>
     /// <exception cref="StorageFailureException">The storage failed. All other exceptions come from the callback.</exception>
     public Snapshot Save(LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write)
     {
         Exception? callbackException = null;
+        Interlocked.Increment(ref extraFileCount);
         try
         {
             using var writer = new SnapshotWriter(files, Interlocked.Increment(ref lastFileNumber));
@@ -35,19 +48,42 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
                 callbackException = exception;
                 throw;
             }
+            catch (Exception) when (writer.WriteError is DiskFullException full)
+            {
+                throw full;                                 // the callback may have wrapped it
+            }
 
             if (writer.WriteError is { } error) throw error;        // the callback may have ignored it
             return KeepSaved(FinishFile(writer, new(last, configuration, writer.Length)));
         }
-        catch (Exception exception) when (exception != callbackException)
+        catch (Exception exception) when (exception != callbackException && exception is not DiskFullException)
         {
             throw new StorageFailureException(files.Directory, exception);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref extraFileCount);
         }
     }
 
     /// <summary>Appends a chunk of a snapshot that a leader sends.</summary>
     /// <exception cref="InvalidOperationException">The chunk does not follow the received part of the same snapshot.</exception>
-    public void WriteChunk(Effect.WriteSnapshotChunk chunk)
+    /// <returns>Null; or the error if the snapshot does not fit, for this chunk and all remaining ones.</returns>
+    public DiskFullException? WriteChunk(Effect.WriteSnapshotChunk chunk)
+    {
+        if (chunk.Offset == 0) incomingError = null;
+        try
+        {
+            if (incomingError is null) AppendChunk(chunk);
+        }
+        catch (DiskFullException full)
+        {
+            (incoming, incomingError) = (null, full);
+        }
+        return incomingError;
+    }
+
+    private void AppendChunk(Effect.WriteSnapshotChunk chunk)
     {
         if (chunk.Offset == 0) BeginIncoming(chunk.Snapshot);
         if (incoming is not { } open || open.Snapshot != chunk.Snapshot || open.Writer.Length != chunk.Offset)
@@ -144,6 +180,9 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
         AbandonIncoming();
         lock (gate) DeleteFile(receivedFile);
         receivedFile = None;
+        if (snapshot.Size > files.GetFreeBytes())
+            throw new DiskFullException($"A snapshot of {snapshot.Size} bytes does not fit on the disk of {files.Directory}");
+
         incoming = (snapshot, new SnapshotWriter(files, Interlocked.Increment(ref lastFileNumber)));
     }
 
@@ -171,7 +210,13 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
 
     private void DeleteFile(Option<SnapshotFile> candidate)
     {
-        if (candidate.Case is SnapshotFile { Number: > 0 } file)
-            runInBackground(() => files.Delete(StorageFileNames.ForSnapshot(file.Number)));
+        if (candidate.Case is not SnapshotFile { Number: > 0 } file) return;
+
+        Interlocked.Increment(ref extraFileCount);
+        runInBackground(() =>
+        {
+            files.Delete(StorageFileNames.ForSnapshot(file.Number));
+            Interlocked.Decrement(ref extraFileCount);
+        });
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 
 namespace RxRaft.Storage;
 
@@ -20,7 +21,14 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     public SnapshotWriter(IFileSystem files, ulong number)
     {
         (this.files, Number, name) = (files, number, StorageFileNames.ForSnapshot(number));
-        file = files.Create(name + StorageFileNames.UnfinishedSuffix);
+        try
+        {
+            file = files.Create(name + StorageFileNames.UnfinishedSuffix);
+        }
+        catch (IOException exception) when (DiskFullException.IsCause(exception))
+        {
+            throw CreateDiskFullException(exception);
+        }
     }
 
     /// <summary>The number of the file.</summary>
@@ -55,6 +63,7 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     /// <summary>Writes bytes to the file without buffering them.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {
+        if (WriteError is { } earlier) throw earlier;
         try
         {
             file.Write(bytes, writtenLength);
@@ -64,6 +73,10 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
 
             file.Sync();
             syncedLength = writtenLength;
+        }
+        catch (IOException exception) when (DiskFullException.IsCause(exception))
+        {
+            throw Drop(exception);
         }
         catch (Exception exception)
         {
@@ -76,7 +89,14 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     public SnapshotFile Finish(Snapshot snapshot)
     {
         Flush();
-        file.Sync();
+        try
+        {
+            file.Sync();
+        }
+        catch (IOException exception) when (DiskFullException.IsCause(exception))
+        {
+            throw Drop(exception);
+        }
         file.Dispose();
         files.Rename(name + StorageFileNames.UnfinishedSuffix, name);
         files.SyncDirectory();
@@ -91,6 +111,17 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     }
 
     public void Dispose() => file.Dispose();
+
+    /// <summary>Deletes a file that does not fit. Nothing depends on it, so even a failed fsync does no harm.</summary>
+    private Exception Drop(IOException cause)
+    {
+        WriteError = cause;                                 // remains, and is final, if the file cannot be deleted
+        Abandon();
+        return WriteError = CreateDiskFullException(cause);
+    }
+
+    private DiskFullException CreateDiskFullException(IOException cause) =>
+        new($"The snapshot does not fit on the disk of {files.Directory}", cause);
 
     private void Flush()
     {

@@ -75,6 +75,7 @@ internal sealed class MessageReader
             entries, new LogIndex(proto.LeaderCommit))
         {
             Sender = envelopes.Decode(message),
+            RejectsCommands = proto.RejectsCommands,
         };
     }
 
@@ -92,7 +93,11 @@ internal sealed class MessageReader
             Result.StaleTerm => new AppendResult.StaleTerm(),
             _ => null,
         };
-        return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result) { Sender = envelopes.Decode(message) };
+        return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result)
+        {
+            Sender = envelopes.Decode(message),
+            IsShortOfSpace = proto.IsShortOfSpace,
+        };
     }
 
     private RaftMessage.Forward? ReadForward(in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
@@ -125,6 +130,7 @@ internal sealed class MessageReader
     private Proto.AppendEntries ResetAppendEntries()
     {
         append.Term = append.Round = append.PrevLogTerm = append.PrevLogIndex = append.LeaderCommit = 0;
+        append.RejectsCommands = false;
         PayloadWriter.Clear(append.Entries);
         return append;
     }
@@ -133,6 +139,7 @@ internal sealed class MessageReader
     {
         appendReply.Term = appendReply.Round = appendReply.Index = appendReply.IndexTerm = 0;
         appendReply.Result = Result.None;
+        appendReply.IsShortOfSpace = false;
         return appendReply;
     }
 }

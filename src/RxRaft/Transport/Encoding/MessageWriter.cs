@@ -89,6 +89,7 @@ internal sealed class MessageWriter(int maximum)
         append.LeaderCommit = message.LeaderCommit.Value;
         append.Entries      = columns;
         attachmentLength    = PayloadWriter.WritePayloads(columns, message.Entries);
+        append.RejectsCommands = message.RejectsCommands;
         return append;
     }
 
@@ -106,6 +107,7 @@ internal sealed class MessageWriter(int maximum)
         appendReply.Result    = result;
         appendReply.Index     = index;
         appendReply.IndexTerm = term;
+        appendReply.IsShortOfSpace = message.IsShortOfSpace;
         return appendReply;
     }
 

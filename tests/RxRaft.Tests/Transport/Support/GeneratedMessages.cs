@@ -83,7 +83,10 @@ internal static class GeneratedMessages
             {
                 var previous = position with { Index = new(Math.Min(position.Index.Value, ulong.MaxValue - 30)) };
                 var entries  = payloads.Select((entry, i) => new LogEntry(new(new(entry.Item1), previous.Index + i + 1), entry.Item2));
-                return (RaftMessage)new AppendEntries(term, round, previous, toSeq(entries).Strict(), commitIndex);
+                return (RaftMessage)new AppendEntries(term, round, previous, toSeq(entries).Strict(), commitIndex)
+                {
+                    RejectsCommands = round.Value % 2 == 1,
+                };
             });
 
     private static readonly Gen<RaftMessage> SnapshotChunk =
@@ -108,7 +111,8 @@ internal static class GeneratedMessages
         Gen.Select(Term, Position, Gen.Bool, Round, (term, lastLog, isTransfer, round) =>
             (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None)),
         Gen.Select(Term, Gen.Bool, (term, isGranted) => (RaftMessage)new RequestVoteReply(term, isGranted)),
-        Gen.Select(Term, Round, Result, (term, round, result) => (RaftMessage)new AppendEntriesReply(term, round, result)),
+        Gen.Select(Term, Round, Result, Gen.Bool, (term, round, result, isShort) =>
+            (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new TimeoutNow(term, round)),
