@@ -44,7 +44,11 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
     /// </summary>
     private static bool HasQuorum(ScheduleRunner runner, ClusterConfiguration configuration) =>
         configuration.IsEmpty || configuration.CountVotes(toMap(
-            runner.Nodes.Filter(node => !runner.HasLostStorage(node)).Map(node => (node, true)))) is VoteResult.Won;
+            runner.Nodes.Filter(node => CanVote(runner, node, configuration)).Map(node => (node, true)))) is VoteResult.Won;
+
+    // A part of a schedule may upgrade a node before its first write. It is then blank, as if it had lost its storage.
+    private static bool CanVote(ScheduleRunner runner, NodeId node, ClusterConfiguration configuration) =>
+        !runner.HasLostStorage(node) && !(configuration.Metadata.IsEmpty && runner.FindState(node).Exists(state => state.IsBlank));
 
     /// <summary>Delivers all messages, then completes the timers, writes and state machine work of every node.</summary>
     private static void AdvanceTo(ScheduleRunner runner, TimeSpan at)
@@ -58,6 +62,7 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
             if (runner.FindState(node).Exists(state => state.Space.IsStoringLastChunk))
                 ReportSpace(node, new Input.SnapshotChunkEnded(IsStored: true, IsAwaited: true));
             runner.TryApply(new ScheduleEvent.TimerTick(runner.NextEventNumber, at, node));
+            runner.TryApply(new ScheduleEvent.WriteNotification(runner.NextEventNumber, at, node));
             runner.TryApply(new ScheduleEvent.WriteCompletion(runner.NextEventNumber, at, node, IsNodeNotified: true));
             while (runner.TryApply(new ScheduleEvent.ApplyCompletion(runner.NextEventNumber, at, node))) { }
             while (runner.TryApply(new ScheduleEvent.SnapshotCompletion(runner.NextEventNumber, at, node, SnapshotSize))) { }

@@ -138,8 +138,10 @@ public sealed class RunRecorder
 
     private int MarkNodeAsNotified(int writeNumber)
     {
-        scheduleEvents[writeNumber] = (ScheduleEvent.WriteCompletion)scheduleEvents[writeNumber] with { IsNodeNotified = true };
-        return writeNumber;
+        var write = (ScheduleEvent.WriteCompletion)scheduleEvents[writeNumber];
+        var isDelayed = scheduleEvents.FindLastIndex(later => later.Node == write.Node) > writeNumber;
+        scheduleEvents[writeNumber] = write with { IsNodeNotified = !isDelayed, IsNotificationDelayed = isDelayed };
+        return isDelayed ? Add(new ScheduleEvent.WriteNotification(NextEventNumber, ObservedCluster.Now, write.Node)) : writeNumber;
     }
 
     private MessageOrigin FindOrigin(NodeId from, NodeId to, RaftMessage message) =>

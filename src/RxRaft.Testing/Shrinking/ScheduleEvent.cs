@@ -48,7 +48,14 @@ public abstract record ScheduleEvent
     /// <param name="IsNodeNotified">
     /// Whether the node is notified immediately. If false, it is notified just before its next event.
     /// </param>
-    public sealed record WriteCompletion(int Number, TimeSpan At, NodeId Node, bool IsNodeNotified) : ScheduleEvent(Number, At, Node);
+    public sealed record WriteCompletion(int Number, TimeSpan At, NodeId Node, bool IsNodeNotified) : ScheduleEvent(Number, At, Node)
+    {
+        /// <summary>Whether the node is notified only by a <see cref="WriteNotification"/>: after a pause, other inputs wait.</summary>
+        public bool IsNotificationDelayed { get; init; }
+    }
+
+    /// <summary>The node receives the delayed notification of a completed write.</summary>
+    public sealed record WriteNotification(int Number, TimeSpan At, NodeId Node) : ScheduleEvent(Number, At, Node);
 
     /// <summary>The storage reports its free space, or whether the snapshot of a leader fits.</summary>
     public sealed record SpaceReport(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);

@@ -18,6 +18,7 @@ internal sealed class ScheduledNode(
 {
     private readonly Dictionary<ReferenceKey, MessageOrigin> messageOrigins = [];
     private readonly Dictionary<int, PersistentState> backups = [];         // the storage before each start
+    private readonly Queue<Input> delayedNotifications = new();
     private readonly Queue<LogIndex> pendingApplies = new();
     private readonly Queue<(LogPosition LastIncluded, ClusterConfiguration Configuration)> pendingSnapshots = new();
     private Option<(Effect.Persist Write, IObserver<Unit> Completion)> pendingWrite;
@@ -27,6 +28,7 @@ internal sealed class ScheduledNode(
     private TimeSpan startedAt;
     private NodeState? state;
     private int currentEventNumber;
+    private bool isNotificationDelayed;
 
     public PersistentState PersistentState { get; private set; } = PersistentState.Empty;
 
@@ -59,7 +61,8 @@ internal sealed class ScheduledNode(
             ScheduleEvent.TimerTick => Clock >= state!.NextDeadline && ProcessInput(new Input.Tick()),
             ScheduleEvent.MessageDelivery delivery => message.Case is RaftMessage sent && ReceiveMessage(delivery.From, sent),
             ScheduleEvent.SpaceReport report => ProcessInput(report.Input),
-            ScheduleEvent.WriteCompletion => CompleteWrite(),
+            ScheduleEvent.WriteCompletion write => CompleteWrite(write.IsNotificationDelayed),
+            ScheduleEvent.WriteNotification => delayedNotifications.TryDequeue(out var persisted) && ProcessInput(persisted),
             ScheduleEvent.DigestCompletion completion => ProcessInput(new Input.DigestComputed(completion.Digest)),
             ScheduleEvent.ApplyCompletion => pendingApplies.TryDequeue(out var index) && ProcessInput(new Input.Applied(index)),
             ScheduleEvent.SnapshotCompletion completion => CompleteSnapshot(completion.Size),
@@ -126,6 +129,7 @@ internal sealed class ScheduledNode(
     {
         (pendingWrite, snapshotStore) = (None, snapshotStore with { Incoming = None, Saved = None });
         pendingApplies.Clear();
+        delayedNotifications.Clear();
         pendingSnapshots.Clear();
     }
 
@@ -141,11 +145,18 @@ internal sealed class ScheduledNode(
         return ProcessInput(new Input.Receive(from, message));
     }
 
-    private bool CompleteWrite()
+    private bool PassOrDelay(Input notification)
+    {
+        if (isNotificationDelayed) delayedNotifications.Enqueue(notification);
+        return !isNotificationDelayed;
+    }
+
+    private bool CompleteWrite(bool delaysNotification)
     {
         if (pendingWrite.Case is not (Effect.Persist, IObserver<Unit> completion)) return false;
 
         ApplyPendingWrite();
+        isNotificationDelayed = delaysNotification;
         completion.OnNext(Unit.Default);
         completion.OnCompleted();
         return true;
@@ -189,7 +200,7 @@ internal sealed class ScheduledNode(
                         pendingWrite = (write, completion);
                         return System.Reactive.Disposables.Disposable.Empty;
                     }),
-                    new Input.Persisted(write.CurrentTerm, write.VotedFor, write.LastLog));
+                    new Input.Persisted(write.CurrentTerm, write.VotedFor, write.LastLog)).Where(PassOrDelay);
             case Effect.Send(var to, var message): sendMessage(messageOrigins[new(effect)], to, message); break;
             case Effect.SendSnapshotChunk chunk: SendSnapshotChunk(chunk, messageOrigins[new(effect)]); break;
             case Effect.WriteSnapshotChunk chunk: snapshotStore = snapshotStore.Add(chunk); break;

@@ -22,9 +22,8 @@ internal static class JournalNames
     public static bool IsOmitted(PropertyInfo field, object? value) =>
         AddedFields.TryGetValue((field.DeclaringType!, field.Name), out var defaultValue) && Equals(defaultValue, value);
 
-    private static Row FindRow(Type record) => Rows.TryGetValue(record, out var row)
-        ? row
-        : throw new NotSupportedException($"{record} cannot be part of a journal: {nameof(JournalNames)} has no row for it");
+    private static Row FindRow(Type record) => Rows.GetValueOrDefault(record)
+        ?? throw new NotSupportedException($"{record} cannot be part of a journal: {nameof(JournalNames)} has no row for it");
 
     private sealed record Row(string Name, params (string Property, string Name)[] Fields);
 
