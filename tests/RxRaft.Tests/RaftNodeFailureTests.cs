@@ -83,18 +83,18 @@ public sealed class RaftNodeFailureTests
     }
 
     [Fact]
-    public void State_that_cannot_be_serialized_halts_the_node_at_its_next_snapshot()
+    public void State_that_cannot_be_serialized_raises_an_alarm_and_keeps_the_log()
     {
         var cluster = ThreeNodeCluster.StartWithLeader(SnapshotEveryFiveEntries);
         var leader = cluster.Leader;
         cluster.GetResult(leader.ProposeAsync(ListStateMachine.CommandThatPreventsSnapshots));
         foreach (var n in Enumerable.Range(0, 5)) _ = leader.ProposeAsync($"{n}");
 
-        WaitUntilHalted(cluster, leader);
+        cluster.RunUntil(() => !leader.State.Alarms.IsEmpty, "an alarm");
 
         Assert.Matches(
-            $"^The state machine cannot write its snapshot at T1#[0-9]+: {ListStateMachine.CommandThatPreventsSnapshots}$",
-            leader.Completion.Exception!.InnerException!.Message);
+            $"the state at T1#[0-9]+ cannot be written: {ListStateMachine.CommandThatPreventsSnapshots}", leader.State.Alarms[0].Message);
+        Assert.Equal(7, cluster.GetResult(leader.ProposeAsync("more")));
         // the log was not compacted
         Assert.Equal(ListStateMachine.CommandThatPreventsSnapshots, ThreeNodeCluster.GetLoggedCommands(cluster.GetStorage(leader.Id))[0]);
     }

@@ -176,7 +176,8 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         }
         catch (Exception failure) when (!SnapshotResults.IsRecoverable(failure))
         {
-            throw CreateException($"cannot write its snapshot at {last}", failure);
+            // Every node comes to this state, so halting would stop the whole cluster. The log still has everything.
+            throw new SerializationLossException($"the state at {last} cannot be written: {failure.Message}", failure);
         }
     }
 

@@ -10,7 +10,7 @@ namespace RxRaft;
 /// <remarks>
 /// <see cref="SystemTextJsonSerializer{T}"/> supports tuples and the collections of LanguageExt. A node does not start if the declarations
 /// of the three types show that a member would be lost; the error names it. A command that cannot be read back is not proposed. A snapshot
-/// that is read back differently is discarded with an alarm. A state that cannot be written at all halts the node at its next snapshot.
+/// that is read back differently is discarded with an alarm. So is one that cannot be written, for example with a <c>NaN</c>.
 /// </remarks>
 public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializerOptions? options = null)
     : IStateMachine<TState, TCommand, TResult>
