@@ -14,6 +14,7 @@ public sealed class TcpExample
         var cluster = new ClusterId("bank");
         var peers = FreeAddresses.Take(3).Index().ToDictionary(peer => new NodeId((ulong)peer.Index + 1), peer => (EndPoint)peer.Item);
         var all   = new TaskCompletionSource();
+        var answered = 0;
 
         var balances = await Task.WhenAll(peers.Keys.Select(id => DepositAsync(id, Path.Combine(root.FullName, $"{id}"))));
 
@@ -35,7 +36,7 @@ public sealed class TcpExample
             // end
 
             var balance = await node.ProposeAsync(new Deposit("ada", 100));
-            if (balance == 300) all.SetResult();
+            if (Interlocked.Increment(ref answered) == peers.Count) all.SetResult();
             await all.Task.WaitAsync(TimeSpan.FromSeconds(60));             // the others still need a quorum
             return balance;
         }
