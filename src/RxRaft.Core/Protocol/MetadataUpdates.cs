@@ -18,20 +18,20 @@ internal static class MetadataUpdates
     }
 
     /// <summary>Raises the library level when all members understand the next one, and records changed timeouts.</summary>
-    /// <param name="state">Any node; does nothing unless it is a leader without a pending transfer or membership change.</param>
+    /// <param name="state">Any node; appends nothing unless it is a leader without a pending transfer or membership change.</param>
     public static Transition UpdateIfIdle(NodeState state)
     {
-        if (state is not { Identity: { } identity, Role: Role.Leader leader } || !Membership.IsIdle(state, leader))
-            return state.ToTransition();
+        if (state is not { Identity: { } identity, Role: Role.Leader leader }) return state.ToTransition();
+
+        // Only a committed identity is final: before, another leader could replace the entry, and draw another one.
+        if (identity.Info.Cluster == ClusterIdentity.None
+            && state.Log.ConfigurationAt(state.CommitIndex).Metadata is { IsEmpty: false } committed)
+            return state.WithInfo(identity.Info with { Cluster = committed.Identity })
+                .WithReason(new Reason.LibraryLevelRaised(committed.LibraryLevel, committed.Identity));
+        if (!Membership.IsIdle(state, leader)) return state.ToTransition();
 
         var metadata = state.Configuration.Metadata;
         if (metadata.IsEmpty) return RaiseLibraryLevelIfPossible(state, identity, leader);
-
-        // Only a committed identity is final: before, another leader could replace the entry, and draw another one.
-        if (identity.Info.Cluster == ClusterIdentity.None)
-            return state.WithInfo(identity.Info with { Cluster = metadata.Identity })
-                .WithReason(new Reason.LibraryLevelRaised(metadata.LibraryLevel, metadata.Identity));
-
         return metadata.Timeouts == identity.Info.Timeouts
             ? AgreedTimeouts.UpdateLeader(state, leader)
             : Membership.AppendConfiguration(state, state.Configuration, metadata with { Timeouts = identity.Info.Timeouts });
