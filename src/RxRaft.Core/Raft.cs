@@ -51,7 +51,8 @@ public static class Raft
             Require(input.At >= state.Now, "time never goes backwards");
 
             var now = input.At == state.Now ? state : state with { Now = input.At };
-            var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state).Then(Identification.AfterStep, state);
+            var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
+            if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
             if (Compaction.MayRetry(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply

@@ -65,11 +65,14 @@ internal static class Identification
         return subject is null ? transition : transition.Send(node, new SenderRejected(state.CurrentTerm, cause, subject));
     }
 
-    /// <summary>Does what has become due. Called at the end of every step.</summary>
+    /// <summary>Whether a step has reached a deadline of the <see cref="IdentityState"/>, or has changed the configuration.</summary>
+    public static bool IsDue(NodeState state, NodeState before) => state.Identity is { } identity
+        && (state.Now >= identity.NextDeadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex);
+
+    /// <summary>Does what <see cref="IsDue"/>.</summary>
     public static Transition AfterStep(NodeState state, NodeState before)
     {
-        if (state.Identity is not { } identity) return state.ToTransition();
-
+        var identity = state.Identity!;
         var transition = Discovery.ContinueIfDue(AgreedTimeouts.ExpirePromise(state, identity), before);
         return state.Now < identity.AlarmEnd ? transition : transition.Then(EndAlarm);
     }

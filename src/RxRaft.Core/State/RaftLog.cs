@@ -20,6 +20,7 @@ public sealed class RaftLog : IEquatable<RaftLog>
     {
         (Snapshot, Base, Last, Size) = (snapshot, basePosition, last, size);
         (this.chunks, this.tail, this.configurations) = (chunks, tail, configurations);
+        (ConfigurationIndex, Configuration) = configurations[configurations.Count - 1];         // each step reads them several times
     }
 
     /// <summary>A log without entries and without members.</summary>
@@ -57,13 +58,13 @@ public sealed class RaftLog : IEquatable<RaftLog>
 
     /// <summary>The latest configuration in the log, committed or not. It is the one in force.</summary>
     /// <remarks>§4.1: "each server always uses the latest configuration found in its log".</remarks>
-    public ClusterConfiguration Configuration => configurations[configurations.Count - 1].Configuration;
+    public ClusterConfiguration Configuration { get; }
 
     /// <summary>
     /// The index of the entry with <see cref="Configuration"/>. If the configuration comes from the snapshot, the index of the
     /// last entry in the snapshot.
     /// </summary>
-    public LogIndex ConfigurationIndex => configurations[configurations.Count - 1].Index;
+    public LogIndex ConfigurationIndex { get; }
 
     /// <summary>The entry at an index.</summary>
     /// <param name="index">After <see cref="Base"/>, up to <see cref="LastIndex"/>, inclusive.</param>
