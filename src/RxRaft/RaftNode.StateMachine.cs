@@ -43,8 +43,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <returns>The state machine's result, when the command is committed and applied at this node.</returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
     /// <exception cref="RaftRequestException">
-    /// The command was rejected, as every command is after the node has been removed from the cluster. Or it is unknown whether it was
-    /// applied, because the cluster has dropped the node's session or removed the node.
+    /// The command was rejected, as every command is while the cluster is short of disk space, and after the node has been removed. Or it
+    /// is unknown whether it was applied, because the cluster has dropped the node's session, removed the node, or run short of disk space
+    /// before a retry.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The node stopped, or halted for the reason in the inner exception. The command may have been applied.

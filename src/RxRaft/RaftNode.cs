@@ -33,7 +33,7 @@ public class RaftNode : IAsyncDisposable
         Run(RequireConfiguration(options), stateMachine);
 
     /// <summary>
-    /// Starts a node that joins an existing cluster. On empty storage it waits until <see cref="AddMemberAsync"/> is called at
+    /// Starts a node that joins an existing cluster. On blank storage it waits until <see cref="AddMemberAsync"/> is called at
     /// the leader. If a member has lost its storage, remove it first with <see cref="RemoveMemberAsync"/>: as long as it counts as a
     /// member, adding it has no effect.
     /// </summary>
@@ -42,7 +42,7 @@ public class RaftNode : IAsyncDisposable
     public static RaftNode Join(RaftNodeOptions options) => Run(WithoutConfiguration(options));
 
     /// <summary>
-    /// Starts a node with a replicated state machine that joins an existing cluster. On empty storage it waits until
+    /// Starts a node with a replicated state machine that joins an existing cluster. On blank storage it waits until
     /// <see cref="AddMemberAsync"/> is called at the leader.
     /// </summary>
     /// <inheritdoc cref="Start{TState, TCommand, TResult}(RaftNodeOptions, IStateMachine{TState, TCommand, TResult})"/>
@@ -143,8 +143,8 @@ public class RaftNode : IAsyncDisposable
         Runtime.SubmitOperatorRequest(request => new Input.TrustStorage(request), cancellationToken);
 
     /// <summary>
-    /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on empty storage,
-    /// started with <see cref="Join(RaftNodeOptions)"/>.
+    /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on blank storage. Needed
+    /// only if it was started with <see cref="Join(RaftNodeOptions)"/>, or was removed before: other nodes ask to join by themselves.
     /// </summary>
     /// <inheritdoc cref="ChangeMembershipAsync"/>
     public Task<RequestOutcome> AddMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
@@ -161,9 +161,10 @@ public class RaftNode : IAsyncDisposable
     /// <summary>Changes the members of the cluster. Call it at the leader.</summary>
     /// <returns>
     /// <see cref="RequestOutcome.Done"/> when the cluster has its new members and no longer depends on the old ones; at once if
-    /// it has them already. <see cref="RequestOutcome.Rejected"/> when the change is impossible, when a new member does not catch up, or
-    /// when this node's transport does not know a member. <see cref="RequestOutcome.NotLeader"/> when this node is not the leader.
-    /// <see cref="RequestOutcome.Unknown"/> when the leader loses its leadership meanwhile.
+    /// it has them already. <see cref="RequestOutcome.Rejected"/> when the change is impossible, when a new member does not catch up, when
+    /// too few voters answer, during a leadership transfer, or when this node's transport does not know a member.
+    /// <see cref="RequestOutcome.NotLeader"/> when this node is not the leader. <see cref="RequestOutcome.Unknown"/> when the leader loses
+    /// its leadership meanwhile.
     /// </returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the change may still happen.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>

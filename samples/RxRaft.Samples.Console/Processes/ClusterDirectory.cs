@@ -17,8 +17,7 @@ internal static class ClusterDirectory
 
     /// <summary>Checks that either all nodes have a data directory, or none has one.</summary>
     /// <remarks>
-    /// A node that has lost its data could vote a second time in the same term, so it must not start together with nodes that
-    /// still have theirs.
+    /// A node that has lost its data would be rejected by the nodes that still have theirs.
     /// </remarks>
     /// <returns>The problem in one line; none if there is none.</returns>
     public static Option<string> FindProblem(string root, int nodeCount)

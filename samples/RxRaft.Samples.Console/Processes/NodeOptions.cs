@@ -3,7 +3,7 @@ using System.Net;
 namespace RxRaft.Samples;
 
 /// <summary>The options of a node that runs in its own process.</summary>
-/// <param name="Cluster">The addresses of all nodes, this one included. On new storage they are the initial members.</param>
+/// <param name="Cluster">The addresses of all nodes, this one included. A blank node bootstraps or joins their cluster.</param>
 /// <param name="Listen">The local address of this node.</param>
 /// <param name="Data">The directory of the node's storage.</param>
 internal sealed record NodeOptions(NodeId Self, Map<NodeId, EndPoint> Cluster, IPEndPoint Listen, string Data)

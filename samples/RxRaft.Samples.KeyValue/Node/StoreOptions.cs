@@ -5,7 +5,7 @@ namespace RxRaft.Samples.KeyValue;
 
 /// <summary>Options of one node of the store.</summary>
 /// <param name="NodeId">Id of this node.</param>
-/// <param name="RaftAddresses">Addresses at which the nodes reach each other. On new disks, these nodes are the first members.</param>
+/// <param name="RaftAddresses">Addresses at which the nodes reach each other. A blank node bootstraps or joins their cluster.</param>
 /// <param name="ClientAddresses">Addresses at which clients reach the nodes.</param>
 /// <param name="DataDirectory">Directory of this node's log and snapshots.</param>
 internal sealed record StoreOptions(
@@ -28,7 +28,7 @@ internal sealed record StoreOptions(
     /// <summary>Where this node listens for clients.</summary>
     public required IPEndPoint ClientEndPoint { get; init; }
 
-    /// <summary>Whether the node joins a running cluster instead of being one of its first members.</summary>
+    /// <summary>Whether a blank node waits until an operator adds it, instead of bootstrapping a cluster or asking to join.</summary>
     public bool Join { get; init; }
 
     /// <summary>TLS between the nodes; none for plain text.</summary>

@@ -139,7 +139,7 @@ internal static class Identification
         return updated with { Role = leader with { Followers = leader.Followers.SetItem(peer, progress) } };
     }
 
-    /// <summary>Forgets a peer that runs the first version again, so that it keeps the library level at 1.</summary>
+    /// <summary>Forgets a peer that runs at library level 1 again, so that the leader does not raise the level.</summary>
     private static NodeState ForgetPeer(NodeState state, NodeId peer) =>
         state.WithStored(state.Identity!.Stored with { Peers = state.Identity.Stored.Peers.Remove(peer) });
 

@@ -1,6 +1,6 @@
 namespace RxRaft.Protocol;
 
-/// <summary>Takes the vote away from storage that has gone back in time, and gives it back at the request of an operator.</summary>
+/// <summary>Stops a node with restored or copied storage from voting, until an operator trusts that storage.</summary>
 /// <remarks>
 /// §3.8. A restored or copied directory has the right disk id, but may lack votes and entries. When a peer proves that, the node draws a
 /// new disk id. So the knowledge outlives restarts and leaders, and <see cref="Identification"/> treats the disk like a wiped one.
@@ -10,7 +10,7 @@ internal static class RestoredStorage
     /// <summary>More starts than any other copy of a disk can have had.</summary>
     private const ulong StartsAhead = 1_000_000;
 
-    /// <summary>Tells the followers that have lost acknowledged entries. Called with each heartbeat.</summary>
+    /// <summary>Notifies the followers that have lost acknowledged entries. Called with each heartbeat.</summary>
     public static Transition NotifyExcludedFollowers(NodeState state) =>
         state is { Identity: { } identity, Role: Role.Leader leader, Configuration.Metadata.IsEmpty: false }
             ? leader.Followers.Fold(state.ToTransition(), (transition, follower, progress) =>
@@ -19,7 +19,7 @@ internal static class RestoredStorage
                     : transition)
             : state.ToTransition();
 
-    /// <summary>Whether a rejection shows that this node's storage has gone back in time, and is not only about a late message.</summary>
+    /// <summary>Whether a rejection shows that this node's storage was restored or copied, and is not only about a late message.</summary>
     public static bool IsProvedBy(RaftMessage.SenderRejected rejection, NodeInfo own) => own.IsSupersededBy(rejection.Subject)
         || (rejection.Cause is SenderRejectionCause.LostEntries && own.Disk == rejection.Subject.Disk
             && own.StartCount == rejection.Subject.StartCount);

@@ -144,7 +144,7 @@ public abstract record Reason
 
     /// <summary>
     /// The leader excluded a follower from replication, because the follower has lost entries that it had acknowledged, or is
-    /// a voter with empty storage. The follower gets no entries and counts in no quorum.
+    /// a voter with blank storage. The follower gets no entries and counts in no quorum.
     /// </summary>
     /// <param name="Follower">The excluded node.</param>
     /// <param name="AcknowledgedIndex">

@@ -4,8 +4,9 @@ namespace RxRaft.Hosting;
 
 /// <summary>Options of a Raft node, usually bound from a configuration section.</summary>
 /// <remarks>
-/// All options are validated when the host starts. Invalid values and unknown names are reported together, each with its name and
-/// value.
+/// All options are validated when the host starts. Invalid values and unknown names are reported together, each with its name and value.
+/// The election timeouts, the heartbeat interval and the clock drift bound belong to the cluster: new values apply when all voters have
+/// been started with them.
 /// </remarks>
 public sealed class RaftOptions
 {
@@ -28,8 +29,8 @@ public sealed class RaftOptions
 
     /// <summary>
     /// Addresses of all nodes by id, including this one. An address is a host name or an IP address, and a port. Host names are
-    /// resolved at each attempt to connect. With a new storage, these nodes are the first members of the cluster. Later the node
-    /// reads the members from its storage, and uses only the addresses from here.
+    /// resolved at each attempt to connect. If all these nodes answer and are blank, they bootstrap a cluster. If some already belong to a
+    /// cluster, its leader adds this node, unless it was removed before. The list never removes a member.
     /// </summary>
     public Dictionary<string, string> Peers { get; } = [];
 
@@ -37,8 +38,8 @@ public sealed class RaftOptions
     public bool Join { get; set; }
 
     /// <summary>
-    /// Directory for the log and the snapshots of this node. Without it they are kept in memory, and a restarted node has forgotten
-    /// its vote: use that only for tests.
+    /// Directory for the log and the snapshots of this node. Without it they are kept in memory, and the other nodes reject this one after
+    /// a restart: use that only for tests.
     /// </summary>
     public string? DataDirectory { get; set; }
 

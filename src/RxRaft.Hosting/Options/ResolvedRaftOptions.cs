@@ -6,7 +6,7 @@ using System.Security.Cryptography;
 namespace RxRaft.Hosting;
 
 /// <summary>Validated options, converted to the types of the node and its transport.</summary>
-/// <param name="InitialConfiguration">First members of the cluster; none for a node that joins an existing cluster.</param>
+/// <param name="InitialConfiguration">The listed members; none for a node that waits until an operator adds it.</param>
 internal sealed record ResolvedRaftOptions(
     TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
     bool AllowSynchronousContinuations)

@@ -143,8 +143,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void CrashAt(CrashPoint point) => crashPoint = point;
 
     /// <summary>
-    /// Pauses the process of a running node, like a garbage collection. The clock of the node
-    /// continues. Work that becomes due during the pause is done after it.
+    /// Pauses the process of a running node, like a garbage collection. The clock of the node continues. Work that becomes due during the
+    /// pause is done after it.
     /// </summary>
     public void Pause(NodeId node, TimeSpan duration) => nodesById[node].Pause(duration);
 

@@ -5,9 +5,8 @@ namespace RxRaft.Storage;
 /// <summary>The stable storage of one node: its term, vote, log, snapshot and <see cref="NodeMetadata"/>.</summary>
 /// <remarks>
 /// <para>
-/// Each observable starts its operation on subscription, once per subscription, and emits at most one value. The node
-/// subscribes once to each. The value may come before Subscribe returns, or later on any thread. The node continues on
-/// that thread.
+/// Each observable that a method returns starts its operation on subscription, once per subscription, and emits at most one value. The node
+/// subscribes once to each. The value may come before Subscribe returns, or later on any thread. The node continues on that thread.
 /// </para>
 /// <para>
 /// <b>One at a time, in order:</b> <see cref="Persist"/>, <see cref="WriteSnapshotChunk"/>, and the
@@ -21,11 +20,10 @@ namespace RxRaft.Storage;
 /// a follower, several at the same time. The implementation must synchronize what these share with the other operations.
 /// </para>
 /// <para>
-/// <b>Failures:</b> an error, an exception, or a write that completes without a value halts the node. Nothing is retried.
-/// After a failed write the storage cannot know what is durable. It must not confirm any later write until it is reopened.
-/// The only exception is a <see cref="SaveSnapshot"/> that fails with an <see cref="System.IO.IOException"/>: it means that the
-/// snapshot was discarded and the storage is still usable. The node raises an alarm and tries again later.
-/// For a snapshot from a leader that does not fit, see <see cref="DiskSpace"/>.
+/// <b>Failures:</b> an error, an exception, or a write that completes without a value halts the node. After a failed write the storage
+/// cannot know what is durable. It must not confirm any later write until it is reopened. Snapshots are the exception. If
+/// <see cref="SaveSnapshot"/> fails with an <see cref="System.IO.IOException"/>, the snapshot was discarded and the storage is still
+/// usable. The node raises an alarm and tries again later. For a snapshot from a leader that does not fit, see <see cref="DiskSpace"/>.
 /// </para>
 /// <para>
 /// <b>Shutdown:</b> a node that stops unsubscribes from running operations. These may still become durable or not. But each
@@ -39,10 +37,10 @@ public interface IStorage
 
     /// <summary>How much space is left. By default it emits nothing: the storage never runs out of space.</summary>
     /// <remarks>
-    /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time.
-    /// A storage that emits values may fail <see cref="SaveSnapshot"/> and
-    /// <see cref="WriteSnapshotChunk"/> with a <see cref="DiskFullException"/>, after it has dropped the unfinished snapshot. The
-    /// remaining chunks of that snapshot must fail in the same way. The node then continues, and tries again later.
+    /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time. A storage that emits
+    /// values may fail <see cref="SaveSnapshot"/> and <see cref="WriteSnapshotChunk"/> with a <see cref="DiskFullException"/>, after it has
+    /// dropped the unfinished snapshot. The remaining chunks of that snapshot must fail in the same way. The node then continues, and tries
+    /// again later.
     /// </remarks>
     IObservable<DiskSpace> DiskSpace => System.Reactive.Linq.Observable.Never<DiskSpace>();
 

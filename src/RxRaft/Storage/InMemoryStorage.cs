@@ -6,9 +6,8 @@ namespace RxRaft;
 
 /// <summary>Storage that lasts as long as the object: for clusters inside one process, and for tests.</summary>
 /// <remarks>
-/// A node that loses its vote when the process ends can vote twice in one term. This cannot happen while the whole cluster
-/// runs in one process, because the storage and the cluster end together. For several processes use storage that survives
-/// them, such as <see cref="FileStorage"/>.
+/// Restart a node with the same object. With a new one it has lost its votes and entries, so the other nodes reject it until it is removed
+/// and added again. For several processes use storage that survives them, such as <see cref="FileStorage"/>.
 /// </remarks>
 public sealed class InMemoryStorage : IStorage
 {

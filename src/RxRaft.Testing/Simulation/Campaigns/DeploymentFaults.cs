@@ -82,7 +82,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
             });
     }
 
-    /// <summary>Whether the library level was raised while a node was no voter. The cluster may not recognise its log then.</summary>
+    /// <summary>Whether the library level was raised while a node was not a voter. The cluster may not recognize its log then.</summary>
     private bool HasMissedUpgrade(NodeId node) =>
         (cluster.GetState(node).Identity?.Info.Cluster ?? ClusterIdentity.None) == ClusterIdentity.None
         && cluster.Nodes.Exists(other => cluster.GetState(other).Configuration is { Metadata.IsEmpty: false } upgraded

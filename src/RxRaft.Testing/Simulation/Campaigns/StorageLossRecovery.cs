@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Testing;
 
 /// <summary>
-/// Simulates the loss of a node's storage, and the recovery by an operator: the node starts with empty storage, is removed from
+/// Simulates the loss of a node's storage, and the recovery by an operator: the node starts with blank storage, is removed from
 /// the cluster, and is added again.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
@@ -68,7 +68,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
             : None;
     }
 
-    /// <summary>A node that was no member when the library level was raised can return only with blank storage.</summary>
+    /// <summary>A node that was not a member when the library level was raised can return only with blank storage.</summary>
     private bool HasLogFromBeforeUpgrade(NodeId node, NodeId leader) =>
         (cluster.GetState(leader).Identity?.Info.Cluster ?? ClusterIdentity.None) != ClusterIdentity.None
         && cluster.GetState(node) is { IsBlank: false, Identity.Info.Cluster: var identity } && identity == ClusterIdentity.None;
