@@ -110,6 +110,7 @@ internal static class Compaction
 
     private static long GetAppliedSize(NodeState state, LogIndex index)
     {
+        if (index == state.Log.LastIndex) return state.Log.Size;
         if (state.LastApplied < state.Log.Base.Index)
             return state.Log.GetSizeUpTo(LogIndex.Max(index, state.Log.Base.Index));
 

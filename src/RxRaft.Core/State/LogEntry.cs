@@ -20,5 +20,6 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
     public int Size => SizeOf(Payload);
 
     /// <summary>Returns the <see cref="Size"/> of an entry with this payload.</summary>
-    internal static int SizeOf(Payload payload) => Overhead + payload.Size;
+    internal static int SizeOf(Payload payload) =>
+        Overhead + (payload is Payload.Command command ? command.Bytes.Length : payload.Size);      // no call for the usual case
 }

@@ -8,13 +8,14 @@ public abstract record Payload
     /// <summary>The approximate size in bytes.</summary>
     public int Size => this switch
     {
-        Noop or CheckState => 0,
         Command command => command.Bytes.Length,
-        OpenSession => 0,
-        Configure configure => // 8 bytes for each id; a member may be in two sets
-            16 * configure.Configuration.Members.Count + configure.Configuration.Metadata.Size,
+        Noop or CheckState or OpenSession => 0,
+        Configure configure => GetSize(configure.Configuration),
         _ => throw Unreachable.Case(this),
     };
+
+    // 8 bytes for each id; a member may be in two sets.
+    private static int GetSize(ClusterConfiguration configuration) => 16 * configuration.Members.Count + configuration.Metadata.Size;
 
     /// <summary>The client request that created the entry, if there is one.</summary>
     public Option<RequestId> RequestId => this switch

@@ -54,10 +54,10 @@ public static class ReplicatedState
         builder.LastApplied = entry.Index;
         return entry.Payload switch
         {
-            Payload.Noop or Payload.CheckState or Payload.Configure => None,
-            Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.Command { Request.HasSession: false } command => ApplyCommand(stateMachine, builder, command),
             Payload.Command command => ApplyOnce(stateMachine, builder, command),
+            Payload.OpenSession openSession => OpenSession(builder, openSession),
+            Payload.Noop or Payload.CheckState or Payload.Configure => None,
             _ => throw Unreachable.Case(entry.Payload),
         };
     }

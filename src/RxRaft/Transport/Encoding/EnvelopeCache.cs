@@ -20,11 +20,17 @@ internal sealed class EnvelopeCache
     }
 
     /// <summary>Returns the sender of a message; null if it has none.</summary>
+    /// <param name="message">Loses its first bytes if they are the known sender, so that they are not parsed again.</param>
     /// <exception cref="InvalidProtocolBufferException">The bytes are not a valid protobuf message.</exception>
     /// <exception cref="InvalidFrameException">The sender is invalid.</exception>
-    public NodeInfo? Decode(in ReadOnlySequence<byte> message)
+    public NodeInfo? Decode(ref ReadOnlySequence<byte> message)
     {
-        if (sender is not null && new SequenceReader<byte>(message).IsNext(bytes)) return sender;
+        if (sender is not null && message.FirstSpan.StartsWith(bytes))
+        {
+            message = message.Slice(bytes.Length);
+            return sender;
+        }
+
         if (Parser.ParseFrom(message) is not { Sender: not null } envelope) return null;
 
         (sender, bytes) = (MetadataEncoding.FromProto(envelope.Sender), envelope.ToByteArray());

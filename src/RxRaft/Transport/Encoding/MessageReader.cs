@@ -37,7 +37,7 @@ internal sealed class MessageReader
     /// <param name="attachment">The attachment. Not referenced after the call.</param>
     /// <returns>The message, or null if this version does not know its kind or a part of it.</returns>
     /// <exception cref="InvalidFrameException">The message is malformed or inconsistent.</exception>
-    public RaftMessage? Read(Kind kind, in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
+    public RaftMessage? Read(Kind kind, ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
         try
         {
@@ -47,7 +47,7 @@ internal sealed class MessageReader
                 Kind.AppendEntriesReply => ReadAppendEntriesReply(message, attachment),
                 Kind.Forward => ReadForward(message, attachment),
                 _ => ControlMessageReader.Read(kind, message, attachment) is { } control
-                    ? control with { Sender = envelopes.Decode(message) }
+                    ? control with { Sender = envelopes.Decode(ref message) }
                     : null,
             };
         }
@@ -58,8 +58,9 @@ internal sealed class MessageReader
         }
     }
 
-    private RaftMessage.AppendEntries? ReadAppendEntries(in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
+    private RaftMessage.AppendEntries? ReadAppendEntries(ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
+        var sender = envelopes.Decode(ref message);
         var proto  = Parse(appendParser, message);
         var reader = new PayloadReader(proto.Entries, attachment, maxPayloads, withTerms: true);
         if (!reader.HasOnlyKnownKinds) return null;
@@ -74,15 +75,16 @@ internal sealed class MessageReader
             new Term(proto.Term), new Round(proto.Round), new LogPosition(new(proto.PrevLogTerm), new(proto.PrevLogIndex)),
             entries, new LogIndex(proto.LeaderCommit))
         {
-            Sender = envelopes.Decode(message),
+            Sender = sender,
             RejectsCommands = proto.RejectsCommands,
         };
     }
 
     private RaftMessage.AppendEntriesReply? ReadAppendEntriesReply(
-        in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
+        ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
         ControlMessageReader.RequireNoAttachment(Kind.AppendEntriesReply, attachment);
+        var sender = envelopes.Decode(ref message);
         var proto = Parse(appendReplyParser, message);
         AppendResult? result = proto.Result switch
         {
@@ -95,13 +97,14 @@ internal sealed class MessageReader
         };
         return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result)
         {
-            Sender = envelopes.Decode(message),
+            Sender = sender,
             IsShortOfSpace = proto.IsShortOfSpace,
         };
     }
 
-    private RaftMessage.Forward? ReadForward(in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
+    private RaftMessage.Forward? ReadForward(ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
+        var sender = envelopes.Decode(ref message);
         var proto   = Parse(Proto.Forward.Parser, message);
         var columns = proto.Proposals ?? new();
         var reader  = new PayloadReader(columns, attachment, maxPayloads, withTerms: false);
@@ -121,7 +124,7 @@ internal sealed class MessageReader
         }
 
         reader.RequireFullyRead();
-        return new(new Term(proto.Term), proposals.AsSeq()) { Sender = envelopes.Decode(message) };
+        return new(new Term(proto.Term), proposals.AsSeq()) { Sender = sender };
     }
 
     private static T Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> bytes) where T : IMessage<T> =>
