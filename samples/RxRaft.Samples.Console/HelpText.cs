@@ -59,7 +59,7 @@ internal static class HelpText
           --cluster <list>        Addresses of all nodes: 1=host:port,2=host:port and so on. With a new data directory these
                                   are the first members, so give the same list to all of them. Required.
           --listen <addr>:<port>  Local address, if it differs from the one in --cluster.
-          --join                  Adds this node to a running cluster: it waits until the leader receives 'add' (see below).
+          --join                  A new node does not ask to join: it waits until the leader receives 'add' (see below).
                                   Send 'peer' to the other nodes first. --cluster must contain this node too.
           --tls-cert <file>, --tls-key <file>, --tls-ca <file>
                                   PEM files for TLS 1.3: the certificate of this node, its key, and the authority of the

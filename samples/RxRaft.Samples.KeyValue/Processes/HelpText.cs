@@ -10,7 +10,7 @@ internal static class HelpText
 
         Commands:
           (none)   Starts a cluster of three nodes on this host, each in its own process. Prints their process ids,
-                   and 'ready' when there is a leader. Ctrl-C stops all. With --id and --cluster: starts one node.
+                   and 'ready' when all have a leader. Ctrl-C stops all. With --id and --cluster: starts one node.
           probe <host>:<port>
                    Checks whether a node answers, and prints its state. With --leader, the node must also know a leader.
 
@@ -42,7 +42,7 @@ internal static class HelpText
           --clients <list>          Addresses of the nodes for clients, in the same form. Required.
           --listen <addr>:<port>, --listen-clients <addr>:<port>
                                     Where this node listens, if not at its address in the lists.
-          --join                    The node joins a running cluster: with a new disk it waits until it is added.
+          --join                    With a new disk, the node neither creates a cluster nor asks to join one.
           --tls-cert <file>, --tls-key <file>, --tls-ca <file>
                                     TLS 1.3 between the nodes, with PEM files: the certificate of the node, which
                                     contains the name rxraft://<name>/<id>, its private key, and the authority.

@@ -32,11 +32,11 @@ internal static class Bootstrap
         var isFirstMember = first.Members.Contains(state.Self) && !first.Metadata.HasOtherDisk(state.Self, info.Disk);
         return isFirstMember && state.HasNeverJoined && (state.IsBlank || info.Cluster == first.Metadata.Identity)
             ? Store(state, first)
-            : Continue(state);
+            : CreateClusterIfPossible(state);
     }
 
     /// <summary>Creates the cluster if that is possible now, and answers an operator's request that is decided.</summary>
-    public static Transition Continue(NodeState state)
+    public static Transition CreateClusterIfPossible(NodeState state)
     {
         var discovery = state.Identity!.Discovery;
         var listed = discovery.ListedMembers;

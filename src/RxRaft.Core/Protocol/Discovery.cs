@@ -12,7 +12,7 @@ internal static class Discovery
     /// <summary>Begins the search. A restarted member contacts the others once, so that they remember this start.</summary>
     public static Transition OnStart(NodeState state) =>
         Announce(state, state.Identity!.Info.StartCount > 1 || state.Configuration.Metadata.IsEmpty ? state.Configuration.Members : [])
-            .Then(Continue);
+            .Then(ContinueSearch);
 
     /// <summary>Contacts other nodes without asking to join.</summary>
     public static Transition Announce(NodeState state, Set<NodeId> nodes) =>
@@ -21,7 +21,7 @@ internal static class Discovery
     /// <summary>Continues the search at its deadline, and when the node's place in the cluster may have changed.</summary>
     public static Transition ContinueIfDue(NodeState state, NodeState before) =>
         state.Now >= state.Identity!.Discovery.Deadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex
-            ? Continue(state)
+            ? ContinueSearch(state)
             : state.ToTransition();
 
     /// <summary>Answers a node. A leader also adds or promotes it, if it asks for that.</summary>
@@ -45,11 +45,11 @@ internal static class Discovery
         state.CurrentTerm, receiver.StartId, state.IsBlank, state.Identity!.Discovery.ListedMembers,
         state.Identity.Stored.FirstConfiguration));
 
-    private static Transition Continue(NodeState state)
+    private static Transition ContinueSearch(NodeState state)
     {
         var discovery = state.Identity!.Discovery;
         var recent = discovery.Nodes.Filter(node => state.Now - node.At <= state.Settings.MaxElectionTimeout);
-        return Bootstrap.Continue(state.WithDiscovery(discovery with { Nodes = recent })).Then(ContactListedMembers);
+        return Bootstrap.CreateClusterIfPossible(state.WithDiscovery(discovery with { Nodes = recent })).Then(ContactListedMembers);
     }
 
     private static Transition ContactListedMembers(NodeState state)

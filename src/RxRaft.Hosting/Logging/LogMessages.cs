@@ -32,8 +32,8 @@ internal static partial class LogMessages
         this ILogger logger, NodeId node, ClusterId cluster, IPEndPoint endPoint, string storage);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "{Node} has no DataDirectory: its vote and its log are only in memory. After a restart the cluster may elect two leaders "
-        + "in one term, or lose commands. Use this only for tests")]
+        "{Node} has no DataDirectory: its vote and its log are only in memory. After a restart the other nodes reject it, "
+        + "and after a restart of all nodes the data is gone. Use this only for tests")]
     public static partial void InMemoryStorageUsed(this ILogger logger, NodeId node);
 
     [LoggerMessage(5, LogLevel.Information,
