@@ -179,6 +179,9 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
         var interval = random.NextBool(0.3)
             ? random.NextBetween(TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(2))
             : Options.Settings.StateCheckInterval;
+
+        // With a check at every heartbeat, followers would always be one commit behind, and the final agreement would never come.
+        if (Faults.TimeoutChanges && interval <= Options.Settings.HeartbeatInterval * DeploymentFaults.MaxTimeoutFactor) interval *= 2;
         return this with
         {
             Options = Options with { Settings = Options.Settings with { StateCheckInterval = interval } },
