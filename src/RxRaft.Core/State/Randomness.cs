@@ -42,7 +42,8 @@ public readonly record struct Randomness(ulong State)
 
     private const ulong Gamma = 0x9E3779B97F4A7C15;
 
-    private static ulong Mix(ulong bits)
+    /// <summary>The last step of SplitMix64. Journals and digests of states depend on it, so it must not change.</summary>
+    internal static ulong Mix(ulong bits)
     {
         unchecked
         {

@@ -222,6 +222,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     internal bool IsPaused(NodeId node) => nodesById[node].IsPaused;
 
+    /// <summary>Crashes a node if it runs, makes a change, and starts the node.</summary>
+    internal void Redeploy(NodeId node, Action change)
+    {
+        if (IsRunning(node)) Crash(node);
+        change();
+        Restart(node);
+    }
+
     internal double GetClockRate(NodeId node) => nodesById[node].ClockRate;
 
     PersistentState IClusterView.GetDurableState(NodeId node) => GetDurableState(node);

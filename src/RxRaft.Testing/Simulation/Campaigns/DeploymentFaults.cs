@@ -28,7 +28,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
 
     private void AttachDisks()
     {
-        foreach (var (node, disk) in detachedDisks) Restart(node, () => cluster.RestoreStorage(node, disk));
+        foreach (var (node, disk) in detachedDisks) cluster.Redeploy(node, () => cluster.RestoreStorage(node, disk));
         detachedDisks = [];
     }
 
@@ -39,7 +39,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
         if (!detachedDisks.IsEmpty || !cluster.HasBootstrapped) return;
 
         foreach (var node in ChooseSome(toSeq(members)).Take(members.Count - 1))
-            Restart(node, () =>
+            cluster.Redeploy(node, () =>
             {
                 detachedDisks = detachedDisks.Add(node, cluster.BackUpStorage(node));
                 cluster.RestoreStorage(node, StorageBackup.Blank);
@@ -55,7 +55,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
         var (min, max, heartbeat, drift) = Timeouts.From(cluster.Options.Settings);
         var timeouts = new Timeouts(min * timeoutFactor, max * timeoutFactor, heartbeat * timeoutFactor, drift);
         var chosen = ChooseSome(nodesWithOldTimeouts);
-        foreach (var node in chosen) Restart(node, () => cluster.SetTimeouts(node, timeouts));
+        foreach (var node in chosen) cluster.Redeploy(node, () => cluster.SetTimeouts(node, timeouts));
         nodesWithOldTimeouts = nodesWithOldTimeouts.Filter(node => !chosen.Exists(node.Equals)).Strict();
     }
 
@@ -66,7 +66,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
         if (cluster.Nodes.ForAll(node => cluster.GetDurableState(node).Log.LastIndex == LogIndex.Zero)) return;
 
         foreach (var node in cluster.Options.NewMembers.Filter(node => cluster.GetState(node).IsBlank).AddOrUpdate(other))
-            Restart(node, () => cluster.SetListedMembers(node, ClusterConfiguration.OfNodes(cluster.Nodes)));
+            cluster.Redeploy(node, () => cluster.SetListedMembers(node, ClusterConfiguration.OfNodes(cluster.Nodes)));
     }
 
     private Seq<NodeId> NodesAtLevel1 => cluster.Nodes.Filter(node => cluster.GetState(node).Identity is null).Strict();
@@ -75,7 +75,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
     {
         if (!cluster.HasBootstrapped) return;
         foreach (var node in nodes)
-            Restart(node, () =>
+            cluster.Redeploy(node, () =>
             {
                 cluster.Upgrade(node);
                 if (HasMissedUpgrade(node)) cluster.WipeStorage(node);
@@ -89,11 +89,4 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
             && !upgraded.IsVoter(node));
 
     private Seq<NodeId> ChooseSome(Seq<NodeId> nodes) => nodes.Filter(_ => random.NextBool(0.7)).Strict();
-
-    private void Restart(NodeId node, Action change)
-    {
-        if (cluster.IsRunning(node)) cluster.Crash(node);
-        change();
-        cluster.Restart(node);
-    }
 }

@@ -26,9 +26,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
         var backup = restoresBackups && currentLoss.IsNone ? TakeOldBackup(node) : None;
         if (!cluster.HasBootstrapped || currentLoss.IsSome || !cluster.Nodes.ForAll(KnowsOnlySafeConfigurations)) return;
 
-        if (cluster.IsRunning(node)) cluster.Crash(node);
-        backup.Match(old => cluster.RestoreStorage(node, old), () => cluster.WipeStorage(node));
-        cluster.Restart(node);
+        cluster.Redeploy(node, () => backup.Match(old => cluster.RestoreStorage(node, old), () => cluster.WipeStorage(node)));
         currentLoss = new StorageLoss(node);
 
         // Until a peer has answered, further restarts could raise the start count above the one that the peers remember.
@@ -73,12 +71,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
         (cluster.GetState(leader).Identity?.Info.Cluster ?? ClusterIdentity.None) != ClusterIdentity.None
         && cluster.GetState(node) is { IsBlank: false, Identity.Info.Cluster: var identity } && identity == ClusterIdentity.None;
 
-    private void WipeAgain(NodeId node)
-    {
-        if (cluster.IsRunning(node)) cluster.Crash(node);
-        cluster.WipeStorage(node);
-        cluster.Restart(node);
-    }
+    private void WipeAgain(NodeId node) => cluster.Redeploy(node, () => cluster.WipeStorage(node));
 
     private static void RemoveMember(StorageLoss loss, RaftNode leader) =>
         leader.RemoveMemberAsync(loss.Node).ContinueWith(

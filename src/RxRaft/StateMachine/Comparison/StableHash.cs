@@ -7,13 +7,7 @@ namespace RxRaft;
 internal static class StableHash
 {
     /// <summary>Adds a number to a hash, with the finalizer of SplitMix64. The result depends on the order of the numbers.</summary>
-    public static ulong Add(ulong hash, ulong number)
-    {
-        var mixed = (hash + 1) * 0x9E3779B97F4A7C15 + number;
-        mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
-        mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
-        return mixed ^ (mixed >> 31);
-    }
+    public static ulong Add(ulong hash, ulong number) => Randomness.Mix((hash + 1) * 0x9E3779B97F4A7C15 + number);
 
     public static ulong Compute(string text) => Compute(MemoryMarshal.AsBytes(text.AsSpan()));
 
