@@ -9,5 +9,6 @@ internal sealed class Counter : JsonStateMachine<long, long, long>
     public override long InitialState => 0;
 
     /// <inheritdoc/>
-    public override (long State, long Result) Apply(long count, long increment) => (count + increment, count + increment);
+    public override (long State, long Result) Apply(long count, long increment, ApplyContext context) =>
+        (count + increment, count + increment);
 }

@@ -50,7 +50,8 @@ public sealed class SourceTests
 
     [Fact]
     public void Sources_contain_nothing_forbidden() => Findings.None(AllFiles
-        .Where(file => Path.GetFileName(file.Path) is not ("JournalNames.cs" or "SourceTests.cs"))      // stored names, and these rules
+        // These files contain the stored names, and these rules.
+        .Where(file => Path.GetFileName(file.Path) is not ("NodeStateNames.cs" or "RoleNames.cs" or "SourceTests.cs"))
         .SelectMany(file => FindUses(file, Forbidden)));
 
     [Fact]

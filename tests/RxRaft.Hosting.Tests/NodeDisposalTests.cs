@@ -143,7 +143,7 @@ public sealed class NodeDisposalTests
 
         public override int InitialState => 0;
 
-        public override (int State, int Result) Apply(int state, int command)
+        public override (int State, int Result) Apply(int state, int command, ApplyContext context)
         {
             Disposal = Dispose();
             return (state + command, state + command);

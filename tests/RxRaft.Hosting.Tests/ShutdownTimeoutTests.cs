@@ -91,10 +91,10 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
 
         public ISerializer<int> ResultSerializer => ListStateMachine.Instance.ResultSerializer;
 
-        public (Arr<string> State, int Result) Apply(Arr<string> state, string command)
+        public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context)
         {
             if (command == HangingCommand) Operation.Run();
-            return ListStateMachine.Instance.Apply(state, command);
+            return ListStateMachine.Instance.Apply(state, command, context);
         }
 
         public void Serialize(Arr<string> value, IBufferWriter<byte> writer)

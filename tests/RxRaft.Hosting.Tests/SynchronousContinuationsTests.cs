@@ -49,10 +49,10 @@ public sealed class SynchronousContinuationsTests
 
         public ISerializer<int> ResultSerializer => ListStateMachine.Instance.ResultSerializer;
 
-        public (Arr<string> State, int Result) Apply(Arr<string> state, string command)
+        public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context)
         {
             Gate.Wait();
-            return ListStateMachine.Instance.Apply(state, command);
+            return ListStateMachine.Instance.Apply(state, command, context);
         }
 
         public void Dispose() => Gate.Dispose();

@@ -224,7 +224,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
 
         public override int InitialState => 0;
 
-        public override (int State, int Result) Apply(int state, string command)
+        public override (int State, int Result) Apply(int state, string command, ApplyContext context)
         {
             if (command == Slow) slowCommand.Run();
             threadName = Thread.CurrentThread.Name;

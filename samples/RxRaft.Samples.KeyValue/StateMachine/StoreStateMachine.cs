@@ -28,7 +28,7 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
     /// <summary>The other members are indexes of the values. Comparing them would only take time.</summary>
     public object GetComparedValue(Store state) => (state.Values, state.Now);
 
-    public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch)
+    public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch, ApplyContext context)
     {
         var newStore = store.AdvanceClock(batch.Time, MaxRemovalsPerBatch);
         var results  = new ChangeResult[batch.Changes.Count];

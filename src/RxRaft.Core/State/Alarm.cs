@@ -18,6 +18,15 @@ public enum AlarmKind
     /// <summary>The state of this node differs from that of another member after the same commands.</summary>
     StateDiverged = 5,
 
+    /// <summary>
+    /// The state machine has stopped at an entry or snapshot that this node cannot apply. The node still votes and replicates, but rejects
+    /// requests. It tries again after a restart.
+    /// </summary>
+    ApplyStopped = 6,
+
+    /// <summary>The state machine, or an observer of its states, does not return.</summary>
+    StateMachineStalled = 7,
+
     /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>
     LowDiskSpace = 10,
 

@@ -22,8 +22,27 @@ public interface IStateMachine<TState, TCommand, TResult>
     TState InitialState { get; }
 
     /// <summary>Applies a command to a state.</summary>
+    /// <param name="state">The state after the previous command. It must not be changed.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="context">The feature level and the time of the command.</param>
     /// <returns>The new state, and the result for the client.</returns>
-    (TState State, TResult Result) Apply(TState state, TCommand command);
+    (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context);
+
+    /// <summary>The highest feature level that this program supports, inclusive. By default 1.</summary>
+    /// <remarks>
+    /// Raise it with every change that an older program would apply differently: a new command, member or rule. Keep the old behaviour for
+    /// lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster activates a level when all members support it, unless
+    /// the setting <c>FeatureLevelLimit</c> holds it back.
+    /// </remarks>
+    int MaxFeatureLevel => 1;
+
+    /// <summary>The lowest feature level whose rules this program still contains, from 1. By default 1.</summary>
+    /// <remarks>A node stops applying at a command or snapshot of a lower level.</remarks>
+    int MinFeatureLevel => 1;
+
+    /// <summary>Returns the feature level that a command needs. Until it is active, the command is rejected. By default 1.</summary>
+    /// <remarks>Runs on the thread of the caller that proposes the command.</remarks>
+    int GetFeatureLevel(TCommand command) => 1;
 
     /// <summary>Converts states for snapshots.</summary>
     /// <remarks>

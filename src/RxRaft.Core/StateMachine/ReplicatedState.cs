@@ -72,7 +72,8 @@ public static class ReplicatedState
     private static RequestOutcome<TResult>.Applied ApplyCommand<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command command)
     {
-        (builder.State, var result) = stateMachine.Apply(builder.State, stateMachine.CommandSerializer.Deserialize(command.Bytes));
+        (builder.State, var result) = stateMachine.Apply(
+            builder.State, stateMachine.CommandSerializer.Deserialize(command.Bytes), new(1, TimeSpan.Zero, builder.LastApplied));
         return new RequestOutcome<TResult>.Applied(result);
     }
 

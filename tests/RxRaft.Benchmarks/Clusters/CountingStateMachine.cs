@@ -14,7 +14,7 @@ internal sealed class CountingStateMachine : IStateMachine<long, ReadOnlyMemory<
 
     public ISerializer<long> ResultSerializer { get; } = new NumberSerializer();
 
-    public (long State, long Result) Apply(long state, ReadOnlyMemory<byte> command) => (state + 1, state + 1);
+    public (long State, long Result) Apply(long state, ReadOnlyMemory<byte> command, ApplyContext context) => (state + 1, state + 1);
 
     private sealed class NumberSerializer : ISerializer<long>
     {

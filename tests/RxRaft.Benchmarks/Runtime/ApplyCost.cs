@@ -121,7 +121,7 @@ internal static class ApplyCost
 
         public long InitialState => 0;
 
-        public (long State, byte Result) Apply(long state, byte command) => (state + command, command);
+        public (long State, byte Result) Apply(long state, byte command, ApplyContext context) => (state + command, command);
 
         public ISerializer<long> StateSerializer => this;
 

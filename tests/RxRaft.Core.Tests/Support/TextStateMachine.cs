@@ -13,7 +13,7 @@ internal sealed class TextStateMachine : IStateMachine<string, string, string?>,
 
     public string InitialState => "";
 
-    public (string State, string? Result) Apply(string state, string command) =>
+    public (string State, string? Result) Apply(string state, string command, ApplyContext context) =>
         (state + command, state.Length == 0 ? null : state);
 
     public ISerializer<string> StateSerializer => this;

@@ -17,4 +17,8 @@ internal static class StoreTestExtensions
         serializer.Serialize(value, writer);
         return writer.WrittenSpan.ToArray();
     }
+
+    /// <summary>Applies a batch at feature level 1, where the batch itself sets the store's clock.</summary>
+    public static (Store State, Seq<ChangeResult> Result) Apply(this StoreStateMachine stateMachine, Store store, ChangeBatch batch) =>
+        stateMachine.Apply(store, batch, new(FeatureLevel: 1, TimeSpan.Zero, LogIndex.Zero));
 }

@@ -139,7 +139,8 @@ public sealed class ScheduleRunnerTests
     {
         public Map<string, string> InitialState => [];
 
-        public (Map<string, string> State, Option<string> Result) Apply(Map<string, string> state, KeyValueCommand command) =>
+        public (Map<string, string> State, Option<string> Result) Apply(
+            Map<string, string> state, KeyValueCommand command) =>
             (state, "something else");
     }
 

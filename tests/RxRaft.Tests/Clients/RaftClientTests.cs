@@ -338,6 +338,7 @@ public sealed class RaftClientTests
     {
         public override int InitialState => 0;
 
-        public override (int State, int Result) Apply(int state, int command) => (state + command, state + command);
+        public override (int State, int Result) Apply(int state, int command, ApplyContext context) =>
+            (state + command, state + command);
     }
 }

@@ -75,7 +75,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
 
         public override int InitialState => 0;
 
-        public override (int State, int Result) Apply(int state, int command)
+        public override (int State, int Result) Apply(int state, int command, ApplyContext context)
         {
             if (command == Slow) SlowCommand.Run();
             return (state + command, state + command);

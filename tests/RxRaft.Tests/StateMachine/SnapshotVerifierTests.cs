@@ -92,7 +92,7 @@ public sealed class SnapshotVerifierTests
     {
         public override T InitialState => value;
 
-        public override (T State, T Result) Apply(T state, int command) => (state, state);
+        public override (T State, T Result) Apply(T state, int command, ApplyContext context) => (state, state);
     }
 
     private sealed record Defaults

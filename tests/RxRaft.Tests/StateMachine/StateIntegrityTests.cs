@@ -130,7 +130,7 @@ public sealed class StateIntegrityTests
 
         public override TState InitialState => initial;
 
-        public override (TState State, long? Result) Apply(TState state, (string Name, int Amount) command) =>
+        public override (TState State, long? Result) Apply(TState state, (string Name, int Amount) command, ApplyContext context) =>
             (deposit(state, command.Name, command.Amount), Result);
 
         public override object? GetComparedValue(TState state) => Select(state);

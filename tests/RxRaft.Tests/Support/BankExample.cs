@@ -13,7 +13,7 @@ internal static class BankExample
         public override ImmutableDictionary<string, long> InitialState => ImmutableDictionary<string, long>.Empty;
 
         public override (ImmutableDictionary<string, long> State, long Result) Apply(
-            ImmutableDictionary<string, long> accounts, Deposit deposit)
+            ImmutableDictionary<string, long> accounts, Deposit deposit, ApplyContext context)
         {
             var balance = accounts.GetValueOrDefault(deposit.Account) + deposit.Amount;
             return (accounts.SetItem(deposit.Account, balance), balance);

@@ -37,7 +37,8 @@ internal sealed class ListStateMachine : IStateMachine<Arr<string>, string, int>
         result => result.ToString(System.Globalization.CultureInfo.InvariantCulture),
         text => int.Parse(text, System.Globalization.CultureInfo.InvariantCulture));
 
-    public (Arr<string> State, int Result) Apply(Arr<string> state, string command) => command == InapplicableCommand && !AppliesAllCommands
+    public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context) =>
+        command == InapplicableCommand && !AppliesAllCommands
         ? throw new InvalidOperationException(InapplicableCommand)
         : (state.Add(command), state.Count + 1);
 

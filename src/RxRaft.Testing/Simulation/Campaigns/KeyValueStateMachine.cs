@@ -61,7 +61,8 @@ public sealed class KeyValueStateMachine : IStateMachine<Map<string, string>, Ke
 
     /// <summary>Applies a command as <see cref="KeyValueModel"/> does.</summary>
     public (Map<string, string> State, Option<string> Result) Apply(
-        Map<string, string> state, KeyValueCommand command) => KeyValueModel.Instance.Apply(state, command);
+        Map<string, string> state, KeyValueCommand command, ApplyContext context) =>
+            KeyValueModel.Instance.Apply(state, command);
 
     private static void WriteOption(BinaryWriter writer, Option<string> value)
     {

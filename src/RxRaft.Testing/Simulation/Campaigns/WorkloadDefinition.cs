@@ -55,6 +55,7 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
 
         public TState InitialState => stateMachine.InitialState;
 
-        public (TState State, TResult Result) Apply(TState state, TCommand command) => stateMachine.Apply(state, command);
+        public (TState State, TResult Result) Apply(TState state, TCommand command) =>
+            stateMachine.Apply(state, command, new(stateMachine.MaxFeatureLevel, TimeSpan.Zero, LogIndex.Zero));
     }
 }

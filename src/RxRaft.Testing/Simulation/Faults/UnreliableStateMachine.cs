@@ -18,7 +18,14 @@ internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
 
     public ISerializer<TResult> ResultSerializer => stateMachine.ResultSerializer;
 
-    public (TState State, TResult Result) Apply(TState state, TCommand command) => stateMachine.Apply(state, command);
+    public (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
+        stateMachine.Apply(state, command, context);
+
+    public int MaxFeatureLevel => stateMachine.MaxFeatureLevel;
+
+    public int MinFeatureLevel => stateMachine.MinFeatureLevel;
+
+    public int GetFeatureLevel(TCommand command) => stateMachine.GetFeatureLevel(command);
 
     public object? GetComparedValue(TState state) => stateMachine.GetComparedValue(state);
 

@@ -19,7 +19,16 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public abstract TState InitialState { get; }
 
     /// <inheritdoc/>
-    public abstract (TState State, TResult Result) Apply(TState state, TCommand command);
+    public abstract (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context);
+
+    /// <inheritdoc/>
+    public virtual int MaxFeatureLevel => 1;
+
+    /// <inheritdoc/>
+    public virtual int MinFeatureLevel => 1;
+
+    /// <inheritdoc/>
+    public virtual int GetFeatureLevel(TCommand command) => 1;
 
     /// <inheritdoc/>
     public virtual object? GetComparedValue(TState state) => state;

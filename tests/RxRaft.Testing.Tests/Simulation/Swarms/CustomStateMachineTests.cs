@@ -56,7 +56,8 @@ public sealed class CustomStateMachineTests
     {
         public override long InitialState => 0;
 
-        public override (long State, long Result) Apply(long state, int command) => (state + command, state + command);
+        public override (long State, long Result) Apply(long state, int command, ApplyContext context) =>
+            (state + command, state + command);
     }
 
     /// <summary>Expects that each command replaces the sum.</summary>
@@ -72,6 +73,7 @@ public sealed class CustomStateMachineTests
     {
         public override List<int> InitialState => [];
 
-        public override (List<int> State, int Result) Apply(List<int> state, int command) => ([.. state, command], command);
+        public override (List<int> State, int Result) Apply(List<int> state, int command, ApplyContext context) =>
+            ([.. state, command], command);
     }
 }

@@ -82,8 +82,9 @@ public sealed class SwarmTestTests
 
         public ISerializer<Option<string>> ResultSerializer => KeyValueStateMachine.Instance.ResultSerializer;
 
-        public (Map<string, string> State, Option<string> Result) Apply(Map<string, string> state, KeyValueCommand command) =>
-            KeyValueStateMachine.Instance.Apply(state, command);
+        public (Map<string, string> State, Option<string> Result) Apply(
+            Map<string, string> state, KeyValueCommand command, ApplyContext context) =>
+            KeyValueStateMachine.Instance.Apply(state, command, context);
 
         public object GetComparedValue(Map<string, string> state) => state.IsEmpty ? 0 : ++comparisons;
     }

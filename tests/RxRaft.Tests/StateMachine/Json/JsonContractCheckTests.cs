@@ -51,7 +51,8 @@ public sealed class JsonContractCheckTests
     {
         public override PrivateSetter InitialState => new();
 
-        public override (PrivateSetter State, PublicField Result) Apply(PrivateSetter state, Money command) => (state, new());
+        public override (PrivateSetter State, PublicField Result) Apply(PrivateSetter state, Money command, ApplyContext context) =>
+            (state, new());
     }
 
     private sealed class PrivateSetter

@@ -13,7 +13,7 @@ public sealed class JsonStateMachineTests
     [Fact]
     public void Values_are_serialized_as_JSON_in_UTF8_and_deserialized_unchanged()
     {
-        var (state, balance) = Bank.Apply(Bank.InitialState, new("ådå", 100));
+        var (state, balance) = Bank.Apply(Bank.InitialState, new("ådå", 100), default);
 
         Assert.Equal("""{"Account":"ada","Amount":100}""", Serialize(Bank.CommandSerializer, new("ada", 100)));
         Assert.Equal("100", Serialize(Bank.ResultSerializer, balance));

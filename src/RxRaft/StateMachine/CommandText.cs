@@ -1,0 +1,36 @@
+using System.Linq;
+using System.Text;
+using System.Text.Unicode;
+
+namespace RxRaft;
+
+/// <summary>Describes commands for logs and alarms, in one line of limited length.</summary>
+internal static class CommandText
+{
+    private const int MaxLength = 500;
+
+    /// <summary>Returns the bytes of a command if they are text, otherwise its own <c>ToString</c>, or hexadecimal digits.</summary>
+    public static string Format<TCommand>(ISerializer<TCommand> serializer, ReadOnlyMemory<byte> bytes) => ToOneLine(
+        Utf8.IsValid(bytes.Span) && !bytes.Span.ContainsAnyInRange((byte)0, (byte)8)
+            ? Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, 4 * MaxLength)])
+            : FindOwnText(serializer, bytes) ?? "0x" + Convert.ToHexStringLower(bytes.Span[..Math.Min(bytes.Length, MaxLength)]));
+
+    /// <summary>Shortens a text and removes control characters. It may come from a client, which must not forge lines of the log.</summary>
+    public static string ToOneLine(string text) =>
+        string.Concat(text.Take(MaxLength).Select(character => char.IsControl(character) ? ' ' : character))
+        + (text.Length > MaxLength ? "..." : "");
+
+    private static string? FindOwnText<TCommand>(ISerializer<TCommand> serializer, ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            var command = serializer.Deserialize(bytes);
+            var text = command?.ToString();
+            return command is ReadOnlyMemory<byte> || text == command?.GetType().ToString() ? null : text;
+        }
+        catch (Exception)
+        {
+            return null;        // the bytes are shown instead
+        }
+    }
+}
