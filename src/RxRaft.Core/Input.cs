@@ -72,6 +72,14 @@ public abstract record Input
     /// <param name="Index">Inclusive: the last applied index.</param>
     public sealed record Applied(LogIndex Index) : Input;
 
+    /// <summary>The state machine cannot apply its next entry or snapshot. It drops all work until a snapshot that it can read.</summary>
+    /// <param name="LastApplied">Inclusive: the last applied index.</param>
+    /// <param name="Problem">Names the entry or snapshot, and the cause.</param>
+    public sealed record ApplyStopped(LogIndex LastApplied, string Problem) : Input;
+
+    /// <inheritdoc cref="Reason.CommandFailed"/>
+    public sealed record CommandFailed(LogIndex Index, string Problem) : Input;
+
     /// <summary>The state machine has computed the digest of its state at a <see cref="Payload.CheckState"/> entry.</summary>
     /// <param name="Digest">The digest. A state machine that has applied several such entries may skip all but the last.</param>
     public sealed record DigestComputed(StateDigest Digest) : Input;

@@ -11,9 +11,11 @@ public static class Raft
     /// <param name="settings">Must be valid, see <see cref="ProtocolSettings.FindProblems()"/>.</param>
     /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
+    /// <param name="maxFeatureLevel">The highest feature level that the node's state machine supports.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
-        NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId)
+        NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId,
+        int maxFeatureLevel = 1)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= ClusterMetadata.MaxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
@@ -21,7 +23,7 @@ public static class Raft
             "a storage keeps the Metadata of its writes; this one has returned a log without it");
 
         var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered);
-        return ReportStart(state).Then(Identification.OnStart, listedMembers, recovered.Metadata, startId)
+        return ReportStart(state).Then(now => Identification.OnStart(now, listedMembers, recovered.Metadata, startId, maxFeatureLevel))
             .WithDerivedEffects(before: GetRecoveredState(state, recovered));
     }
 
@@ -84,6 +86,9 @@ public static class Raft
         Input.Receive(var from, var message) => Identification.CheckSender(state, from, message, OnMessage),
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
+        Input.Propose(var proposals) when state.HasAlarm(AlarmKind.ApplyStopped) =>
+            ApplyFailures.Reject(state, proposals.Map(proposal => proposal.Request)),
+        Input.Read(var requests) when state.HasAlarm(AlarmKind.ApplyStopped) => ApplyFailures.Reject(state, requests),
         Input.Propose(var proposals) => Proposals.OnPropose(state, proposals),
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
@@ -94,6 +99,8 @@ public static class Raft
         Input.DiskSpaceChanged(var space) => SpaceShortage.OnDiskSpaceChanged(state, space),
         Input.SnapshotChunkEnded result => SnapshotInstallation.OnChunkEnded(state, result),
         Input.Applied(var index) => Compaction.OnApplied(state, index),
+        Input.ApplyStopped stopped => ApplyFailures.OnApplyStopped(state, stopped),
+        Input.CommandFailed(var index, var problem) => state.WithReason(new Reason.CommandFailed(index, problem)),
         Input.SnapshotTaken(var snapshot) => Compaction.OnSnapshotTaken(state, snapshot),
         Input.SnapshotFailed(var problem) => Compaction.OnSnapshotFailed(state, problem),
         _ => throw Unreachable.Case(input),

@@ -42,6 +42,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <returns>The state machine's result, when the command is committed and applied at this node.</returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
+    /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
     /// <exception cref="RaftRequestException">
     /// The command was rejected, as every command is while the cluster is short of disk space, and after the node has been removed. Or it
     /// is unknown whether it was applied, because the cluster has dropped the node's session, removed the node, or run short of disk space
@@ -61,12 +62,22 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>.
     /// </para>
     /// </remarks>
-    public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default)
+    public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
+        Propose(command, key: null, cancellationToken);
+
+    /// <summary>Proposes a command that is applied once, even if its client repeats the request at another node.</summary>
+    /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
+    /// <param name="idempotencyKey">
+    /// The client's id of the request, such as a GUID; not empty. All clients share one set of keys, so add the user's name to a key from
+    /// outside. The cluster remembers it for <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>
+    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
+    public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(command);
-        return Runtime.Telemetry is { MeasuresProposals: true } telemetry
-            ? ProposeWithTelemetry(telemetry, command, cancellationToken)
-            : client.Propose(command, cancellationToken);
+        ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
+        return Propose(command, PreparedCommand.CreateKey(idempotencyKey, State.Settings), cancellationToken);
     }
 
     /// <summary>Proposes a command once, without retries, and returns the outcome of this attempt.</summary>
@@ -75,7 +86,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <returns>
     /// The outcome, whether or not the command was applied. It is <see cref="RequestOutcome{TResult}.Unknown"/>, for example, when the
     /// node stops meanwhile. After that, a second call may apply the command twice, because each call proposes a new command.
-    /// <see cref="ProposeAsync"/> never applies a command twice.
+    /// <see cref="ProposeAsync(TCommand, CancellationToken)"/> never applies a command twice.
     /// </returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
@@ -108,9 +119,18 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         return client.Read(read, cancellationToken);
     }
 
+    private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return Runtime.Telemetry is { MeasuresProposals: true } telemetry
+            ? ProposeWithTelemetry(telemetry, command, key, cancellationToken)
+            : client.Propose(command, key, cancellationToken);
+    }
+
     // Separate methods, so that calls without telemetry allocate no closure.
-    private Task<TResult> ProposeWithTelemetry(INodeTelemetry telemetry, TCommand command, CancellationToken cancellationToken) =>
-        telemetry.MeasureProposal(() => client.Propose(command, cancellationToken));
+    private Task<TResult> ProposeWithTelemetry(
+        INodeTelemetry telemetry, TCommand command, IdempotencyKey? key, CancellationToken cancellationToken) =>
+        telemetry.MeasureProposal(() => client.Propose(command, key, cancellationToken));
 
     private Task<RequestOutcome<TResult>> TryProposeWithTelemetry(
         INodeTelemetry telemetry, TCommand command, CancellationToken cancellationToken) =>

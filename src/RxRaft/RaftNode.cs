@@ -66,7 +66,9 @@ public class RaftNode : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         stateMachine.RequireSerializableState();
-        return new RaftNode<TState, TCommand, TResult>(new NodeRuntime(options), stateMachine, options.Settings.Snapshots);
+        stateMachine.RequireValidFeatureLevels(options.Settings?.FeatureLevelLimit);
+        var runtime = new NodeRuntime(options with { MaxFeatureLevel = stateMachine.MaxFeatureLevel });
+        return new RaftNode<TState, TCommand, TResult>(runtime, stateMachine, runtime.State.Settings.Snapshots);
     }
 
     /// <summary>The node's own id.</summary>

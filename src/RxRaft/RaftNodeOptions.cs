@@ -51,6 +51,9 @@ public sealed record RaftNodeOptions
     /// <summary>Whether the node behaves like the first version of RxRaft, for tests of clusters with both versions.</summary>
     internal bool IsAtLibraryLevel1 { get; init; }
 
+    /// <summary>The highest feature level of the node's state machine.</summary>
+    internal int MaxFeatureLevel { get; init; } = 1;
+
     /// <summary>The random number of this start, if a simulation draws it.</summary>
     internal ulong? StartId { get; init; }
 
@@ -88,7 +91,7 @@ public sealed record RaftNodeOptions
     /// <summary>Creates the node's first transition.</summary>
     internal Transition Boot(PersistentState recovered, ulong startId) => IsAtLibraryLevel1
         ? Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered)
-        : Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered, startId);
+        : Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered, startId, MaxFeatureLevel);
 
     /// <summary>Checks all options, and returns them with a random seed if none was given.</summary>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>

@@ -47,13 +47,13 @@ public sealed class RaftHealthCheckTests
         await using var hosts = await TestHosts.Start(1, AddNodeWithHealthCheck, ("StopHostOnFailure", "false"));
         var node = hosts.GetNode();
 
-        await Assert.ThrowsAnyAsync<Exception>(() => node.ProposeAsync(ListStateMachine.InapplicableCommand).WaitAsync(TestHosts.MaxWait));
+        await Assert.ThrowsAnyAsync<Exception>(() => node.ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
         await Assert.ThrowsAnyAsync<Exception>(() => node.Completion.WaitAsync(TestHosts.MaxWait));
 
         var entry = await CheckHealth(hosts);
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
         Assert.StartsWith("S1 has halted: ", entry.Description, StringComparison.Ordinal);
-        Assert.Contains(ListStateMachine.InapplicableCommand, entry.Exception?.Message, StringComparison.Ordinal);
+        Assert.Contains(ListStateMachine.HaltingCommand, entry.Exception?.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -85,11 +85,11 @@ public sealed class RaftHostTests : IDisposable
             1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), ("StopHostOnFailure", stopHostOnFailure));
 
         await Assert.ThrowsAnyAsync<Exception>(
-            () => hosts.GetNode().ProposeAsync(ListStateMachine.InapplicableCommand).WaitAsync(TestHosts.MaxWait));
+            () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
         await hosts.GetService<RaftHost>().Monitoring.WaitAsync(TestHosts.MaxWait);
 
         var record = Assert.Single(hosts.GetLogRecords(), record => record.Level is LogLevel.Critical);
-        Assert.Contains(ListStateMachine.InapplicableCommand, record.Message, StringComparison.Ordinal);
+        Assert.Contains(ListStateMachine.HaltingCommand, record.Message, StringComparison.Ordinal);
         Assert.Equal(isHostStopped, hosts.GetService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
         Assert.Equal(exitCode, Environment.ExitCode);
     }
@@ -102,7 +102,7 @@ public sealed class RaftHostTests : IDisposable
         var lastLeadership = hosts.GetService<IObservable<Leadership>>().LastAsync().ToTask(TestHosts.ContinuationScheduler);
 
         await Assert.ThrowsAnyAsync<Exception>(
-            () => hosts.GetNode().ProposeAsync(ListStateMachine.InapplicableCommand).WaitAsync(TestHosts.MaxWait));
+            () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
 
         Assert.Equal(new NodeId(1), (await lastLeadership.WaitAsync(TestHosts.MaxWait)).Leader);
     }

@@ -4,33 +4,29 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary>A node whose state machine throws halts, reports the reason, and keeps its log.</summary>
+/// <summary>A node that cannot apply an entry stops applying, reports the reason, and keeps its log.</summary>
 public sealed class RaftNodeFailureTests
 {
     private static readonly Func<ProtocolSettings, ProtocolSettings> SnapshotEveryFiveEntries =
         settings => settings with { Snapshots = new() { Entries = 5, TrailingEntries = 0 } };
 
     [Fact]
-    public void Exception_in_Apply_halts_the_node_and_the_reason_names_the_index()
+    public void Lack_of_memory_is_no_result_and_the_alarm_names_the_entry()
     {
         const string command = ListStateMachine.InapplicableCommand;
         var cluster = ThreeNodeCluster.StartWithLeader();
         cluster.GetResult(cluster.Leader.ProposeAsync("a"));
         var leader = cluster.Leader;
         var index = leader.State.Log.LastIndex.Next;
-        var observedFailure = default(Exception);
-        using var subscription = leader.AppliedStates.Subscribe(_ => { }, failure => observedFailure = failure);
 
         var proposal = leader.ProposeAsync(command);
-        WaitUntilHalted(cluster, leader);
 
-        var reason = leader.Completion.Exception!.InnerException!;
-        Assert.Equal($"The state machine cannot apply the command at {index}: {command}", reason.Message);
-        Assert.Equal(command, reason.InnerException?.Message);
-        Assert.Same(reason, observedFailure);
-        var failure = cluster.GetException<ObjectDisposedException>(proposal);
-        Assert.Equal($"Node {leader.Id} has halted: {reason.Message}", failure.Message);
-        Assert.Same(reason, failure.InnerException);
+        Assert.Equal(
+            $"{leader.Id} has stopped applying, but still votes and replicates: it cannot apply the entry at {index}. "
+            + $"Remove the cause and restart it. InsufficientMemoryException: {command} (command: {command})",
+            WaitForAlarm(cluster, leader));
+        Assert.IsType<RequestOutcome.Unknown>(cluster.GetException<RaftRequestException>(proposal).Outcome);
+        Assert.False(leader.Completion.IsCompleted);
     }
 
     [Theory]
@@ -60,16 +56,16 @@ public sealed class RaftNodeFailureTests
         _ = leader.ProposeAsync(ListStateMachine.InapplicableCommand);
 
         Assert.Equal(2, cluster.GetResult(proposal));
-        WaitUntilHalted(cluster, leader);
+        WaitForAlarm(cluster, leader);
         Assert.Equal(["a", "b", ListStateMachine.InapplicableCommand], ThreeNodeCluster.GetLoggedCommands(cluster.GetStorage(leader.Id)));
     }
 
     [Fact]
-    public void Restart_with_a_corrected_state_machine_applies_the_failed_command()
+    public void Restart_with_more_memory_applies_the_command()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         _ = cluster.Leader.ProposeAsync(ListStateMachine.InapplicableCommand);
-        cluster.RunUntil(() => cluster.Nodes.Filter(node => node.Completion.IsFaulted).Count == 2, "a quorum has halted");
+        cluster.RunUntil(() => cluster.Nodes.ForAll(node => node.State.HasAlarm(AlarmKind.ApplyStopped)), "all nodes have stopped");
 
         foreach (var node in cluster.Nodes)
         {
@@ -100,7 +96,7 @@ public sealed class RaftNodeFailureTests
     }
 
     [Fact]
-    public void Snapshot_that_cannot_be_deserialized_halts_the_node_when_it_starts()
+    public void Snapshot_that_cannot_be_deserialized_raises_an_alarm_when_the_node_starts()
     {
         var cluster = ThreeNodeCluster.StartWithLeader(SnapshotEveryFiveEntries);
         cluster.GetResult(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster.Leader.ProposeAsync($"{n}"))));
@@ -110,11 +106,9 @@ public sealed class RaftNodeFailureTests
         node.StopImmediately();
 
         var restarted = cluster.Start(node.Id, new ListStateMachine { CannotReadSnapshots = true });
-        WaitUntilHalted(cluster, restarted);
 
-        Assert.Equal(
-            $"The state machine cannot read the snapshot at {restarted.State.Snapshot.LastIncluded}: unreadable snapshot",
-            restarted.Completion.Exception!.InnerException!.Message);
+        Assert.Matches(
+            $"cannot read the snapshot at {restarted.State.Snapshot.LastIncluded}.*unreadable snapshot", WaitForAlarm(cluster, restarted));
     }
 
     [Fact]
@@ -132,6 +126,9 @@ public sealed class RaftNodeFailureTests
         Assert.False(cluster.Leader.Completion.IsCompleted);
     }
 
-    private static void WaitUntilHalted(ThreeNodeCluster cluster, RaftNode node) =>
-        cluster.RunUntil(() => node.Completion.IsFaulted, "the node has halted");
+    private static string WaitForAlarm(ThreeNodeCluster cluster, RaftNode node)
+    {
+        cluster.RunUntil(() => node.State.HasAlarm(AlarmKind.ApplyStopped), "the node has stopped applying");
+        return Assert.Single(node.State.Alarms).Message;
+    }
 }

@@ -94,7 +94,8 @@ internal static class Bootstrap
         var timeouts = nodes.Fold(default(Timeouts), (longest, node) =>
             node.ConfiguredTimeouts.MinElectionTimeout > longest.MinElectionTimeout ? node.ConfiguredTimeouts : longest);
         var disks = nodes.Filter((id, _) => members.IsVoter(id)).Map(node => node.Disk);
-        return members with { Metadata = new(LibraryLevel: 2, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []) };
+        var level = nodes.Fold(ClusterMetadata.MaxLibraryLevel, (lowest, node) => Math.Min(lowest, node.LibraryLevel));
+        return members with { Metadata = new(level, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []) };
     }
 
     private static Transition Create(NodeState state, ClusterConfiguration members)

@@ -16,8 +16,13 @@ internal static class Compaction
         Require(index <= state.CommitIndex, "only committed entries are applied");
         if (index <= state.LastApplied) return state.ToTransition();
 
-        return TakeSnapshotIfDue(state with { LastApplied = index, AppliedSize = GetAppliedSize(state, index) });
+        var applied = RecordApplied(state, index);
+        return state.Alarms.IsEmpty ? TakeSnapshotIfDue(applied) : applied.ClearAlarm(AlarmKind.ApplyStopped).Then(TakeSnapshotIfDue);
     }
+
+    /// <summary>Records how far the state machine has applied the log.</summary>
+    public static NodeState RecordApplied(NodeState state, LogIndex index) =>
+        index <= state.LastApplied ? state : state with { LastApplied = index, AppliedSize = GetAppliedSize(state, index) };
 
     /// <summary>
     /// Removes the entries that a new snapshot replaces, except for some that slightly slower followers may still need.
@@ -77,7 +82,7 @@ internal static class Compaction
         var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
             ? state.Now >= retryAt
             : entries >= policy.Entries || bytes >= policy.Bytes || state.Space.NeedsSnapshot;
-        if (!isDue) return state.ToTransition();
+        if (!isDue || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait while a follower installs the current
         // snapshot, but only until four times the usual amount has been applied.

@@ -83,10 +83,11 @@ internal static class FollowerReplication
     /// <summary>Whether too many bytes of entries wait for the state machine.</summary>
     /// <remarks>
     /// Rejecting entries helps only while the state machine has committed entries to apply. Otherwise the whole backlog is
-    /// uncommitted, and does not shrink by waiting.
+    /// uncommitted, and does not shrink by waiting. Nor does that of a state machine that has stopped, and the quorum may need this node.
     /// </remarks>
     private static bool IsOverloaded(NodeState state) =>
-        state.Backlog > state.Settings.Limits.MaxBacklogBytes && state.LastApplied < state.CommitIndex;
+        state.Backlog > state.Settings.Limits.MaxBacklogBytes && state.LastApplied < state.CommitIndex
+        && !state.HasAlarm(AlarmKind.ApplyStopped);
 
     /// <summary>
     /// Appends the entries that the log does not contain yet. Deletes existing entries only if they conflict, because
@@ -109,7 +110,12 @@ internal static class FollowerReplication
             : state.WithReason(new Reason.EntriesDeleted(lastKeptIndex, deletedCount));
         return truncated.WithReason(appended) with
         {
-            State = state with { Log = log, DurableIndex = LogIndex.Min(state.DurableIndex, lastKeptIndex) },
+            State = state with
+            {
+                Log = log,
+                DurableIndex = LogIndex.Min(state.DurableIndex, lastKeptIndex),
+                LastCommandTime = ReplicatedClock.GetTimeAfter(state, newEntries),
+            },
         };
     }
 }

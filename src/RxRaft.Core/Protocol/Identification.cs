@@ -12,12 +12,17 @@ internal static class Identification
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Counts a start of the node, and gives new storage its disk id.</summary>
-    public static Transition OnStart(NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId)
+    public static Transition OnStart(
+        NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId, int maxFeatureLevel)
     {
         var timeouts = Timeouts.From(state.Settings);
         var info = new NodeInfo(
             recovered?.Info.Cluster ?? ClusterIdentity.None, recovered?.Info.Disk ?? new DiskId(startId),
-            (recovered?.Info.StartCount ?? 0) + 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts);
+            (recovered?.Info.StartCount ?? 0) + 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
+        {
+            MaxFeatureLevel = maxFeatureLevel,
+            FeatureLevelLimit = state.Settings.FeatureLevelLimit,
+        };
 
         // In term 0, the node has never answered a leader. Storage of version 1 does not say what it has promised.
         var promised = state.CurrentTerm == Term.Zero ? TimeSpan.Zero : recovered?.PromisedTimeout ?? timeouts.MinElectionTimeout;
@@ -41,6 +46,8 @@ internal static class Identification
                 : Reject(state, from, sender, sender is null ? SenderRejectionCause.OldVersion : SenderRejectionCause.OtherCluster);
         if (sender is null) return Accept(known is null ? state : ForgetPeer(state, from), from, message, handle);
 
+        if (sender.LibraryLevel < identity.Info.LibraryLevel && sender.LibraryLevel < state.CommittedMetadata.LibraryLevel)
+            return Reject(state, from, sender, SenderRejectionCause.OldVersion);
         if (known is not null && sender.IsSupersededBy(known)) return Reject(state, from, known, SenderRejectionCause.EarlierStart);
         if (!state.Configuration.Metadata.HasOtherDisk(from, sender.Disk))
             return Accept(sender.Equals(known) ? state : RememberPeer(state, from, known, sender), from, message, handle);

@@ -17,7 +17,7 @@ internal static class MetadataUpdates
         return metadata with { Disks = GetDisks(state, next), Removed = metadata.Removed.Union(removed) };
     }
 
-    /// <summary>Raises the library level when all members understand the next one, and records changed timeouts.</summary>
+    /// <summary>Raises the library level or the feature level when all members support that, and records changed timeouts.</summary>
     /// <param name="state">Any node; appends nothing unless it is a leader without a pending transfer or membership change.</param>
     public static Transition UpdateIfIdle(NodeState state)
     {
@@ -25,13 +25,17 @@ internal static class MetadataUpdates
 
         // Only a committed identity is final: before, another leader could replace the entry, and draw another one.
         if (identity.Info.Cluster == ClusterIdentity.None
-            && state.Log.ConfigurationAt(state.CommitIndex).Metadata is { IsEmpty: false } committed)
+            && state.CommittedMetadata is { IsEmpty: false } committed)
             return state.WithInfo(identity.Info with { Cluster = committed.Identity })
                 .WithReason(new Reason.LibraryLevelRaised(committed.LibraryLevel, committed.Identity));
         if (!Membership.IsIdle(state, leader)) return state.ToTransition();
 
         var metadata = state.Configuration.Metadata;
         if (metadata.IsEmpty) return RaiseLibraryLevelIfPossible(state, identity, leader);
+        if (FeatureLevels.FindRaisedLevel(state, leader) is { } raised)
+            return Membership.AppendConfiguration(state, state.Configuration, raised).WithReason(raised.LibraryLevel > metadata.LibraryLevel
+                ? new Reason.LibraryLevelRaised(raised.LibraryLevel, raised.Identity)
+                : new Reason.FeatureLevelRaised(raised.FeatureLevel));
         return metadata.Timeouts == identity.Info.Timeouts
             ? AgreedTimeouts.UpdateLeader(state, leader)
             : Membership.AppendConfiguration(state, state.Configuration, metadata with { Timeouts = identity.Info.Timeouts });

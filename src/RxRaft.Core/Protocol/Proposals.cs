@@ -61,7 +61,9 @@ internal static class Proposals
         for (var i = 0; i < entries.Length; i++)
             entries[i] = new LogEntry(new(state.CurrentTerm, state.Log.LastIndex + (i + 1)), accepted[i].Payload);
 
-        var updated = state with { Log = state.Log.Append(entries.AsSeq()) };
+        ReplicatedClock.AddTime(state, entries);
+        var appended = entries.AsSeq();
+        var updated = state with { Log = state.Log.Append(appended), LastCommandTime = ReplicatedClock.GetTimeAfter(state, appended) };
         return ReportRejected(
             from.Case is NodeId follower
                 ? Replication.SetAwaitedCommitIndex(updated, follower, updated.Log.LastIndex)

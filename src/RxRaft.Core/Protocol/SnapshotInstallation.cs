@@ -222,6 +222,7 @@ internal static class SnapshotInstallation
         {
             Log = log,
             CommitIndex = snapshot.LastIncluded.Index,
+            LastCommandTime = ReplicatedClock.GetCurrentTime(state),
             AppliedSize = appliedSize,
             DurableIndex = LogIndex.Min(log.LastIndex, LogIndex.Max(state.DurableIndex, snapshot.LastIncluded.Index)),
             Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None },

@@ -30,6 +30,14 @@ public abstract record Reason
     /// <summary>The cluster has committed a higher library level. Older versions of RxRaft can no longer be members.</summary>
     public sealed record LibraryLevelRaised(int Level, ClusterIdentity Identity) : Reason;
 
+    /// <summary>The leader has appended the entry that activates a feature level.</summary>
+    public sealed record FeatureLevelRaised(int Level) : Reason;
+
+    /// <summary>The state machine threw an exception for a command. The state is unchanged.</summary>
+    /// <param name="Index">The index of the command.</param>
+    /// <param name="Problem">The exception and the command, as text.</param>
+    public sealed record CommandFailed(LogIndex Index, string Problem) : Reason;
+
     /// <summary>The node uses other timeouts from now on (§6.4.1).</summary>
     /// <param name="Timeouts">Those of the cluster.</param>
     /// <param name="Configured">Those with which the node was started.</param>

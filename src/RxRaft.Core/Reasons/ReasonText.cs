@@ -14,6 +14,8 @@ internal static class ReasonText
         Reason.WaitingToJoin r => $"Waiting to join a cluster: {r.Problem}",
         Reason.NodeRejected r => $"{r.Node} rejected: {Format(r.Cause)}",
         Reason.LibraryLevelRaised r => TextFormat.Invariant($"Library level raised to {r.Level}; the cluster's identity is {r.Identity}"),
+        Reason.FeatureLevelRaised r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
+        Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
         Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"
             + (r.Timeouts == r.Configured ? "" : $". This node's own settings apply when all voters have them: {r.Configured}"),
         Reason.LeaderTimedOut r =>
@@ -102,7 +104,7 @@ internal static class ReasonText
             "its storage is a copy or was restored from a backup, and may lack acknowledged entries; remove it and add it again",
         SenderRejectionCause.Removed => "it was removed from the cluster, and returns only if an operator adds it",
         SenderRejectionCause.OldVersion =>
-            "its messages do not name its cluster and disk; update its version of RxRaft, or let its transport deliver RaftMessage.Sender",
+            "it is below the cluster's library level; update its version of RxRaft, or let its transport deliver RaftMessage.Sender",
         _ => throw Unreachable.Case(cause),
     };
 

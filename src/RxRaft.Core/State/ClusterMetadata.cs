@@ -14,10 +14,16 @@ public sealed record ClusterMetadata(
     int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<NodeId, DiskId> Disks, Set<NodeId> Removed)
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
-    public const int MaxLibraryLevel = 2;
+    public const int MaxLibraryLevel = 3;
+
+    /// <summary>The library level that has feature levels, elapsed time and idempotency keys.</summary>
+    internal const int ApplyContextLevel = 3;
 
     /// <summary>The metadata of library level 1, which has no identity, agreed timeouts or disks.</summary>
     public static readonly ClusterMetadata Empty = new(LibraryLevel: 1, ClusterIdentity.None, default, [], []);
+
+    /// <summary>The <see cref="ApplyContext.FeatureLevel"/> of the commands after this configuration.</summary>
+    public int FeatureLevel { get; init; } = 1;
 
     /// <summary>Whether the library level is 1, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 1;

@@ -54,6 +54,12 @@ public sealed record Limits
     /// </summary>
     public int MaxSessions { get; init; } = 1_024;
 
+    /// <summary>
+    /// The maximum number of idempotency keys that the cluster remembers, each with its result. Commands with further keys are rejected
+    /// until old ones expire. The setting of the proposing node counts. Default: 1,000,000.
+    /// </summary>
+    public int MaxIdempotencyKeys { get; init; } = 1_000_000;
+
     /// <summary>The maximum number of committed entries that a learner may lack to become a voter. Default: 128.</summary>
     public int MaxPromotionLag { get; init; } = 128;
 
@@ -64,7 +70,7 @@ public sealed record Limits
             (nameof(MaxPendingProposals), MaxPendingProposals), (nameof(MaxBacklogBytes), MaxBacklogBytes),
             (nameof(MaxPendingReads), MaxPendingReads), (nameof(SnapshotChunkBytes), SnapshotChunkBytes),
             (nameof(MaxInflightChunks), MaxInflightChunks), (nameof(MaxSessions), MaxSessions),
-            (nameof(MaxPromotionLag), MaxPromotionLag))
+            (nameof(MaxPromotionLag), MaxPromotionLag), (nameof(MaxIdempotencyKeys), MaxIdempotencyKeys))
         .Filter(limit => limit.Value <= 0)
         .Map(limit => TextFormat.Invariant($"{limit.Name} is {limit.Value}: it must be above 0")).Strict();
 }

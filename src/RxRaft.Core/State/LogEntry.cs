@@ -15,11 +15,14 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
     public Term Term => Position.Term;
 
     /// <summary>
-    /// The size of the entry in bytes, as all limits count it: the payload plus a fixed overhead of 32 bytes.
+    /// The size of the entry in bytes, as all limits count it: the payload plus an overhead of 32 to 64 bytes.
     /// </summary>
     public int Size => SizeOf(Payload);
 
     /// <summary>Returns the <see cref="Size"/> of an entry with this payload.</summary>
     internal static int SizeOf(Payload payload) =>
-        Overhead + (payload is Payload.Command command ? command.Bytes.Length : payload.Size);      // no call for the usual case
+        Overhead + (payload is Payload.Command command ? SizeOfCommand(command) : payload.Size);      // no call for the usual case
+
+    private static int SizeOfCommand(Payload.Command command) =>
+        command.Bytes.Length + (command.Key is not null ? 32 : command.TimeSincePrevious != TimeSpan.Zero ? 4 : 0);
 }

@@ -11,6 +11,12 @@ namespace RxRaft.Protocol;
 public sealed record NodeInfo(
     ClusterIdentity Cluster, DiskId Disk, ulong StartCount, ulong StartId, int LibraryLevel, Timeouts ConfiguredTimeouts, Timeouts Timeouts)
 {
+    /// <summary>The highest feature level that the node's state machine supports.</summary>
+    public int MaxFeatureLevel { get; init; } = 1;
+
+    /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
+    public int? FeatureLevelLimit { get; init; }
+
     /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
     internal bool IsSupersededBy(NodeInfo other) =>
         Disk == other.Disk && (StartCount < other.StartCount || (StartCount == other.StartCount && StartId != other.StartId));

@@ -84,6 +84,12 @@ public sealed record NodeState(
     /// <summary>The configuration in force: the latest one in the log (§4.1).</summary>
     public ClusterConfiguration Configuration => Log.Configuration;
 
+    /// <summary>The metadata of the latest configuration that is known to be committed, with the active levels.</summary>
+    public ClusterMetadata CommittedMetadata => Log.ConfigurationAt(CommitIndex).Metadata;
+
+    /// <summary>When the log last got a command or a leader's snapshot; before that, the start of the node.</summary>
+    public MonotonicTime LastCommandTime { get; init; }
+
     /// <summary>The free disk space, and what follows from a shortage.</summary>
     public SpaceState Space { get; init; } = SpaceState.Initial;
 

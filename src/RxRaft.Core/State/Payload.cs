@@ -44,10 +44,16 @@ public abstract record Payload
     /// <remarks>§6.3.</remarks>
     public sealed record Command(RequestId Request, ulong FirstUnanswered, ReadOnlyMemory<byte> Bytes) : Payload
     {
+        /// <summary>The time that the leader has measured since the previous command; 0 in a proposal. Needs library level 3.</summary>
+        public TimeSpan TimeSincePrevious { get; init; }
+
+        /// <summary>Identifies the request at all nodes; null if its caller gave no key. Needs library level 3.</summary>
+        public IdempotencyKey? Key { get; init; }
+
         /// <inheritdoc/>
         public bool Equals(Command? other) =>
             other is not null && Request == other.Request && FirstUnanswered == other.FirstUnanswered
-            && Bytes.Span.SequenceEqual(other.Bytes.Span);
+            && TimeSincePrevious == other.TimeSincePrevious && Key == other.Key && Bytes.Span.SequenceEqual(other.Bytes.Span);
 
         /// <inheritdoc/>
         public override int GetHashCode()

@@ -39,6 +39,18 @@ public sealed record ProtocolSettings(
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// The highest feature level that the cluster may activate while this node is a member, from 1. Set it to the active level to keep a
+    /// rollback possible; that also holds back the library level. It never lowers a level. Default: null, no limit.
+    /// </summary>
+    public int? FeatureLevelLimit { get; init; }
+
+    /// <summary>
+    /// How long the cluster remembers an idempotency key that is proposed at this node, at least. It must be longer than the time for which
+    /// clients repeat a request. Above 0, at most one day. Default: 5 minutes.
+    /// </summary>
+    public TimeSpan IdempotencyKeyLifetime { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>Whether a follower forwards its clients' proposals to the leader. Default: true.</summary>
     public bool ForwardProposals { get; init; } = true;
 
@@ -117,6 +129,9 @@ public sealed record ProtocolSettings(
                 + "because followers would start elections between heartbeats"),
             (ClockDriftBound is not (>= 0 and < 1),
                 TextFormat.Invariant($"{nameof(ClockDriftBound)} is {ClockDriftBound}: it must be at least 0 and below 1")),
+            (FeatureLevelLimit < 1, TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {FeatureLevelLimit}: it must be at least 1")),
+            (IdempotencyKeyLifetime <= TimeSpan.Zero || IdempotencyKeyLifetime > MaxAllowedTimeout,
+                $"{Describe(nameof(IdempotencyKeyLifetime), IdempotencyKeyLifetime)}: it must be above 0 ms and at most one day"),
             (StateCheckInterval < TimeSpan.Zero,
                 $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"),
             (DeferredReplicationThreshold < TimeSpan.Zero,

@@ -13,7 +13,7 @@ internal sealed class ActiveSession<TResult>
     private const int MinMergeCount = 512;
 
     // In ascending order, and above all merged results.
-    private readonly List<(ulong Sequence, RequestOutcome<TResult>.Applied Outcome)> newResults = [];
+    private readonly List<(ulong Sequence, RequestOutcome<TResult> Outcome)> newResults = [];
     private SessionResults<TResult> mergedResults;
     private LogIndex lastUsedIndex;
     private int mergeThreshold = MinMergeCount;
@@ -37,14 +37,14 @@ internal sealed class ActiveSession<TResult>
     public void Clear() => Load(SessionId.None, default);
 
     /// <inheritdoc cref="SessionResults{TResult}.Find"/>
-    public Option<RequestOutcome<TResult>.Applied> Find(ulong sequence) =>
+    public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
         sequence > LastSequence ? None : MergeNewResults().Find(sequence);
 
     /// <summary>Adds the outcome of an applied command.</summary>
     /// <param name="index">The index of the command's entry.</param>
     /// <param name="command">A command that has no result yet.</param>
     /// <param name="outcome">Not stored if the sequence number is below <see cref="FirstUnanswered"/>.</param>
-    public void Add(LogIndex index, Payload.Command command, RequestOutcome<TResult>.Applied outcome)
+    public void Add(LogIndex index, Payload.Command command, RequestOutcome<TResult> outcome)
     {
         var sequence = command.Request.Sequence;
         lastUsedIndex = index;
@@ -65,7 +65,7 @@ internal sealed class ActiveSession<TResult>
 
         var answeredCount = 0;
         while (answeredCount < newResults.Count && newResults[answeredCount].Sequence < FirstUnanswered) answeredCount++;
-        var kept = new (ulong, RequestOutcome<TResult>.Applied)[newResults.Count - answeredCount];
+        var kept = new (ulong, RequestOutcome<TResult>)[newResults.Count - answeredCount];
         newResults.CopyTo(answeredCount, kept, 0, kept.Length);
         mergedResults = mergedResults.Add(kept.AsSeq());
         newResults.Clear();

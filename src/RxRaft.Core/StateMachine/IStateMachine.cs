@@ -12,8 +12,9 @@ namespace RxRaft;
 /// on their arguments: not on the clock, on random numbers, or on the enumeration order of a hash table.
 /// </para>
 /// <para>
-/// Return business failures as results; an exception in <see cref="Apply"/> is a programming error. It halts every node that
-/// applies the command, also after a restart, because the command stays in the log.
+/// If <see cref="Apply"/> throws, the state stays as it was, and the client gets a <c>CommandFailedException</c>. So exceptions must be
+/// deterministic, too, and a correction needs a new feature level. A lack of memory or stack, a time-out of a regular expression and
+/// code that cannot be loaded depend on the machine: then the node stops applying, see <see cref="AlarmKind.ApplyStopped"/>.
 /// </para>
 /// </remarks>
 public interface IStateMachine<TState, TCommand, TResult>
@@ -32,7 +33,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>
     /// Raise it with every change that an older program would apply differently: a new command, member or rule. Keep the old behaviour for
     /// lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster activates a level when all members support it, unless
-    /// the setting <c>FeatureLevelLimit</c> holds it back.
+    /// <see cref="ProtocolSettings.FeatureLevelLimit"/> holds it back.
     /// </remarks>
     int MaxFeatureLevel => 1;
 

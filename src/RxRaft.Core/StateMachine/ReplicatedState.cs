@@ -7,13 +7,28 @@ namespace RxRaft.Protocol;
 /// <remarks>§5.1: this is the content of a snapshot. §6.3: the sessions are part of the replicated state.</remarks>
 public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TState State, SessionTable<TResult> Sessions)
 {
+    /// <summary>The feature level of the next command.</summary>
+    public int FeatureLevel { get; init; } = 1;
+
+    /// <summary>The <see cref="ApplyContext.ElapsedTime"/> of the last command.</summary>
+    public TimeSpan ElapsedTime { get; init; }
+
+    internal KeyedResults<TResult> KeyedResults { get; init; } = KeyedResults<TResult>.Empty;
+
     /// <summary>Creates a builder that starts with this state and applies entries. This state does not change.</summary>
     public ReplicatedStateBuilder<TState, TResult> ToBuilder() => new(this);
 }
 
 /// <summary>Applies log entries to the replicated state.</summary>
+/// <remarks>
+/// An exception of the state machine becomes <see cref="RequestOutcome{TResult}.Failed"/>. The methods throw only where this node must not
+/// continue: for a feature level that the state machine does not support, a command that it cannot read, or a failure of the machine.
+/// A builder cannot be used after that.
+/// </remarks>
 public static class ReplicatedState
 {
+    private const int MaxMessageLength = 1_000;
+
     /// <summary>Creates the state before the first entry.</summary>
     public static ReplicatedState<TState, TResult> CreateInitial<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine) =>
@@ -54,12 +69,30 @@ public static class ReplicatedState
         builder.LastApplied = entry.Index;
         return entry.Payload switch
         {
-            Payload.Command { Request.HasSession: false } command => ApplyCommand(stateMachine, builder, command),
             Payload.Command command => ApplyOnce(stateMachine, builder, command),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
-            Payload.Noop or Payload.CheckState or Payload.Configure => None,
+            Payload.Configure configure => SetFeatureLevel(stateMachine, builder, configure.Configuration.Metadata.FeatureLevel),
+            Payload.Noop or Payload.CheckState => None,
             _ => throw Unreachable.Case(entry.Payload),
         };
+    }
+
+    /// <exception cref="NotSupportedException">The state machine does not have the rules of this level.</exception>
+    internal static void RequireFeatureLevel<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, int level)
+    {
+        var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
+        if (level < min || level > max)
+            throw new NotSupportedException(TextFormat.Invariant(
+                $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}"));
+    }
+
+    private static Option<RequestOutcome<TResult>> SetFeatureLevel<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, int level)
+    {
+        if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
+        builder.FeatureLevel = level;
+        return None;
     }
 
     private static Option<RequestOutcome<TResult>> OpenSession<TState, TResult>(
@@ -69,24 +102,58 @@ public static class ReplicatedState
         return None;
     }
 
-    private static RequestOutcome<TResult>.Applied ApplyCommand<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command command)
-    {
-        (builder.State, var result) = stateMachine.Apply(
-            builder.State, stateMachine.CommandSerializer.Deserialize(command.Bytes), new(1, TimeSpan.Zero, builder.LastApplied));
-        return new RequestOutcome<TResult>.Applied(result);
-    }
-
     private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command command)
     {
+        builder.AdvanceClock(command.TimeSincePrevious);
+        if (!command.Request.HasSession) return ApplyOncePerKey(stateMachine, builder, command);
+
         var (id, sequence) = command.Request;
         if (builder.FindSession(id) is not { } session) return new RequestOutcome<TResult>.SessionExpired(id);
         if (sequence < session.FirstUnanswered) return None;        // the client has already received the answer
-        if (session.Find(sequence).Case is RequestOutcome<TResult>.Applied previous) return previous;
+        if (session.Find(sequence).Case is RequestOutcome<TResult> previous) return previous;
 
-        var outcome = ApplyCommand(stateMachine, builder, command);
-        session.Add(builder.LastApplied, command, outcome);
+        var outcome = ApplyOncePerKey(stateMachine, builder, command);
+        session.Add(builder.LastApplied, command, WithoutException(outcome));
         return outcome;
     }
+
+    private static RequestOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command command)
+    {
+        if (command.Key is not { } key) return ApplyCommand(stateMachine, builder, command);
+        if (builder.KeyedResults.ByKey.Find(key.Hash).Case is RequestOutcome<TResult> first) return first;
+
+        // To make room, an old key would have to go before its time, and its command could then be applied twice.
+        if (builder.KeyedResults.ByKey.Count >= key.MaxKeys)
+            return new RequestOutcome<TResult>.Rejected(TextFormat.Invariant(
+                $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));
+
+        var outcome = ApplyCommand(stateMachine, builder, command);
+        builder.KeyedResults = builder.KeyedResults.Add(key.Hash, builder.ElapsedTime + key.Lifetime, WithoutException(outcome));
+        return outcome;
+    }
+
+    private static RequestOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command payload)
+    {
+        if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
+
+        var command = stateMachine.CommandSerializer.Deserialize(payload.Bytes);        // a newer program may be able to read it
+        try
+        {
+            var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied);
+            (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
+            return new RequestOutcome<TResult>.Applied(result);
+        }
+        catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
+        {
+            var message = failure.Message.Length > MaxMessageLength ? failure.Message[..MaxMessageLength] : failure.Message;
+            return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), message) { Exception = failure };
+        }
+    }
+
+    /// <summary>Returns the part of an outcome that a snapshot can store.</summary>
+    private static RequestOutcome<TResult> WithoutException<TResult>(RequestOutcome<TResult> outcome) =>
+        outcome is RequestOutcome<TResult>.Failed failed ? failed with { Exception = null } : outcome;
 }

@@ -13,8 +13,11 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     private readonly ActiveSession<TResult> activeSession = new();
     private SessionTable<TResult> sessions;                             // the active session in it is out of date
 
-    internal ReplicatedStateBuilder(ReplicatedState<TState, TResult> replica) =>
+    internal ReplicatedStateBuilder(ReplicatedState<TState, TResult> replica)
+    {
         (LastApplied, State, sessions) = (replica.LastApplied, replica.State, replica.Sessions);
+        (FeatureLevel, ElapsedTime, KeyedResults) = (replica.FeatureLevel, replica.ElapsedTime, replica.KeyedResults);
+    }
 
     /// <summary>Inclusive: the index of the last applied entry.</summary>
     public LogIndex LastApplied { get; internal set; }
@@ -23,7 +26,25 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     public TState State { get; internal set; }
 
     /// <summary>The replicated state after that entry. The returned value is immutable.</summary>
-    public ReplicatedState<TState, TResult> ReplicatedState => new(LastApplied, State, MergeActiveSession());
+    public ReplicatedState<TState, TResult> ReplicatedState => new(LastApplied, State, MergeActiveSession())
+    {
+        FeatureLevel = FeatureLevel,
+        ElapsedTime = ElapsedTime,
+        KeyedResults = KeyedResults,
+    };
+
+    internal int FeatureLevel { get; set; }
+
+    internal TimeSpan ElapsedTime { get; private set; }
+
+    internal KeyedResults<TResult> KeyedResults { get; set; }
+
+    /// <summary>Adds the time before a command, and removes idempotency keys that have expired.</summary>
+    internal void AdvanceClock(TimeSpan duration)
+    {
+        ElapsedTime += duration;
+        if (!KeyedResults.ByKey.IsEmpty) KeyedResults = KeyedResults.RemoveExpired(ElapsedTime);
+    }
 
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>
     /// <param name="maxSessions">The number of sessions to keep, above 0.</param>

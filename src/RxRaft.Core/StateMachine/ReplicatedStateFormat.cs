@@ -1,21 +1,27 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Text;
 
 namespace RxRaft.Protocol;
 
 /// <summary>Writes the replicated state as the bytes of a snapshot, and reads it.</summary>
 /// <remarks>
-/// Format version 1. All numbers have 8 bytes, little-endian:
+/// All numbers have 8 bytes, little-endian; times are in units of 100 ns; a block is a length and as many bytes.
 /// <code>
-/// version, last applied index, number of sessions
-/// for each session:  id, last used index, first unanswered sequence number, number of results
-///   for each result: sequence number, length, bytes
-/// length and bytes of the state machine's state
+/// version, last applied index
+/// since version 2:   feature level, elapsed time, number of idempotency keys
+///   for each key:    upper and lower half of the hash, expiration time, outcome
+/// number of sessions
+/// for each session:  id, last used index, first unanswered sequence number, number of outcomes
+///   for each of these: sequence number, outcome
+/// a block with the state machine's state
 /// </code>
+/// An outcome is a block with the result. Since version 2 it can also be -1 and blocks with the type and message of an exception, or -2 and
+/// a block with the reason of a rejection, in UTF-8. Version 1 is written while it suffices, so that older nodes can read the snapshot.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
-    private const ulong Version = 1;
+    private const ulong FailedMarker = ulong.MaxValue, RejectedMarker = ulong.MaxValue - 1;
 
     /// <summary>Writes a snapshot.</summary>
     /// <param name="verifyState">Receives the state with its bytes, before they are written. They never change.</param>
@@ -25,8 +31,23 @@ internal static class ReplicatedStateFormat
         Action<TState, ReadOnlyMemory<byte>>? verifyState = null, Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        WriteNumber(writer, Version);
+        var version = FitsVersion1(replica) ? 1UL : 2UL;
+        WriteNumber(writer, version);
         WriteNumber(writer, replica.LastApplied.Value);
+        if (version == 2)
+        {
+            WriteNumber(writer, (ulong)replica.FeatureLevel);
+            WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
+            WriteNumber(writer, (ulong)replica.KeyedResults.ByKey.Count);
+            foreach (var (expiresAt, key) in replica.KeyedResults.Expirations)
+            {
+                WriteNumber(writer, (ulong)(key >> 64));
+                WriteNumber(writer, unchecked((ulong)key));
+                WriteNumber(writer, (ulong)expiresAt.Ticks);
+                WriteOutcome(writer, buffer, stateMachine.ResultSerializer, replica.KeyedResults.ByKey[key], verifyResult);
+            }
+        }
+
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
         foreach (var (id, session) in replica.Sessions.ById)
         {
@@ -38,20 +59,31 @@ internal static class ReplicatedStateFormat
             foreach (var (sequence, outcome) in results)
             {
                 WriteNumber(writer, sequence);
-                WriteBlock(writer, buffer, stateMachine.ResultSerializer, outcome.Result, verifyResult);
+                WriteOutcome(writer, buffer, stateMachine.ResultSerializer, outcome, verifyResult);
             }
         }
 
         WriteBlock(writer, buffer, stateMachine.StateSerializer, replica.State, verifyState);
     }
 
-    /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of this format version.</exception>
+    /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of a known version.</exception>
+    /// <exception cref="NotSupportedException">The state machine does not support the snapshot's feature level.</exception>
     public static ReplicatedState<TState, TResult> Read<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlyMemory<byte> bytes)
     {
         var version = ReadNumber(ref bytes);
-        Require(version == Version, $"the format version of a snapshot is {Version}");
+        Require(version is 1 or 2, "the format version of a snapshot is 1 or 2");
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
+        var (level, elapsed) = version == 1 ? (1, TimeSpan.Zero) : ((int)ReadNumber(ref bytes), new TimeSpan((long)ReadNumber(ref bytes)));
+        stateMachine.RequireFeatureLevel(level);
+
+        var keyed = KeyedResults<TResult>.Empty;
+        for (var count = version == 1 ? 0 : ReadNumber(ref bytes); count > 0; count--)
+        {
+            var key = new UInt128(ReadNumber(ref bytes), ReadNumber(ref bytes));
+            keyed = keyed.Add(key, new((long)ReadNumber(ref bytes)), ReadOutcome(stateMachine.ResultSerializer, ref bytes));
+        }
+
         var sessions = Map<SessionId, Session<TResult>>();
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
@@ -61,8 +93,47 @@ internal static class ReplicatedStateFormat
 
         var state = stateMachine.StateSerializer.Deserialize(ReadBlock(ref bytes));
         Require(bytes.IsEmpty, "a snapshot has no bytes after the state");
-        return new(lastApplied, state, new(sessions));
+        return new(lastApplied, state, new(sessions)) { FeatureLevel = level, ElapsedTime = elapsed, KeyedResults = keyed };
     }
+
+    private static bool FitsVersion1<TState, TResult>(ReplicatedState<TState, TResult> replica) =>
+        replica is { FeatureLevel: 1, ElapsedTime.Ticks: 0, KeyedResults.ByKey.IsEmpty: true }
+        && replica.Sessions.ById.Values.ForAll(session =>
+            System.Array.TrueForAll(session.Results.ToSortedArray(), stored => stored.Outcome is RequestOutcome<TResult>.Applied));
+
+    private static void WriteOutcome<TResult>(
+        IBufferWriter<byte> writer, ArrayBufferWriter<byte> buffer, ISerializer<TResult> serializer, RequestOutcome<TResult> outcome,
+        Action<TResult, ReadOnlyMemory<byte>>? verify)
+    {
+        if (outcome is RequestOutcome<TResult>.Applied(var result)) WriteBlock(writer, buffer, serializer, result, verify);
+        else if (outcome is RequestOutcome<TResult>.Failed(var type, var message)) WriteTexts(writer, FailedMarker, type, message);
+        else WriteTexts(writer, RejectedMarker, ((RequestOutcome<TResult>.Rejected)outcome).Reason);
+    }
+
+    private static void WriteTexts(IBufferWriter<byte> writer, ulong marker, params ReadOnlySpan<string> texts)
+    {
+        WriteNumber(writer, marker);
+        foreach (var text in texts)
+        {
+            var bytes = Encoding.UTF8.GetBytes(text);
+            WriteNumber(writer, (ulong)bytes.Length);
+            writer.Write(bytes);
+        }
+    }
+
+    private static RequestOutcome<TResult> ReadOutcome<TResult>(ISerializer<TResult> serializer, ref ReadOnlyMemory<byte> bytes)
+    {
+        var afterMarker = bytes;
+        var marker = ReadNumber(ref afterMarker);
+        if (marker < RejectedMarker) return new RequestOutcome<TResult>.Applied(serializer.Deserialize(ReadBlock(ref bytes)));
+
+        bytes = afterMarker;
+        return marker == FailedMarker
+            ? new RequestOutcome<TResult>.Failed(ReadText(ref bytes), ReadText(ref bytes))
+            : new RequestOutcome<TResult>.Rejected(ReadText(ref bytes));
+    }
+
+    private static string ReadText(ref ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(ReadBlock(ref bytes).Span);
 
     private static Session<TResult> ReadSession<TResult>(
         ISerializer<TResult> serializer, ref ReadOnlyMemory<byte> bytes)
@@ -75,7 +146,7 @@ internal static class ReplicatedStateFormat
             Require(
                 sequence >= results.FirstUnanswered && results.Find(sequence).IsNone,
                 "a session has one result per sequence number, and none that the client has received");
-            results = results.Add(sequence, new(serializer.Deserialize(ReadBlock(ref bytes))));
+            results = results.Add(sequence, ReadOutcome(serializer, ref bytes));
         }
 
         return new(lastUsedIndex, results);

@@ -50,6 +50,21 @@ public abstract record RequestOutcome<TResult>
     /// <param name="Result">The result that the state machine returned.</param>
     public sealed record Applied(TResult Result) : RequestOutcome<TResult>;
 
+    /// <summary>The command is committed, but the state machine threw an exception, at every node. The state is unchanged.</summary>
+    /// <param name="ExceptionType">The full name of the exception's type.</param>
+    /// <param name="Message">The exception's message; at most its first 1,000 characters.</param>
+    public sealed record Failed(string ExceptionType, string Message) : RequestOutcome<TResult>
+    {
+        /// <summary>The exception itself; null in an outcome that was stored for retries. Equality ignores it.</summary>
+        public Exception? Exception { get; init; }
+
+        /// <inheritdoc/>
+        public bool Equals(Failed? other) => other is not null && ExceptionType == other.ExceptionType && Message == other.Message;
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => HashCode.Combine(ExceptionType, Message);
+    }
+
     /// <inheritdoc cref="RequestOutcome.NotLeader"/>
     public sealed record NotLeader(Option<NodeId> Leader) : RequestOutcome<TResult>;
 
@@ -73,6 +88,7 @@ public abstract record RequestOutcome<TResult>
     internal RequestOutcome<TOther> Map<TOther>(Func<TResult, TOther> convert) => this switch
     {
         Applied(var result) => new RequestOutcome<TOther>.Applied(convert(result)),
+        Failed failed => new RequestOutcome<TOther>.Failed(failed.ExceptionType, failed.Message) { Exception = failed.Exception },
         NotLeader(var leader) => new RequestOutcome<TOther>.NotLeader(leader),
         Busy(var limit) => new RequestOutcome<TOther>.Busy(limit),
         Unknown => new RequestOutcome<TOther>.Unknown(),

@@ -10,7 +10,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResult>>
 {
-    private SequenceWindow<RequestOutcome<TResult>.Applied> InOrder { get; init; }
+    private SequenceWindow<RequestOutcome<TResult>> InOrder { get; init; }
     private OutOfOrderResults? OutOfOrder { get; init; }                // all numbers are below the last one in order
 
     /// <summary>No stored outcomes.</summary>
@@ -22,11 +22,11 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     public ulong FirstUnanswered { get; private init; }
 
     /// <summary>All stored outcomes. Each access creates a new map.</summary>
-    public Map<ulong, RequestOutcome<TResult>.Applied> BySequence => toMap(ToSortedArray());
+    public Map<ulong, RequestOutcome<TResult>> BySequence => toMap(ToSortedArray());
 
     /// <summary>Finds the stored outcome of a command.</summary>
     /// <returns>None if the command has not been applied, or the client has already received the answer.</returns>
-    public Option<RequestOutcome<TResult>.Applied> Find(ulong sequence) =>
+    public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
         sequence < FirstUnanswered || sequence > InOrder.Last ? None
         : InOrder.Find(sequence) is { IsSome: true } inOrder ? inOrder
         : OutOfOrder is null ? None
@@ -35,7 +35,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     /// <summary>Adds the outcome of an applied command.</summary>
     /// <param name="sequence">A sequence number without a stored outcome.</param>
     /// <param name="outcome">Not stored if the sequence number is below <see cref="FirstUnanswered"/>.</param>
-    internal SessionResults<TResult> Add(ulong sequence, RequestOutcome<TResult>.Applied outcome) =>
+    internal SessionResults<TResult> Add(ulong sequence, RequestOutcome<TResult> outcome) =>
         sequence < FirstUnanswered ? this
         : sequence > InOrder.Last ? this with { InOrder = InOrder.Add(sequence, outcome) }
         : this with { OutOfOrder = (OutOfOrder ?? OutOfOrderResults.Empty).Add(sequence, outcome) };
@@ -44,7 +44,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     /// <param name="outcomes">
     /// In ascending order, above <see cref="Last"/>, and not below <see cref="FirstUnanswered"/>.
     /// </param>
-    internal SessionResults<TResult> Add(Seq<(ulong Sequence, RequestOutcome<TResult>.Applied Outcome)> outcomes) =>
+    internal SessionResults<TResult> Add(Seq<(ulong Sequence, RequestOutcome<TResult> Outcome)> outcomes) =>
         this with { InOrder = InOrder.Add(outcomes) };
 
     /// <summary>The highest sequence number held; 0 if there is none.</summary>
@@ -76,7 +76,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
 
     /// <summary>Returns all stored outcomes in the order of their sequence numbers.</summary>
     /// <remarks>An array, because every snapshot may contain thousands of them.</remarks>
-    internal (ulong Sequence, RequestOutcome<TResult>.Applied Outcome)[] ToSortedArray()
+    internal (ulong Sequence, RequestOutcome<TResult> Outcome)[] ToSortedArray()
     {
         var (all, first) = (InOrder.All.Concat((OutOfOrder ?? OutOfOrderResults.Empty).All), FirstUnanswered);
         var stored = all.Filter(result => result.Number >= first).ToArray();
@@ -88,19 +88,19 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     /// <param name="InOrder">Those that are in order among themselves.</param>
     /// <param name="Unordered">The rest. All numbers are below the last one in <paramref name="InOrder"/>.</param>
     private sealed record OutOfOrderResults(
-        SequenceWindow<RequestOutcome<TResult>.Applied> InOrder, Map<ulong, RequestOutcome<TResult>.Applied> Unordered)
+        SequenceWindow<RequestOutcome<TResult>> InOrder, Map<ulong, RequestOutcome<TResult>> Unordered)
     {
         public static readonly OutOfOrderResults Empty = new(default, []);
 
-        public Seq<(ulong Number, RequestOutcome<TResult>.Applied Value)> All =>
+        public Seq<(ulong Number, RequestOutcome<TResult> Value)> All =>
             InOrder.All.Concat(toSeq(Unordered.Pairs.Map(pair => (pair.Item1, pair.Item2)))).Strict();
 
-        public Option<RequestOutcome<TResult>.Applied> Find(ulong sequence) =>
-            sequence > InOrder.Last ? Option<RequestOutcome<TResult>.Applied>.None
+        public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
+            sequence > InOrder.Last ? Option<RequestOutcome<TResult>>.None
             : InOrder.Find(sequence) is { IsSome: true } found ? found
             : Unordered.Find(sequence);
 
-        public OutOfOrderResults Add(ulong sequence, RequestOutcome<TResult>.Applied outcome) =>
+        public OutOfOrderResults Add(ulong sequence, RequestOutcome<TResult> outcome) =>
             sequence > InOrder.Last
                 ? this with { InOrder = InOrder.Add(sequence, outcome) }
                 : this with { Unordered = Unordered.Add(sequence, outcome) };

@@ -19,6 +19,8 @@ internal static class EventLogLevels
 
         Reason.NodeRejected or Reason.WaitingToJoin => LogLevel.Warning,
         Reason.ClusterBootstrapped or Reason.LibraryLevelRaised or Reason.TimeoutsChanged => LogLevel.Information,
+        Reason.FeatureLevelRaised => LogLevel.Information,
+        Reason.CommandFailed => LogLevel.Warning,
 
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,
 

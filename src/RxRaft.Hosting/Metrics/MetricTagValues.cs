@@ -22,6 +22,7 @@ internal static class MetricTagValues
         RequestOutcome<TResult>.Unknown => Unknown,
         RequestOutcome<TResult>.Rejected => Rejected,
         RequestOutcome<TResult>.SessionExpired => "session_expired",
+        RequestOutcome<TResult>.Failed => "failed",
         _ => throw Unreachable.Case(outcome),
     };
 

@@ -43,6 +43,8 @@ public static class ReplayTranscript
         Input.SnapshotChunkEnded result => $"{self}  the leader's snapshot {(result.IsStored ? "is stored" : "does not fit")}",
         Input.Applied(var index) => $"{self}  applied through {index}",
         Input.SnapshotFailed(var problem) => $"{self}  snapshot failed: {problem}",
+        Input.ApplyStopped stopped => $"{self}  stopped applying after {stopped.LastApplied}",
+        Input.CommandFailed failed => $"{self}  command at {failed.Index} failed",
         Input.SnapshotTaken(var snapshot) =>
             TextFormat.Invariant($"{self}  snapshot through {snapshot.LastIncluded} is durable, {snapshot.Size} bytes"),
         _ => throw Unreachable.Case(input),

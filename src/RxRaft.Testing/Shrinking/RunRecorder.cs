@@ -91,7 +91,7 @@ public sealed class RunRecorder
         node.CurrentEventNumber = Add(new ScheduleEvent.NodeStart(
             NextEventNumber, started.At, started.Node, node.InitialConfiguration,
             state.Identity?.Info.ConfiguredTimeouts.ApplyTo(state.Settings) ?? state.Settings, backupNumber is null ? preparedState : None,
-            state.Identity?.Info.StartId, backupNumber));
+            state.Identity?.Info.StartId, backupNumber, state.Identity?.Info.MaxFeatureLevel ?? 1));
         RecordSentMessages(started.Node, started.Transition);
     }
 
@@ -130,6 +130,7 @@ public sealed class RunRecorder
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
+            Input.ApplyStopped or Input.CommandFailed => Add(new ScheduleEvent.ApplyFailure(NextEventNumber, at, id, input)),
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),

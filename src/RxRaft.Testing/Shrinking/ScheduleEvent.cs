@@ -26,9 +26,11 @@ public abstract record ScheduleEvent
     /// <param name="BackupNumber">
     /// The number of an earlier start of the node, if it gets back the storage that it had before that one.
     /// </param>
+    /// <param name="MaxFeatureLevel">The highest feature level of its state machine.</param>
     public sealed record NodeStart(
         int Number, TimeSpan At, NodeId Node, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
-        Option<PersistentState> PreparedState, ulong? StartId = null, int? BackupNumber = null) : ScheduleEvent(Number, At, Node);
+        Option<PersistentState> PreparedState, ulong? StartId = null, int? BackupNumber = null, int MaxFeatureLevel = 1)
+        : ScheduleEvent(Number, At, Node);
 
     /// <summary>The node crashes, and loses everything except its persistent state.</summary>
     /// <param name="IsWriteCompleted">Whether the pending write becomes durable before the crash.</param>
@@ -59,6 +61,9 @@ public abstract record ScheduleEvent
 
     /// <summary>The storage reports its free space, or whether the snapshot of a leader fits.</summary>
     public sealed record SpaceReport(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);
+
+    /// <summary>The state machine reports that a command has failed, or that it has stopped applying.</summary>
+    public sealed record ApplyFailure(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);
 
     /// <summary>The state machine completes its oldest pending work: it has applied entries or restored a snapshot.</summary>
     public sealed record ApplyCompletion(int Number, TimeSpan At, NodeId Node) : ScheduleEvent(Number, At, Node);

@@ -61,6 +61,8 @@ internal sealed class ScheduledNode(
             ScheduleEvent.TimerTick => Clock >= state!.NextDeadline && ProcessInput(new Input.Tick()),
             ScheduleEvent.MessageDelivery delivery => message.Case is RaftMessage sent && ReceiveMessage(delivery.From, sent),
             ScheduleEvent.SpaceReport report => ProcessInput(report.Input),
+            ScheduleEvent.ApplyFailure { Input: Input.ApplyStopped stopped } when stopped.LastApplied > state!.CommitIndex => false,
+            ScheduleEvent.ApplyFailure failure => ProcessInput(failure.Input),
             ScheduleEvent.WriteCompletion write => CompleteWrite(write.IsNotificationDelayed),
             ScheduleEvent.WriteNotification => delayedNotifications.TryDequeue(out var persisted) && ProcessInput(persisted),
             ScheduleEvent.DigestCompletion completion => ProcessInput(new Input.DigestComputed(completion.Digest)),
@@ -95,7 +97,9 @@ internal sealed class ScheduledNode(
         (startedAt, inputs, state) = (getNow(), new Subject<Input>(), null);
         var members = start.InitialConfiguration.IfNone(ClusterConfiguration.Empty);
         var boot = start.StartId is { } startId
-            ? Raft.Boot(id, members, start.Settings, PersistentState, NodeDeployment.FindPredictedStartId(PersistentState) ?? startId)
+            ? Raft.Boot(
+                id, members, start.Settings, PersistentState, NodeDeployment.FindPredictedStartId(PersistentState) ?? startId,
+                start.MaxFeatureLevel)
             : Raft.Boot(id, members, start.Settings, PersistentState);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>(),

@@ -8,6 +8,9 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
 
     public ProtocolSettings Settings { get; set; } = options.CustomizeSettings(id, options.Settings);
 
+    /// <summary>Starts the node with its version of the state machine.</summary>
+    public Func<RaftNodeOptions, RaftNode> StartNode { get; set; } = options.StartNode;
+
     public bool IsAtLibraryLevel1 { get; set; } = options.Origin is ClusterOrigin.LibraryLevel1;
 
     /// <summary>How often the node's storage has been replaced.</summary>
@@ -41,6 +44,10 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
     private NodeInfo PredictFirstStart()
     {
         var (startId, timeouts) = (GetStartId(PersistentState.Empty), Timeouts.From(Settings));
-        return new(ClusterIdentity.None, new(startId), StartCount: 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts);
+        return new(ClusterIdentity.None, new(startId), StartCount: 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
+        {
+            MaxFeatureLevel = options.MaxFeatureLevel,
+            FeatureLevelLimit = Settings.FeatureLevelLimit,
+        };
     }
 }

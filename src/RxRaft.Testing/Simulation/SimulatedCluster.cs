@@ -114,6 +114,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void SetTimeouts(NodeId node, Timeouts timeouts) =>
         nodesById[node].Deployment.Settings = timeouts.ApplyTo(nodesById[node].Deployment.Settings);
 
+    /// <summary>Sets another version of the state machine for the next starts of a node. Its types may differ.</summary>
+    public void SetStateMachine<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine) =>
+        nodesById[node].Deployment.StartNode = nodeOptions => RaftNode.Run(nodeOptions, stateMachine);
+
+    /// <summary>Sets the <see cref="ProtocolSettings.FeatureLevelLimit"/> for the next starts of a node.</summary>
+    public void SetFeatureLevelLimit(NodeId node, int? limit) =>
+        nodesById[node].Deployment.Settings = nodesById[node].Deployment.Settings with { FeatureLevelLimit = limit };
+
     /// <summary>Ends <see cref="ClusterOrigin.LibraryLevel1"/> for a node, from its next start on.</summary>
     public void Upgrade(NodeId node) => nodesById[node].Deployment.IsAtLibraryLevel1 = false;
 

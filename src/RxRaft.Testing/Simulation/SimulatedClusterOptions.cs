@@ -53,13 +53,16 @@ public sealed record SimulatedClusterOptions
     /// <summary>Starts a node. By default without a state machine.</summary>
     internal Func<RaftNodeOptions, RaftNode> StartNode { get; init; } = RaftNode.Run;
 
+    /// <summary>The highest feature level of the state machine with which the cluster begins.</summary>
+    internal int MaxFeatureLevel { get; init; } = 1;
+
     /// <summary>Returns these options with a replicated state machine on every node.</summary>
     /// <remarks>
     /// <see cref="SimulatedCluster.GetNode"/> returns the nodes with their state machine. See also
     /// <see cref="StateMachineCluster{TState, TCommand, TResult}"/>.
     /// </remarks>
     public SimulatedClusterOptions WithStateMachine<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        this with { StartNode = options => RaftNode.Run(options, stateMachine) };
+        this with { StartNode = options => RaftNode.Run(options, stateMachine), MaxFeatureLevel = stateMachine.MaxFeatureLevel };
 
     /// <summary>Creates the options of a cluster with the voters S1 to Sn.</summary>
     /// <param name="nodes">The number of voters.</param>

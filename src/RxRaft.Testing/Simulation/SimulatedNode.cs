@@ -90,7 +90,7 @@ internal sealed class SimulatedNode
         stopwatch = clockScheduler.StartStopwatch();
         State = CreateState(settings);
         var run = currentRun = new NodeRun();
-        Node = options.StartNode(
+        Node = Deployment.StartNode(
             new()
             {
                 Id                   = id,

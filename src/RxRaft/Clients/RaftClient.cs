@@ -16,11 +16,11 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     public async Task<RequestOutcome<TResult>> TryPropose(TCommand command, CancellationToken cancellationToken)
     {
         runtime.ThrowIfStopped(cancellationToken);
-        var bytes = SerializeCommand(command);
-        var sessionOutcome = await GetOrOpenSession(cancellationToken).ContinueInline();
+        var prepared = PreparedCommand.Create(stateMachine, command, key: null);
+        var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
         if (sessionOutcome is not RequestOutcome<ClientSession>.Applied(var session)) return OutcomeWithoutSession(sessionOutcome);
 
-        var sessionCommand = SessionCommand.Create(session, bytes);
+        var sessionCommand = SessionCommand.Create(session, prepared);
         try
         {
             var outcome = await SubmitAttempt(sessionCommand, cancellationToken).ContinueInline();
@@ -34,18 +34,20 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     }
 
     /// <summary>Proposes a command, and retries until its outcome is final.</summary>
-    public Task<TResult> Propose(TCommand command, CancellationToken cancellationToken) =>
+    public Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken) =>
         !cancellationToken.CanBeCanceled && runtime.IsRunning && CurrentSession is { } session
-            ? ProposeFirstAttempt(command, session)
-            : ProposeWithRetries(command, cancellationToken);
+            ? ProposeFirstAttempt(command, key, session)
+            : ProposeWithRetries(command, key, cancellationToken);
 
     /// <summary>The fast path: the session is open and the caller cannot cancel, so the first attempt needs no async method.</summary>
-    private Task<TResult> ProposeFirstAttempt(TCommand command, ClientSession session)
+    private Task<TResult> ProposeFirstAttempt(TCommand command, IdempotencyKey? key, ClientSession session)
     {
         try
         {
-            var bytes = SerializeCommand(command);
-            var sessionCommand = SessionCommand.Create(session, bytes);
+            var prepared = PreparedCommand.Create(stateMachine, command, key);
+            if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(prepared, null, CancellationToken.None);
+
+            var sessionCommand = SessionCommand.Create(session, prepared);
             var firstAttempt = runtime.Requests.Add(new FirstAttempt<TResult>(sessionCommand, this, runtime.Requests));
             runtime.Propose(sessionCommand.Command);
             return firstAttempt.Task;
@@ -60,36 +62,39 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     public async Task<TResult> Retry(SessionCommand command, RequestOutcome<TResult> outcome)
     {
         var lastOutcome = await ProposeInSession(command, outcome, CancellationToken.None).ConfigureAwait(false);
-        return await ProposeWithRetries(command.Command.Bytes, lastOutcome, CancellationToken.None).ContinueInline();
+        var prepared = new PreparedCommand(command.Command.Bytes, FeatureLevel: 1, command.Command.Key);    // its level has been checked
+        return await ProposeWithRetries(prepared, lastOutcome, CancellationToken.None).ContinueInline();
     }
 
-    private async Task<TResult> ProposeWithRetries(TCommand command, CancellationToken cancellationToken)
+    private async Task<TResult> ProposeWithRetries(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {
         runtime.ThrowIfStopped(cancellationToken);
-        return await ProposeWithRetries(SerializeCommand(command), lastOutcome: null, cancellationToken).ContinueInline();
+        return await ProposeWithRetries(PreparedCommand.Create(stateMachine, command, key), null, cancellationToken).ContinueInline();
     }
 
     /// <summary>Retries a command, in a new session only if no earlier attempt can have been applied.</summary>
-    /// <param name="bytes">The serialized command.</param>
+    /// <param name="prepared">The serialized command.</param>
     /// <param name="lastOutcome">The outcome in the last session; null if there was none.</param>
     /// <param name="cancellationToken">Ends the wait and the retries.</param>
     private async Task<TResult> ProposeWithRetries(
-        ReadOnlyMemory<byte> bytes, RequestOutcome<TResult>? lastOutcome, CancellationToken cancellationToken)
+        PreparedCommand prepared, RequestOutcome<TResult>? lastOutcome, CancellationToken cancellationToken)
     {
         for (; ; lastOutcome = null)
         {
             if (lastOutcome is null)
             {
                 runtime.ThrowIfStopped(cancellationToken);
-                var sessionOutcome = await GetOrOpenSession(cancellationToken).ContinueInline();
+                var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
                 lastOutcome = sessionOutcome is RequestOutcome<ClientSession>.Applied(var session)
-                    ? await ProposeInSession(SessionCommand.Create(session, bytes), null, cancellationToken).ConfigureAwait(false)
+                    ? await ProposeInSession(SessionCommand.Create(session, prepared), null, cancellationToken).ConfigureAwait(false)
                     : OutcomeWithoutSession(sessionOutcome);
             }
 
             switch (lastOutcome)
             {
                 case RequestOutcome<TResult>.Applied(var result): return result;
+                case RequestOutcome<TResult>.Failed failed:
+                    throw new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception);
                 case RequestOutcome<TResult>.Rejected(var reason):
                     throw new RaftRequestException(new RequestOutcome.Rejected(reason));
                 case RequestOutcome<TResult>.Unknown:
@@ -108,10 +113,9 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
         while (true)
         {
             runtime.ThrowIfStopped(cancellationToken);
-            var request = runtime.RequestIds.Next();
-            var pending = runtime.Requests.AddRead(request, read);
-            var outcome = await runtime.SubmitRequest(request, pending, new Input.Read(Seq1(request)), cancellationToken).ContinueInline();
+            var outcome = await SubmitRead(read, cancellationToken).ContinueInline();
             if (outcome is RequestOutcome<T>.Applied(var result)) return result;
+            if (outcome is RequestOutcome<T>.Rejected(var reason)) throw new RaftRequestException(new RequestOutcome.Rejected(reason));
 
             ThrowIfRemoved();
             await runtime.WaitBeforeRetry(cancellationToken).ContinueInline();
@@ -172,15 +176,23 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                 : new RequestOutcome.Rejected($"{state.Self} is no longer a member of the cluster ({state.Configuration})"));
     }
 
-    /// <summary>Serializes a command once, so that every attempt has the same bytes.</summary>
-    /// <remarks>
-    /// Also deserializes it, so that the caller gets an exception if that fails. In the log, such a command would halt every node.
-    /// </remarks>
-    private ReadOnlyMemory<byte> SerializeCommand(TCommand command)
+    private Task<RequestOutcome<T>> SubmitRead<T>(Func<TState, T> read, CancellationToken cancellationToken)
     {
-        var bytes = SerializationBuffer.Serialize(stateMachine.CommandSerializer, command);
-        stateMachine.CommandSerializer.Deserialize(bytes);
-        return bytes;
+        var request = runtime.RequestIds.Next();
+        return runtime.SubmitRequest(request, runtime.Requests.AddRead(request, read), new Input.Read(Seq1(request)), cancellationToken);
+    }
+
+    /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>
+    private Task<RequestOutcome<ClientSession>> GetSessionFor(PreparedCommand command, CancellationToken cancellationToken) =>
+        command.FindMissingLevel(runtime.State) is null ? GetOrOpenSession(cancellationToken) : RecheckLevel(command, cancellationToken);
+
+    /// <summary>This node may only be behind. After a read, it knows every level that was active before.</summary>
+    private async Task<RequestOutcome<ClientSession>> RecheckLevel(PreparedCommand command, CancellationToken cancellationToken)
+    {
+        var read = await SubmitRead(static _ => true, cancellationToken).ContinueInline();
+        return read is not RequestOutcome<bool>.Applied ? read.Map<ClientSession>(_ => throw Unreachable.Case(read))
+            : command.FindMissingLevel(runtime.State) is { } reason ? new RequestOutcome<ClientSession>.Rejected(reason)
+            : await GetOrOpenSession(cancellationToken).ContinueInline();
     }
 
     private Task<RequestOutcome<TResult>> SubmitAttempt(SessionCommand command, CancellationToken cancellationToken) =>

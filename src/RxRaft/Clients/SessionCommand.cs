@@ -8,10 +8,10 @@ internal readonly record struct SessionCommand(ClientSession Session, Payload.Co
     public RequestId Request => Command.Request;
 
     /// <summary>Creates a command with the next sequence number of the session.</summary>
-    public static SessionCommand Create(ClientSession session, ReadOnlyMemory<byte> bytes)
+    public static SessionCommand Create(ClientSession session, PreparedCommand command)
     {
         var request = new RequestId(session.Id, session.NextSequence());
-        return new(session, new(request, session.FirstUnanswered, bytes));
+        return new(session, new(request, session.FirstUnanswered, command.Bytes) { Key = command.Key });
     }
 
     /// <summary>Marks the command as completed: it was answered, or no caller waits for it any more.</summary>

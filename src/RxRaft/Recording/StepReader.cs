@@ -38,6 +38,8 @@ internal sealed class StepReader
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),
             Kind.SnapshotTaken => new Input.SnapshotTaken(TreeCodec.Read<Snapshot>(step.Value ?? new())),
+            Kind.CommandFailed => new Input.CommandFailed(new(step.Index), TreeCodec.Read<string>(step.Value ?? new())),
+            Kind.ApplyStopped => new Input.ApplyStopped(new(step.Index), TreeCodec.Read<string>(step.Value ?? new())),
             Kind.SnapshotFailed => new Input.SnapshotFailed(TreeCodec.Read<string>(step.Value ?? new())),
             _ => throw new InvalidFrameException(
                 $"an input of kind {(int)step.Kind}; the highest known kind is {(int)Enum.GetValues<Kind>()[^1]}"),

@@ -43,6 +43,10 @@ internal sealed class StepWriter
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),
         Input.Applied(var index) => new() { Kind = Kind.Applied, Index = index.Value },
         Input.SnapshotTaken(var snapshot) => SetValue(new() { Kind = Kind.SnapshotTaken }, TreeCodec.Write(snapshot)),
+        Input.CommandFailed(var index, var problem) =>
+            SetValue(new() { Kind = Kind.CommandFailed, Index = index.Value }, TreeCodec.Write(problem)),
+        Input.ApplyStopped(var index, var problem) =>
+            SetValue(new() { Kind = Kind.ApplyStopped, Index = index.Value }, TreeCodec.Write(problem)),
         Input.SnapshotFailed(var problem) => SetValue(new() { Kind = Kind.SnapshotFailed }, TreeCodec.Write(problem)),
         _ => throw Unreachable.Case(input),
     };

@@ -35,6 +35,17 @@ internal static class StateMachineValidation
         }
     }
 
+    /// <exception cref="ArgumentException">The state machine has no feature level, or none within the limit.</exception>
+    public static void RequireValidFeatureLevels<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, int? limit)
+    {
+        var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
+        if (min < 1 || min > max)
+            throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
+        if (limit < min)
+            throw new ArgumentException($"FeatureLevelLimit is {limit}: it must be at least the state machine's MinFeatureLevel, {min}");
+    }
+
     private static IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name) =>
         serializer is SystemTextJsonSerializer<T> json ? JsonContractCheck.FindProblems(typeof(T), json.Options, name) : [];
 }

@@ -36,6 +36,12 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     /// <summary>The state that waits for its digest. A newer one replaces it, so that slow digests do not form a queue.</summary>
     private ReplicatedState<TState, TResult>? queuedCheck;
 
+    /// <summary>The commands of the current work item for which the state machine has thrown.</summary>
+    private Seq<Input> failedCommands = [];
+
+    /// <summary>Why nothing is applied any more; null while the state machine runs.</summary>
+    private Input.ApplyStopped? stopped;
+
     /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
     public long MaxVerifiedBytes { get; init; } = SnapshotPolicy.Default.MaxVerifiedBytes;
 
@@ -47,6 +53,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
+        not StateMachineWorkItem.Restore when stopped is not null => Drop(workItem),
         StateMachineWorkItem.Apply(var entries) => Apply(entries),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) =>
@@ -57,10 +64,13 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
     private IObservable<Input> Apply(Seq<LogEntry> entries)
     {
-        for (var first = 0; first < entries.Count; first += MaxBatchSize)
+        for (var first = 0; first < entries.Count && stopped is null; first += MaxBatchSize)
             ApplyBatch(entries, first, Math.Min(entries.Count, first + MaxBatchSize));
 
-        var applied = new SingleValueObservable<Input>(new Input.Applied(replicatedState.LastApplied));
+        if (stopped is not null) Drop(new StateMachineWorkItem.Apply(entries));
+
+        IObservable<Input> applied = new SingleValueObservable<Input>(stopped ?? (Input)new Input.Applied(replicatedState.LastApplied));
+        if (!failedCommands.IsEmpty) (applied, failedCommands) = (failedCommands.ToObservable(Scheduler.Immediate).Concat(applied), []);
         if (stateToCheck is null) return applied;
 
         var isScheduled = Interlocked.Exchange(ref queuedCheck, stateToCheck) is not null;
@@ -98,6 +108,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
             {
                 var entry = entries[i];
                 outcomes.Add(ApplyEntry(entry));
+                if (stopped is not null) break;
                 if (entry.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
                 appliedStates.Add((replicatedState.LastApplied, replicatedState.State));
             }
@@ -117,12 +128,25 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     {
         try
         {
-            return stateMachine.Apply(replicatedState, entry);
+            var outcome = stateMachine.Apply(replicatedState, entry);
+            if (outcome.Case is RequestOutcome<TResult>.Failed { Exception: { } exception })
+                failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception));
+            return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
-            throw CreateException($"cannot apply the command at {entry.Index}", failure);
+            stopped = ApplyReports.ForEntry(stateMachine.CommandSerializer, entry, failure);
+            return None;
         }
+    }
+
+    /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
+    private IObservable<Input> Drop(StateMachineWorkItem workItem)
+    {
+        var dropped = workItem is StateMachineWorkItem.Apply(var entries) ? entries.Choose(entry => entry.Payload.RequestId)
+            : workItem is StateMachineWorkItem.Read(var reads) ? reads : [];
+        foreach (var request in dropped) requests.Answer(request, new RequestOutcome.Unknown());
+        return EffectInterpreter.Completed;
     }
 
     private void AnswerRequest(LogEntry entry, Option<RequestOutcome<TResult>> outcome)
@@ -153,8 +177,8 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         var save = Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => WriteSnapshot(state, last, writer)));
         return RunInBackground(save).Select(snapshot => snapshot.Size <= System.Array.MaxLength
             ? snapshot
-            : throw CreateException($"wrote a snapshot at {last} that is too large to be read back", new InvalidOperationException(
-                TextFormat.Invariant($"It has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}")))).ToInput();
+            : throw new InvalidOperationException($"The state machine wrote a snapshot at {last} that is too large to be read back: "
+                + TextFormat.Invariant($"it has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}"))).ToInput();
     }
 
     /// <summary>Starts work on the snapshot scheduler.</summary>
@@ -181,9 +205,17 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         }
     }
 
-    private Input.Applied Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
+    private Input Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
     {
-        replicatedState = ReadSnapshot(snapshot, bytes).ToBuilder();
+        try
+        {
+            (replicatedState, stopped) = (ReplicatedStateFormat.Read(stateMachine, bytes).ToBuilder(), null);
+        }
+        catch (Exception failure) when (failure is not InvariantViolationException)
+        {
+            return stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
+        }
+
         if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
             throw new InvariantViolationException(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
@@ -191,23 +223,4 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
         return new Input.Applied(replicatedState.LastApplied);
     }
-
-    private ReplicatedState<TState, TResult> ReadSnapshot(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
-    {
-        try
-        {
-            return ReplicatedStateFormat.Read(stateMachine, bytes);
-        }
-        catch (Exception failure) when (failure is not InvariantViolationException)
-        {
-            throw CreateException($"cannot read the snapshot at {snapshot.LastIncluded}", failure);
-        }
-    }
-
-    /// <summary>
-    /// Creates the exception that halts this node, and every other node that comes to the same entry or snapshot. So it names that entry or
-    /// snapshot.
-    /// </summary>
-    private static InvalidOperationException CreateException(string problem, Exception failure) =>
-        new($"The state machine {problem}: {failure.Message}", failure);
 }

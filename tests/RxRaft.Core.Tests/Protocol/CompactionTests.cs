@@ -273,6 +273,18 @@ public class CompactionTests
     }
 
     [Fact]
+    public void Snapshot_behind_an_entry_that_cannot_be_applied_is_given_up()
+    {
+        var follower = CreateFollower(commit: 4);
+        var takingSnapshot = follower with { Compaction = follower.Applied().State.Compaction };
+
+        var stopped = takingSnapshot.Process(new Input.ApplyStopped(new(3), "too old")).State;
+
+        Assert.True(stopped.Compaction.SnapshotInProgress.IsNone);
+        Assert.Equal((new LogIndex(3), AlarmKind.ApplyStopped), (stopped.LastApplied, Assert.Single(stopped.Alarms).Kind));
+    }
+
+    [Fact]
     public void Failed_snapshot_keeps_the_log_and_raises_an_alarm_until_one_succeeds()
     {
         var takingSnapshot = CreateFollower(commit: 4).Applied().State;

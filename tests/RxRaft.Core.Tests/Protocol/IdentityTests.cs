@@ -2,7 +2,7 @@ using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Tests;
 
-/// <summary>Single steps of S1 at library level 2. The tests in Simulation/Deployments show the same rules in whole clusters.</summary>
+/// <summary>Single steps of S1 with an identity. The tests in Simulation/Deployments show the same rules in whole clusters.</summary>
 public class IdentityTests
 {
     private static readonly Timeouts Long = new(Ms(1_000), Ms(2_000), Ms(100), 0.05);
@@ -32,6 +32,41 @@ public class IdentityTests
     [Fact]
     public void Reply_to_an_earlier_start_does_not_count_for_a_bootstrap() => Assert.True(
         Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State.Receive(S3, BlankReplyOf(S3) with { StartId = 9 }).State.IsBlank);
+
+    [Fact]
+    public void Node_below_the_library_level_of_the_cluster_is_rejected()
+    {
+        var step = Member().Receive(S2, Messages.Heartbeat(5) with { Sender = InfoOf(S2) with { LibraryLevel = 2 } });
+
+        Assert.Equal((T(0), SenderRejectionCause.OldVersion), (step.State.CurrentTerm, step.Reply<SenderRejected>().Cause));
+    }
+
+    [Theory]
+    [InlineData(2, null, 2)]
+    [InlineData(1, null, 1)]
+    [InlineData(3, 1, 1)]
+    [InlineData(4, null, 3)]
+    public void Leader_activates_the_feature_level_that_all_members_allow(int maxOfS3, int? limitOfS3, int expected)
+    {
+        var leader = Leader();
+        var reply = Messages.AppendSucceeded(leader);
+        var informed = leader.WithInfo(leader.Identity!.Info with { MaxFeatureLevel = 3 })
+            .Process(new Input.Applied(leader.CommitIndex)).State
+            .Receive(S2, reply with { Sender = InfoOf(S2) with { MaxFeatureLevel = 4 } }).State
+            .Receive(S3, reply with { Sender = InfoOf(S3) with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 } }).State;
+
+        Assert.Equal(expected, informed.TickAt(informed.NextDeadline).State.Configuration.Metadata.FeatureLevel);
+    }
+
+    [Fact]
+    public void Leader_adds_the_time_since_its_previous_command()
+    {
+        var first = Leader().Propose(1).State;
+
+        var later = (first with { Now = first.Now + Ms(7) }).Propose(2).State;
+
+        Assert.Equal(later.Now - first.Now, ((Payload.Command)later.Log[first.Log.LastIndex.Next].Payload).TimeSincePrevious);
+    }
 
     [Fact]
     public void Leader_of_another_cluster_does_not_change_the_term()

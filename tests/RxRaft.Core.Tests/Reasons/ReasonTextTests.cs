@@ -28,6 +28,8 @@ public class ReasonTextTests
             "S2 rejected: it was removed from the cluster, and returns only if an operator adds it"
         },
         { new LibraryLevelRaised(2, new(1)), "Library level raised to 2; the cluster's identity is 0000000000000001" },
+        { new FeatureLevelRaised(2), "Feature level raised to 2" },
+        { new CommandFailed(new(7), "it threw"), "Command at #7 failed and changed nothing: it threw" },
         {
             new TimeoutsChanged(new(Ms(2), Ms(3), Ms(1), 0.1), new(Ms(4), Ms(6), Ms(1), 0.1)),
             "Using the cluster's timeouts: election timeout 2.0 ms to 3.0 ms, heartbeat 1.0 ms, clock drift 0.1. This node's own "

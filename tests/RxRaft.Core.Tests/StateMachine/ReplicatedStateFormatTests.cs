@@ -56,9 +56,9 @@ public class ReplicatedStateFormatTests
     public void Snapshot_of_another_version_is_rejected()
     {
         var bytes = Serialize(Sample);
-        bytes[0] = 2;
+        bytes[0] = 3;
 
-        Assert.Equal("the format version of a snapshot is 1", Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
+        Assert.Equal("the format version of a snapshot is 1 or 2", Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 
     [Theory]

@@ -51,7 +51,7 @@ public class SequenceWindowTests
     public void Result_that_the_client_has_received_is_not_found()
     {
         var results = SessionResults<string>.Empty;
-        for (var number = 1ul; number <= 3; number++) results = results.Add(number, new($"{number}"));
+        for (var number = 1ul; number <= 3; number++) results = results.Add(number, new RequestOutcome<string>.Applied($"{number}"));
 
         Assert.True(results.Find(1).IsSome);
         Assert.True(results.RemoveBelow(below: 2).Find(1).IsNone);

@@ -91,7 +91,8 @@ public class SessionTableModelTests
                 (expectedSession.LastUsed, expectedSession.FirstUnanswered), (session.LastUsedIndex, session.Results.FirstUnanswered));
             Assert.Equal(
                 expectedSession.Results.Select(result => (result.Key, result.Value)),
-                session.Results.BySequence.Select(result => (result.Key, result.Value.Result)));
+                session.Results.BySequence.Select(result => (result.Key,
+                Assert.IsType<RequestOutcome<string?>.Applied>(result.Value).Result)));
         }
     }, iter: 300);
 

@@ -43,7 +43,7 @@ public sealed class ExceptionSafeLoggerTests
         });
 
         await Assert.ThrowsAnyAsync<Exception>(
-            () => hosts.GetNode().ProposeAsync(ListStateMachine.InapplicableCommand).WaitAsync(TestHosts.MaxWait));
+            () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
         await hosts.GetService<RaftHost>().Monitoring.WaitAsync(TestHosts.MaxWait);
 
         Assert.True(hosts.GetService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);

@@ -134,10 +134,10 @@ public sealed class AppliedStatesTests
         using var withoutErrorHandler = cluster.Leader.AppliedStates.Subscribe(_ => { });
         using var withErrorHandler = cluster.Leader.AppliedStates.Subscribe(_ => { }, failure => error = failure);
 
-        _ = cluster.Leader.ProposeAsync(ListStateMachine.InapplicableCommand);
+        _ = cluster.Leader.ProposeAsync(ListStateMachine.HaltingCommand);
         cluster.AdvanceBy(100);
 
-        Assert.EndsWith(ListStateMachine.InapplicableCommand, error?.Message, StringComparison.Ordinal);
+        Assert.EndsWith(ListStateMachine.HaltingCommand, error?.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,8 +47,7 @@ public sealed class StateMachineWorkerTests
             OpenSession.Append(Command(2, 1, "a")).Append(Command(3, 2, ListStateMachine.InapplicableCommand))
                 .Append(Command(4, 3, "c")))));
 
-        var reason = $"The state machine cannot apply the command at #3: {ListStateMachine.InapplicableCommand}";
-        Assert.Equal(["#1 ", "#2 a", "client 1: 1", $"states: {reason}", $"node: {reason}"], events);
+        Assert.Equal(["#1 ", "#2 a", "client 1: 1", "client 2: Unknown", "client 3: Unknown", "node: stopped after #2"], events);
     }
 
     [Fact]
@@ -64,7 +63,7 @@ public sealed class StateMachineWorkerTests
 
         Assert.Equal(
             "The state machine wrote a snapshot at T0#0 that is too large to be read back: "
-                + "It has 3000000000 bytes; the maximum is 2147483591",
+                + "it has 3000000000 bytes; the maximum is 2147483591",
             Assert.Single(events));
     }
 
@@ -138,14 +137,18 @@ public sealed class StateMachineWorkerTests
         new StateMachineWorker<Arr<string>, string, int>(
                 stateMachine, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, ImmediateScheduler.Instance)
             .Run(workItems)
-            .Subscribe(input => events.Add($"node: {((Input.Applied)input).Index}"), failure => events.Add($"node: {failure.Message}"));
+            .Subscribe(
+                input => events.Add(
+                    input is Input.ApplyStopped stop ? $"node: stopped after {stop.LastApplied}" : $"node: {((Input.Applied)input).Index}"),
+                failure => events.Add($"node: {failure.Message}"));
     }
 
     private void AddClients(params ulong[] sequences)
     {
         foreach (var sequence in sequences)
             _ = requests.Add<int>(new(Session, sequence)).Task.ContinueWith(
-                outcome => events.Add($"client {sequence}: {((RequestOutcome<int>.Applied)outcome.Result).Result}"),
+                outcome => events.Add($"client {sequence}: "
+                    + (outcome.Result is RequestOutcome<int>.Applied(var result) ? $"{result}" : outcome.Result.GetType().Name)),
                 TaskContinuationOptions.ExecuteSynchronously);
     }
 

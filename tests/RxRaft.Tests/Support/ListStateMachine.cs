@@ -8,8 +8,11 @@ internal sealed class ListStateMachine : IStateMachine<Arr<string>, string, int>
 {
     public static readonly ListStateMachine Instance = new();
 
-    /// <summary>Commands that cannot be applied, serialized or deserialized.</summary>
+    /// <summary>Commands that cannot be applied for lack of memory, serialized or deserialized.</summary>
     public const string InapplicableCommand = "unapplicable", UnserializableCommand = "unwritable", UndeserializableCommand = "unreadable";
+
+    /// <summary>Stands for a bug in RxRaft itself, which halts the node.</summary>
+    public const string HaltingCommand = "halting";
 
     /// <summary>A state that contains this command cannot be written into a snapshot.</summary>
     public const string CommandThatPreventsSnapshots = "unkeepable";
@@ -39,7 +42,8 @@ internal sealed class ListStateMachine : IStateMachine<Arr<string>, string, int>
 
     public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context) =>
         command == InapplicableCommand && !AppliesAllCommands
-        ? throw new InvalidOperationException(InapplicableCommand)
+        ? throw new InsufficientMemoryException(InapplicableCommand)
+        : command == HaltingCommand ? throw new InvariantViolationException(HaltingCommand)
         : (state.Add(command), state.Count + 1);
 
     private sealed class TextSerializer<T>(Func<T, string> format, Func<string, T> parse) : ISerializer<T>

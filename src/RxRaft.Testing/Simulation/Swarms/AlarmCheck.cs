@@ -14,7 +14,7 @@ internal sealed class AlarmCheck
     public Option<SimulationFailure> Failure { get; private set; }
 
     // A snapshot can also fail because a disk is full.
-    private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind == AlarmKind.StateDiverged
+    private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind is AlarmKind.StateDiverged or AlarmKind.ApplyStopped
         || (alarm.Kind == AlarmKind.SnapshotFailed && plan.SerializerLossProbability == 0
             && alarm.Message.Contains("read back", StringComparison.Ordinal));
 }

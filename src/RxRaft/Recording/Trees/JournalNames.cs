@@ -34,6 +34,15 @@ internal static class JournalNames
     private static readonly Dictionary<(Type Record, string Property), object?> AddedFields = new()
     {
         [(typeof(ClusterConfiguration), nameof(ClusterConfiguration.Metadata))] = ClusterMetadata.Empty,
+        [(typeof(NodeState), nameof(NodeState.LastCommandTime))] = MonotonicTime.Zero,
+        [(typeof(ClusterMetadata), nameof(ClusterMetadata.FeatureLevel))] = 1,
+        [(typeof(NodeInfo), nameof(NodeInfo.MaxFeatureLevel))] = 1,
+        [(typeof(NodeInfo), nameof(NodeInfo.FeatureLevelLimit))] = null,
+        [(typeof(ProtocolSettings), nameof(ProtocolSettings.FeatureLevelLimit))] = null,
+        [(typeof(ProtocolSettings), nameof(ProtocolSettings.IdempotencyKeyLifetime))] = ProtocolSettings.Default.IdempotencyKeyLifetime,
+        [(typeof(Limits), nameof(Limits.MaxIdempotencyKeys))] = Limits.Default.MaxIdempotencyKeys,
+        [(typeof(Payload.Command), nameof(Payload.Command.TimeSincePrevious))] = TimeSpan.Zero,
+        [(typeof(Payload.Command), nameof(Payload.Command.Key))] = null,
         [(typeof(NodeState), nameof(NodeState.Identity))] = null,
         [(typeof(CompactionState), nameof(CompactionState.Retry))] = CompactionState.Idle.Retry,
         [(typeof(NodeState), nameof(NodeState.StateCheck))] = StateCheckState.Initial,

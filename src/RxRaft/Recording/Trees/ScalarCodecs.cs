@@ -13,6 +13,7 @@ internal static class ScalarCodecs
         [typeof(int)] = CreateNumberCodec(int.Parse),
         [typeof(long)] = CreateNumberCodec(long.Parse),
         [typeof(ulong)] = CreateNumberCodec(ulong.Parse),
+        [typeof(UInt128)] = CreateNumberCodec(UInt128.Parse),
         [typeof(double)] = CreateNumberCodec(double.Parse),
         [typeof(string)] = new ScalarCodec<string>(text => text, text => text),
         [typeof(TimeSpan)] = new ScalarCodec<TimeSpan>(

@@ -13,6 +13,8 @@ public sealed class SystemTextJsonSerializer<T>(JsonSerializerOptions? options =
 {
     internal JsonSerializerOptions Options { get; } = JsonOptions.Extend(options ?? JsonSerializerOptions.Default);
 
+    private JsonSerializerOptions ReadOptions => field ??= UnknownMembers.Reject(Options);
+
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>
     /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
@@ -23,6 +25,8 @@ public sealed class SystemTextJsonSerializer<T>(JsonSerializerOptions? options =
     }
 
     /// <inheritdoc/>
-    /// <exception cref="JsonException">The bytes are not valid JSON, or not of this type.</exception>
-    public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize<T>(bytes.Span, Options)!;
+    /// <exception cref="JsonException">
+    /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null.
+    /// </exception>
+    public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize<T>(bytes.Span, ReadOptions)!;
 }

@@ -61,12 +61,21 @@ internal static class LogDecoding
     {
         LogEncoding.Noop => Payload.Noop.Instance,
         LogEncoding.CheckState => Payload.CheckState.Instance,
-        LogEncoding.Command => new Payload.Command(
-            bytes.ReadRequestId(), bytes.ReadVarint(), bytes.ReadBytes(bytes.ReadCount(minItemLength: 1))),
+        LogEncoding.Command => bytes.ReadCommand(ticks: 0, key: null),
+        LogEncoding.TimedCommand => bytes.ReadCommand(bytes.ReadVarint(), key: null),
+        LogEncoding.KeyedCommand =>
+            bytes.ReadCommand(bytes.ReadVarint(), bytes.ReadMessage(Proto.IdempotencyKey.Parser, MetadataEncoding.FromProto)),
         LogEncoding.OpenSession => new Payload.OpenSession(bytes.ReadRequestId(), bytes.ReadMaxSessions()),
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
-        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.CheckState}"),
+        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.KeyedCommand}"),
     };
+
+    private static Payload.Command ReadCommand(this StorageByteReader bytes, ulong ticks, IdempotencyKey? key) =>
+        new(bytes.ReadRequestId(), bytes.ReadVarint(), bytes.ReadBytes(bytes.ReadCount(minItemLength: 1)))
+        {
+            TimeSincePrevious = ticks <= long.MaxValue ? new((long)ticks) : throw bytes.CreateException("a negative time"),
+            Key = key,
+        };
 
     private static RequestId ReadRequestId(this StorageByteReader bytes) => new(new SessionId(bytes.ReadVarint()), bytes.ReadVarint());
 

@@ -9,7 +9,7 @@ internal static class LogEncoding
     public const byte Checkpoint = 1, Change = 2, CheckpointWithMetadata = 3, ChangeWithMetadata = 4;
 
     /// <summary>The first byte of an entry's payload: its kind.</summary>
-    public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4;
+    public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6;
 
     /// <summary>The first byte of a configuration: its kind.</summary>
     public const byte Simple = 0, Joint = 1, WithMetadata = 2;
@@ -81,8 +81,12 @@ internal static class LogEncoding
 
     private static StorageByteWriter Write(this StorageByteWriter buffer, Payload.Command command)
     {
-        buffer.WriteKind(Command).Write(command.Request).WriteNumber(command.FirstUnanswered)
-            .WriteNumber((ulong)command.Bytes.Length);
+        var time = (ulong)command.TimeSincePrevious.Ticks;
+        if (command.Key is { } key) buffer.WriteKind(KeyedCommand).WriteNumber(time).WriteMessage(MetadataEncoding.ToProto(key));
+        else if (time != 0) buffer.WriteKind(TimedCommand).WriteNumber(time);
+        else buffer.WriteKind(Command);
+
+        buffer.Write(command.Request).WriteNumber(command.FirstUnanswered).WriteNumber((ulong)command.Bytes.Length);
         buffer.WriteBytes(command.Bytes.Span);
         return buffer;
     }

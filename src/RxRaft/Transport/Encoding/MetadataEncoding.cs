@@ -2,7 +2,7 @@ using System.Linq;
 
 namespace RxRaft.Transport;
 
-/// <summary>Converts the metadata of clusters and nodes to and from protobuf, for messages and for storage.</summary>
+/// <summary>Converts the metadata of clusters, nodes and commands to and from protobuf, for messages and for storage.</summary>
 /// <remarks>Reading throws <see cref="InvalidFrameException"/> if a value is missing or out of range.</remarks>
 internal static class MetadataEncoding
 {
@@ -15,13 +15,19 @@ internal static class MetadataEncoding
         LibraryLevel       = info.LibraryLevel,
         ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
+        MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
+        FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
     };
 
     public static NodeInfo FromProto(Proto.NodeInfo? proto) => proto is null
         ? throw new InvalidFrameException("A NodeInfo is missing")
         : new(
             new(proto.ClusterIdentity), new(proto.Disk), proto.StartCount, proto.StartId, ReadLevel(proto.LibraryLevel),
-            FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts));
+            FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts))
+        {
+            MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
+            FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
+        };
 
     public static Proto.ClusterMetadata ToProto(ClusterMetadata metadata)
     {
@@ -30,6 +36,7 @@ internal static class MetadataEncoding
             LibraryLevel = metadata.LibraryLevel,
             Identity     = metadata.Identity.Value,
             Timeouts     = ToProto(metadata.Timeouts),
+            FeatureLevel = metadata.FeatureLevel == 1 ? 0 : metadata.FeatureLevel,
         };
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
         ConfigurationEncoding.WriteNodes(proto.Removed, metadata.Removed);
@@ -41,7 +48,24 @@ internal static class MetadataEncoding
         : new(
             ReadLevel(proto.LibraryLevel), new(proto.Identity), FromProto(proto.Timeouts),
             toMap(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))),
-            ConfigurationEncoding.ReadSet(proto.Removed));
+            ConfigurationEncoding.ReadSet(proto.Removed))
+        {
+            FeatureLevel = Math.Max(1, proto.FeatureLevel),
+        };
+
+    public static Proto.IdempotencyKey ToProto(IdempotencyKey key) => new()
+    {
+        HashUpper = (ulong)(key.Hash >> 64),
+        HashLower = unchecked((ulong)key.Hash),
+        Lifetime  = key.Lifetime.Ticks,
+        MaxKeys   = key.MaxKeys,
+    };
+
+    public static IdempotencyKey FromProto(Proto.IdempotencyKey proto) =>
+        proto is { Lifetime: > 0 and <= TimeSpan.TicksPerDay, MaxKeys: > 0 }
+        ? new(new(proto.HashUpper, proto.HashLower), new(proto.Lifetime), proto.MaxKeys)
+        : throw new InvalidFrameException(
+            $"A key has lifetime {proto.Lifetime} and max_keys {proto.MaxKeys}: they must be above 0, and the lifetime at most one day");
 
     public static Proto.NodeMetadata ToProto(NodeMetadata metadata)
     {

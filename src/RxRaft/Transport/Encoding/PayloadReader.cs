@@ -21,6 +21,8 @@ internal ref struct PayloadReader
     private int nextNodeCount;
     private int nextNode;
     private int nextMetadata;
+    private int nextTime;
+    private int nextKey;
 
     /// <summary>Checks and counts the runs of payloads.</summary>
     /// <param name="columns">The columns. Must not change while this reader is in use.</param>
@@ -49,7 +51,7 @@ internal ref struct PayloadReader
         get
         {
             for (var run = 0; run < columns.RunKind.Count; run++)
-                if (columns.RunKind[run] > (uint)Kind.ConfigureWithMetadata) return false;
+                if (columns.RunKind[run] > (uint)Kind.KeyedCommand) return false;
             return true;
         }
     }
@@ -59,13 +61,15 @@ internal ref struct PayloadReader
     /// <exception cref="InvalidFrameException">The kind is unknown, or the columns are inconsistent.</exception>
     public Payload ReadNext(uint kind) => (Kind)kind switch
     {
-        Kind.Command => ReadCommand(),
+        Kind.Command => ReadCommand(TimeSpan.Zero, key: null),
+        Kind.TimedCommand => ReadCommand(ReadTime(), key: null),
+        Kind.KeyedCommand => ReadCommand(ReadTime(), ReadKey()),
         Kind.Noop => Payload.Noop.Instance,
         Kind.CheckState => Payload.CheckState.Instance,
         Kind.OpenSession => ReadOpenSession(),
         Kind.ConfigureWithMetadata => new Payload.Configure(ReadConfiguration() with { Metadata = ReadMetadata() }),
         Kind.Configure => new Payload.Configure(ReadConfiguration()),
-        _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)Kind.ConfigureWithMetadata}"),
+        _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)Kind.KeyedCommand}"),
     };
 
     /// <summary>Reads all payloads as log entries.</summary>
@@ -104,6 +108,8 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("node_counts", nextNodeCount, columns.NodeCounts.Count);
         RequireColumnFullyRead("nodes", nextNode, columns.Nodes.Count);
         RequireColumnFullyRead("metadata", nextMetadata, columns.Metadata.Count);
+        RequireColumnFullyRead("time_since_previous", nextTime, columns.TimeSincePrevious.Count);
+        RequireColumnFullyRead("keys", nextKey, columns.Keys.Count);
     }
 
     private static void RequireColumnFullyRead(string column, int readCount, int valueCount)
@@ -127,7 +133,8 @@ internal ref struct PayloadReader
             var length = columns.RunLength[run];
             if (length == 0) throw new InvalidFrameException($"Run {run} of {runs} has 0 payloads: it must have at least 1");
             count += length;
-            if (columns.RunKind[run] == (uint)Kind.Command) commandsLeft += (int)Math.Min(length, maxPayloads);
+            if ((Kind)columns.RunKind[run] is Kind.Command or Kind.TimedCommand or Kind.KeyedCommand)
+                commandsLeft += (int)Math.Min(length, maxPayloads);
             if (count > maxPayloads)
                 throw new InvalidFrameException($"There are at least {count} payloads: the maximum is {maxPayloads}");
         }
@@ -135,13 +142,21 @@ internal ref struct PayloadReader
         return (int)count;
     }
 
-    private Payload.Command ReadCommand()
+    private Payload.Command ReadCommand(TimeSpan time, IdempotencyKey? key)
     {
         commandsLeft--;
         var length  = commandLengths.Next();
         var request = new RequestId(new SessionId(sessions.Next()), sequences.Next());
-        return new(request, firstUnanswered.Next(), ReadCommandBytes(length));
+        return new(request, firstUnanswered.Next(), ReadCommandBytes(length)) { TimeSincePrevious = time, Key = key };
     }
+
+    private TimeSpan ReadTime() => nextTime < columns.TimeSincePrevious.Count && columns.TimeSincePrevious[nextTime] >= 0
+        ? new(columns.TimeSincePrevious[nextTime++])
+        : throw new InvalidFrameException($"Value {nextTime} of column time_since_previous is missing or negative");
+
+    private IdempotencyKey ReadKey() => nextKey < columns.Keys.Count
+        ? MetadataEncoding.FromProto(columns.Keys[nextKey++])
+        : throw new InvalidFrameException($"Column keys has only {nextKey} values, but the commands need more");
 
     /// <summary>
     /// Returns the bytes of the next command. Commands share an array of limited size, so that a command that is kept for

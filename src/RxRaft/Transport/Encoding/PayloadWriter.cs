@@ -78,6 +78,8 @@ internal ref struct PayloadWriter
         columns.NodeCounts.Clear();
         columns.Nodes.Clear();
         columns.Metadata.Clear();
+        columns.TimeSincePrevious.Clear();
+        columns.Keys.Clear();
     }
 
     private void EndRun(bool withTerm)
@@ -107,6 +109,8 @@ internal ref struct PayloadWriter
 
     private static Kind GetKind(Payload payload) => payload switch
     {
+        Payload.Command { Key: not null } => Kind.KeyedCommand,
+        Payload.Command { TimeSincePrevious.Ticks: not 0 } => Kind.TimedCommand,
         Payload.Command => Kind.Command,
         Payload.Noop => Kind.Noop,
         Payload.CheckState => Kind.CheckState,
@@ -124,6 +128,8 @@ internal ref struct PayloadWriter
         firstUnanswered.Add(command.FirstUnanswered);
         commandLengths.Add((uint)length);
         AttachmentLength += length;
+        if (kind != Kind.Command) columns.TimeSincePrevious.Add(command.TimeSincePrevious.Ticks);
+        if (command.Key is { } key) columns.Keys.Add(MetadataEncoding.ToProto(key));
     }
 
     private void Add(Payload.OpenSession openSession)

@@ -25,7 +25,7 @@ public sealed class LibraryLevelTests
         using var store = StartAndUpgrade(S1, S2, S3);
 
         var metadata = store.Configuration.Metadata;
-        Assert.Equal(2, metadata.LibraryLevel);
+        Assert.Equal(ClusterMetadata.MaxLibraryLevel, metadata.LibraryLevel);
         Assert.All(Seq(S1, S2, S3), node =>
         {
             var info = store.Cluster.GetDurableState(node).Metadata!.Info;
@@ -86,7 +86,7 @@ public sealed class LibraryLevelTests
     [Fact]
     public void Node_does_not_start_with_a_log_of_a_higher_level()
     {
-        var configuration = ClusterConfiguration.Of(1) with { Metadata = ClusterMetadata.Empty with { LibraryLevel = 3 } };
+        var configuration = ClusterConfiguration.Of(1) with { Metadata = ClusterMetadata.Empty with { LibraryLevel = 99 } };
         var storage = PersistentState.Empty with { Log = RaftLog.FromSnapshot(Snapshot.CreateInitial(configuration)) };
 
         var failure = Assert.Throws<InvariantViolationException>(() => Raft.Boot(S1, configuration, ProtocolSettings.Default, storage, 1));

@@ -34,7 +34,7 @@ public sealed class MessageReaderTests
     [Fact]
     public void Message_with_an_unknown_payload_or_result_is_skipped()
     {
-        var unknownPayload = EncodeAppend(columns => columns.RunKind[0] = 6);
+        var unknownPayload = EncodeAppend(columns => columns.RunKind[0] = 99);
         var unknownResult  = TestFrames.Encode(Kind.AppendEntriesReply, new AppendEntriesReply
         {
             Result = (AppendEntriesReply.Types.Result)77,

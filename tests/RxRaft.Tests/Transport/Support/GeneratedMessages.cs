@@ -30,12 +30,19 @@ internal static class GeneratedMessages
 
     private static readonly Gen<NodeInfo> Sender = Gen.Select(Number.Array[4], Gen.Int[2, 9], Timeouts, Timeouts, Gen.Bool,
         (numbers, level, configured, other, usesOther) =>
-            new NodeInfo(new(numbers[0]), new(numbers[1]), numbers[2], numbers[3], level, configured, usesOther ? other : configured));
+            new NodeInfo(new(numbers[0]), new(numbers[1]), numbers[2], numbers[3], level, configured, usesOther ? other : configured)
+            {
+                MaxFeatureLevel = level - 1,
+                FeatureLevelLimit = usesOther ? level : null,
+            });
 
     private static readonly Gen<ClusterMetadata> Metadata = Gen.OneOf(
         Gen.Const(ClusterMetadata.Empty),
         Gen.Select(Number, Timeouts, Nodes, Nodes, (identity, timeouts, voters, removed) =>
-            new ClusterMetadata(2, new(identity), timeouts, toMap(toSeq(voters).Map(id => (id, new DiskId(~id.Value)))), removed)));
+            new ClusterMetadata(2, new(identity), timeouts, toMap(toSeq(voters).Map(id => (id, new DiskId(~id.Value)))), removed)
+            {
+                FeatureLevel = 1 + removed.Count,
+            }));
 
     private static readonly Gen<ClusterConfiguration> Members =
         Gen.Select(Gen.ULong[0, 500].HashSet[0, 5], Gen.Int[0, 5], Gen.Int[0, 5], (values, voterCount, skipped) =>
@@ -52,8 +59,12 @@ internal static class GeneratedMessages
     public static readonly Gen<ClusterConfiguration> Configuration =
         Gen.Select(Members, Metadata, (members, metadata) => members with { Metadata = metadata });
 
-    public static readonly Gen<Payload> Command = Gen.Select(Request, Number, Bytes, (request, firstUnanswered, bytes) =>
-        (Payload)new Payload.Command(request, firstUnanswered, bytes));
+    public static readonly Gen<Payload> Command = Gen.Select(Request, Number, Bytes, Gen.Int[0, 5], (request, number, bytes, form) =>
+        (Payload)new Payload.Command(request, number, bytes)
+        {
+            TimeSincePrevious = new(form is 3 or 4 ? (long)(number / 2) : 0),
+            Key = form >= 4 ? new(new(number, ~number), TimeSpan.FromDays(1), int.MaxValue) : null,
+        });
 
     public static readonly Gen<Payload> Register = Gen.Select(Request, Gen.Int[1, int.MaxValue], (request, maxSessions) =>
         (Payload)new Payload.OpenSession(request, maxSessions));

@@ -1,0 +1,23 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Keeps a node in the cluster whose state machine cannot continue.</summary>
+/// <remarks>
+/// §2.1: consensus does not depend on the state machine. A node that is too old for an entry must not skip it. Nor may it halt, because
+/// during an upgrade most nodes are old, and the quorum would be gone.
+/// </remarks>
+internal static class ApplyFailures
+{
+    /// <summary>Raises the alarm, which lasts until the state machine reports progress.</summary>
+    public static Transition OnApplyStopped(NodeState state, Input.ApplyStopped stopped)
+    {
+        // The state machine drops the work behind the entry, so a later snapshot never ends.
+        var snapshot = state.Compaction.SnapshotInProgress.Filter(position => position.Index <= stopped.LastApplied);
+        var applied = Compaction.RecordApplied(state, stopped.LastApplied);
+        return (applied with { Compaction = state.Compaction with { SnapshotInProgress = snapshot } })
+            .RaiseAlarm(AlarmKind.ApplyStopped, $"{state.Self} has stopped applying, but still votes and replicates: {stopped.Problem}");
+    }
+
+    /// <summary>Rejects local requests, because only the state machine could complete them.</summary>
+    public static Transition Reject(NodeState state, Seq<RequestId> requests) => state.Answer(
+        requests, new RequestOutcome.Rejected(state.Alarms.Filter(alarm => alarm.Kind == AlarmKind.ApplyStopped).Head.Message));
+}

@@ -1,0 +1,36 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Measures the time between commands. Its sum is <see cref="ApplyContext.ElapsedTime"/>.</summary>
+/// <remarks>
+/// §6.3 suggests that the leader adds its time to each command. Here it adds only the time since the previous command reached its own log,
+/// by its monotonic clock. A new leader received that command after the old one had appended it. So no time is counted twice, and the
+/// clocks of two nodes are never compared.
+/// </remarks>
+internal static class ReplicatedClock
+{
+    /// <summary>Adds the time to the first command among a leader's new entries, in place.</summary>
+    public static void AddTime(NodeState state, LogEntry[] entries)
+    {
+        if (state.Configuration.Metadata.LibraryLevel < ClusterMetadata.ApplyContextLevel) return;
+
+        for (var i = 0; i < entries.Length; i++)
+        {
+            if (entries[i].Payload is not Payload.Command command) continue;
+
+            entries[i] = entries[i] with { Payload = command with { TimeSincePrevious = state.Now - state.LastCommandTime } };
+            return;
+        }
+    }
+
+    /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>
+    public static MonotonicTime GetTimeAfter(NodeState state, Seq<LogEntry> entries)
+    {
+        for (var i = 0; i < entries.Count; i++)
+            if (entries[i].Payload is Payload.Command) return GetCurrentTime(state);
+        return state.LastCommandTime;
+    }
+
+    /// <summary>Returns the time of the step. Nodes of earlier library levels, in models and old journals, have no such clock.</summary>
+    public static MonotonicTime GetCurrentTime(NodeState state) =>
+        state.Identity?.Info.LibraryLevel >= ClusterMetadata.ApplyContextLevel ? state.Now : MonotonicTime.Zero;
+}

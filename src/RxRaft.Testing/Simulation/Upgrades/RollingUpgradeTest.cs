@@ -1,0 +1,95 @@
+using System.Collections.Generic;
+using System.Reactive.Concurrency;
+using System.Threading.Tasks;
+
+namespace RxRaft.Testing;
+
+/// <summary>Tests whether a new version of a state machine can replace the old one in a running cluster.</summary>
+public static class RollingUpgradeTest
+{
+    private const int CommandsPerStep = 12;
+
+    /// <summary>
+    /// Runs both versions in a simulated cluster of three nodes, with commands at every node and frequent snapshots. Node by node, it
+    /// deploys the new version with the feature level held back, rolls it back, deploys it again, and restarts it at the new level.
+    /// </summary>
+    /// <param name="oldVersion">The released state machine, and commands for it.</param>
+    /// <param name="newVersion">The new one, whose types may differ. Its commands should include old and new kinds.</param>
+    /// <param name="seed">The seed of the cluster and of the commands. Try several.</param>
+    /// <exception cref="PropertyViolationException">
+    /// The versions reached different states or results, or one could not read what the other wrote. Names the command and the member.
+    /// </exception>
+    /// <exception cref="LivenessException">The cluster did not answer, or did not reach the new feature level.</exception>
+    /// <remarks>Runs in virtual time on the calling thread.</remarks>
+    public static void Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
+        WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
+        ulong seed = 1)
+    {
+        ArgumentNullException.ThrowIfNull(oldVersion);
+        ArgumentNullException.ThrowIfNull(newVersion);
+        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion);
+        var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion);
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
+        {
+            Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 } },
+        };
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
+
+        SendCommands();
+        Deploy(isNew: true, limit: oldProgram.MaxFeatureLevel);
+        Deploy(isNew: false, limit: null);
+        Deploy(isNew: true, limit: null);
+        WaitUntil(() => cluster.GetState(cluster.Nodes[0]).CommittedMetadata.FeatureLevel == newProgram.MaxFeatureLevel, "new level");
+        Deploy(isNew: true, limit: null);
+
+        void Deploy(bool isNew, int? limit)
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                cluster.Crash(node);
+                SendCommands();         // so that the node needs entries or a snapshot from the others
+                upgraded[node] = isNew;
+                if (isNew) cluster.SetStateMachine(node, newProgram);
+                else cluster.SetStateMachine(node, oldProgram);
+                cluster.SetFeatureLevelLimit(node, limit);
+                cluster.Restart(node);
+                SendCommands();
+            }
+        }
+
+        void SendCommands()
+        {
+            for (var i = 0; i < CommandsPerStep; i++)
+            {
+                var node = cluster.RunningNodes[i % cluster.RunningNodes.Count];
+                var request = upgraded.GetValueOrDefault(node)
+                    ? newProgram.Propose(cluster, node, random, ++commandCount)
+                    : oldProgram.Propose(cluster, node, random, ++commandCount);
+                WaitUntil(() => request.IsCompleted, $"answer from {node}");
+                ThrowIfUnexpected(request);
+            }
+
+            if (newProgram.FindDifference(oldProgram) is { } difference) throw CreateViolation(cluster, difference);
+        }
+
+        void WaitUntil(Func<bool> condition, string expectation)
+        {
+            var isMet = cluster.RunUntil(_ => condition(), TimeSpan.FromSeconds(10));
+            if (cluster.RunningNodes.Bind(node => cluster.GetState(node).Alarms) is { IsEmpty: false } alarms)
+                throw CreateViolation(cluster, alarms.Head.Message);
+            if (!isMet) throw new LivenessException($"no {expectation} within 10 s, seed {seed}");
+        }
+    }
+
+    /// <summary>A command may fail, or be rejected until its level is active.</summary>
+    private static void ThrowIfUnexpected(Task request)
+    {
+        if (request.Exception?.InnerException is not (CommandFailedException or RaftRequestException { Outcome: RequestOutcome.Rejected }))
+            request.GetAwaiter().GetResult();
+    }
+
+    private static PropertyViolationException CreateViolation(SimulatedCluster cluster, string detail) => new(
+        "Version Compatibility", $"{detail}. Every change needs a higher MaxFeatureLevel, and checks in GetFeatureLevel and Apply",
+        cluster.Now, cluster.Seed);
+}

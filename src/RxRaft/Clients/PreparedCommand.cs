@@ -1,0 +1,32 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace RxRaft;
+
+/// <summary>A command that is ready to be proposed. It is serialized once, so that every attempt has the same bytes.</summary>
+/// <param name="Bytes">The serialized command.</param>
+/// <param name="FeatureLevel">The level that must be active before the command may enter the log.</param>
+/// <param name="Key">Null if the caller gave none.</param>
+internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel, IdempotencyKey? Key)
+{
+    /// <remarks>Also deserializes the command, so that the caller gets the exception. In the log, it would stop every node.</remarks>
+    public static PreparedCommand Create<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key)
+    {
+        var bytes = SerializationBuffer.Serialize(stateMachine.CommandSerializer, command);
+        stateMachine.CommandSerializer.Deserialize(bytes);
+        return new(bytes, Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command)), key);
+    }
+
+    public static IdempotencyKey CreateKey(string text, ProtocolSettings settings) => new(
+        BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))),
+        settings.IdempotencyKeyLifetime, settings.Limits.MaxIdempotencyKeys);
+
+    /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
+    public string? FindMissingLevel(NodeState state) =>
+        FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.FeatureLevel ? FeatureLevels.DescribeInactive(state, FeatureLevel)
+        : Key is not null && state.CommittedMetadata.LibraryLevel < ClusterMetadata.ApplyContextLevel
+            ? "idempotency keys need library level 3: update RxRaft at all members, and remove any FeatureLevelLimit"
+        : null;
+}

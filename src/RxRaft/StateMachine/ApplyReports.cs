@@ -1,0 +1,23 @@
+namespace RxRaft;
+
+/// <summary>Creates the inputs that tell a node about failures of its state machine.</summary>
+internal static class ApplyReports
+{
+    public static Input.CommandFailed ForFailedCommand<TCommand>(ISerializer<TCommand> serializer, LogEntry entry, Exception failure) =>
+        new(entry.Index, Describe(failure) + DescribeCommand(serializer, entry));
+
+    public static Input.ApplyStopped ForEntry<TCommand>(ISerializer<TCommand> serializer, LogEntry entry, Exception failure) => new(
+        entry.Index.Previous,
+        $"it cannot apply the entry at {entry.Index}. {GetAdvice(failure)}. {Describe(failure)}{DescribeCommand(serializer, entry)}");
+
+    public static Input.ApplyStopped ForSnapshot(Snapshot snapshot, LogIndex lastApplied, Exception failure) =>
+        new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
+
+    private static string GetAdvice(Exception failure) =>
+        LocalFailures.IsLocal(failure) ? "Remove the cause and restart it" : "Start a version that can";
+
+    private static string Describe(Exception failure) => $"{failure.GetType().Name}: {CommandText.ToOneLine(failure.Message)}";
+
+    private static string DescribeCommand<TCommand>(ISerializer<TCommand> serializer, LogEntry entry) =>
+        entry.Payload is Payload.Command command ? $" (command: {CommandText.Format(serializer, command.Bytes)})" : "";
+}

@@ -1,0 +1,48 @@
+using System.Linq;
+using System.Reactive.Linq;
+using static RxRaft.Tests.Deployments;
+
+namespace RxRaft.Tests;
+
+/// <summary>An exception in <c>Apply</c> is the result of its command.</summary>
+public sealed class FailedCommandTests
+{
+    [Fact]
+    public void Client_gets_the_exception_and_every_node_keeps_its_state_also_on_replay()
+    {
+        using var cluster = Accounts.Start(new OldAccount());
+        cluster.Await(cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(5)));
+
+        var failure = Assert.Throws<CommandFailedException>(() => cluster.Await(cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(0))));
+        cluster.Deploy(new OldAccount(), S1, S2);
+
+        Assert.Equal("nothing to deposit", Assert.IsType<ArgumentException>(failure.InnerException).Message);
+        Assert.All(cluster.Nodes, node => Assert.Equal(5, cluster.Await(cluster.Old(node).ReadAsync(state => state.Balance))));
+    }
+
+    [Fact]
+    public void Every_node_reports_the_command_as_text()
+    {
+        using var cluster = Accounts.Start(new OldAccount());
+        var problems = Seq<string>();
+        cluster.Events.OfType<SimulationEvent.Stepped>().SelectMany(step => step.Transition.Reasons).OfType<Reason.CommandFailed>()
+            .Subscribe(reason => problems = problems.Add(reason.Problem));
+
+        _ = cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(0));
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        const string expected = """ArgumentException: nothing to deposit (command: {"$type":"deposit","Amount":0})""";
+        Assert.Equal([expected, expected, expected], problems.ToArray());
+    }
+
+    [Fact]
+    public void Wrapped_lack_of_memory_is_not_a_result() => Assert.True(LocalFailures.IsLocal(
+        new AggregateException(new FormatException(), new InvalidOperationException("sorting failed", new InsufficientMemoryException()))));
+
+    [Fact]
+    public void Missing_assembly_is_not_a_result_but_a_missing_file_of_the_application_is()
+    {
+        Assert.True(LocalFailures.IsLocal(Record.Exception(() => System.Reflection.Assembly.Load("Not.Installed"))));
+        Assert.False(LocalFailures.IsLocal(new System.IO.FileNotFoundException("no such file in the state")));
+    }
+}

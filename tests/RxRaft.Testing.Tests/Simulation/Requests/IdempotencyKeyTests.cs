@@ -1,0 +1,80 @@
+using System.Threading.Tasks;
+using static RxRaft.Tests.Deployments;
+
+namespace RxRaft.Tests;
+
+/// <summary>A request that its client repeats at other nodes is applied once.</summary>
+public sealed class IdempotencyKeyTests
+{
+    [Fact]
+    public void Result_and_failure_of_a_key_survive_snapshots_and_restarts()
+    {
+        using var cluster = Accounts.Start(new OldAccount(), Accounts.FrequentSnapshots);
+        cluster.Await(Deposit(cluster, S1, "first"));
+        Assert.Throws<CommandFailedException>(() => cluster.Await(Deposit(cluster, S1, "bad", amount: 0)));
+        for (var i = 0; i < 5; i++) cluster.Await(Deposit(cluster, S1, $"{i}"));
+
+        cluster.Deploy(new OldAccount(), S1, S2, S3);
+
+        Assert.Equal(1, cluster.Await(Deposit(cluster, S2, "first")));
+        var failure = Assert.Throws<CommandFailedException>(() => cluster.Await(Deposit(cluster, S3, "bad")));
+        Assert.Equal(("System.ArgumentException", "nothing to deposit"), (failure.ExceptionType, failure.Message));
+    }
+
+    [Theory]
+    [InlineData(9, 1)]
+    [InlineData(11, 2)]
+    public void Key_is_remembered_for_its_lifetime(int seconds, long balance)
+    {
+        using var cluster = Accounts.Start(new OldAccount(), ShortLived);
+        cluster.Await(Deposit(cluster, S1, "key"));
+
+        cluster.RunFor(TimeSpan.FromSeconds(seconds));
+
+        Assert.Equal(balance, cluster.Await(Deposit(cluster, S2, "key")));
+    }
+
+    [Fact]
+    public void Full_table_rejects_new_keys_instead_of_dropping_old_ones()
+    {
+        using var cluster = Accounts.Start(new OldAccount(), ShortLived with { Limits = new() { MaxIdempotencyKeys = 1 } });
+        cluster.Await(Deposit(cluster, S1, "old"));
+
+        Assert.Matches("MaxIdempotencyKeys is 1", cluster.AwaitRejection(Deposit(cluster, S1, "new")));
+        Assert.Equal(1, cluster.Await(Deposit(cluster, S2, "old")));
+        cluster.Deploy(new OldAccount(), S3);
+        cluster.RunFor(TimeSpan.FromSeconds(11));
+        Assert.Equal(2, cluster.Await(Deposit(cluster, S3, "new")));
+    }
+
+    [Fact]
+    public void Key_is_rejected_while_older_nodes_could_not_read_it()
+    {
+        using var cluster = Accounts.Start(new OldAccount(), origin: ClusterOrigin.LibraryLevel1);
+
+        Assert.Matches("need library level 3", cluster.AwaitRejection(Deposit(cluster, S1, "key")));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Requests_sent_to_all_nodes_are_applied_once_while_nodes_crash(ulong seed)
+    {
+        using var cluster = Accounts.Start(new OldAccount(), Accounts.FrequentSnapshots, seed: seed);
+        var random = new SeededRandom(seed);
+        for (var i = 1; i <= 30; i++)
+        {
+            foreach (var node in cluster.Nodes) _ = Deposit(cluster, node, $"{i}");
+            cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(10)));
+            cluster.Redeploy(cluster.Nodes[random.NextInt(3)], () => { });
+
+            Assert.Equal(i, cluster.Await(Deposit(cluster, cluster.Nodes[random.NextInt(3)], $"{i}")));
+        }
+    }
+
+    private static ProtocolSettings ShortLived => Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
+
+    private static Task<long> Deposit(SimulatedCluster cluster, NodeId node, string key, long amount = 1) =>
+        cluster.Old(node).ProposeAsync(new OldAccount.Deposit(amount), key);
+}
