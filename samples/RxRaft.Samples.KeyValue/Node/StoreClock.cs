@@ -25,7 +25,7 @@ internal sealed class StoreClock(StoreNode node) : ILeaderService
     {
         using var timer = new PeriodicTimer(CheckInterval);
         while (await timer.WaitForNextTickAsync(leadershipLost).ConfigureAwait(false))
-            if (NeedsUpdate(node.LatestStore, GetTime()))
+            if (NeedsUpdate(node.LatestStore, node.EstimateStoreTime()))
                 await node.Raft.TryProposeAsync(new ChangeBatch(GetTime(), Seq<Change>()), leadershipLost)
                     .ConfigureAwait(false);
     }

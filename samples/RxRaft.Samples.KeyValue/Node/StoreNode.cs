@@ -8,9 +8,9 @@ internal sealed class StoreNode : IDisposable
 {
     private readonly IDisposable subscription;
     private RaftNode<Store, ChangeBatch, Seq<ChangeResult>>? raft;
-    private AppliedStore latest = new(LogIndex.Zero, Store.Empty);
+    private AppliedStore latest = new(Store.Empty, Environment.TickCount64);
 
-    private sealed record AppliedStore(LogIndex Index, Store Store);
+    private sealed record AppliedStore(Store Store, long AppliedAt);
 
     /// <param name="started">Emits the node when it has started.</param>
     public StoreNode(StoreOptions options, IObservable<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>> started)
@@ -18,7 +18,7 @@ internal sealed class StoreNode : IDisposable
         Options      = options;
         WriteBatcher = new WriteBatcher(this.ProposeAsync, options.RequestTimeout);
         subscription = started.Do(node => raft = node).SelectMany(node => node.AppliedStates)
-            .Subscribe(applied => Volatile.Write(ref latest, new(applied.Index, applied.State)), _ => { });
+            .Subscribe(applied => Volatile.Write(ref latest, new(applied.State, Environment.TickCount64)), _ => { });
     }
 
     public StoreOptions Options { get; }
@@ -32,6 +32,13 @@ internal sealed class StoreNode : IDisposable
 
     /// <summary>The latest store that this node has applied. Other nodes may have a newer one.</summary>
     public Store LatestStore => Volatile.Read(ref latest).Store;
+
+    /// <summary>Returns about what the store's clock would show after a write now.</summary>
+    public long EstimateStoreTime()
+    {
+        var (store, appliedAt) = Volatile.Read(ref latest);
+        return store.Now + (Environment.TickCount64 - appliedAt);
+    }
 
     public void Dispose() => subscription.Dispose();
 }

@@ -14,5 +14,8 @@ internal abstract record Lifetime
     public sealed record For(long Milliseconds) : Lifetime;
 
     /// <param name="Time">In milliseconds since 1970.</param>
-    public sealed record Until(long Time) : Lifetime;
+    public sealed record Until(long Time) : Lifetime
+    {
+        public For From(long now) => new(Time > now ? Time - now : 0);
+    }
 }

@@ -19,6 +19,9 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     public Store InitialState => Store.Empty;
 
+    /// <summary>Since level 2, keys expire by the cluster's elapsed time. Level 1 remains for the logs of older versions.</summary>
+    public int MaxFeatureLevel => 2;
+
     public ISerializer<Store> StateSerializer { get; } = new StoreSerializer();
 
     public ISerializer<ChangeBatch> CommandSerializer { get; } = new ChangeBatchSerializer();
@@ -30,9 +33,14 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch, ApplyContext context)
     {
-        var newStore = store.AdvanceClock(batch.Time, MaxRemovalsPerBatch);
+        var newStore = context.FeatureLevel == 1 ? store.AdvanceClock(batch.Time, MaxRemovalsPerBatch) : AdvanceClock(store, context);
         var results  = new ChangeResult[batch.Changes.Count];
-        for (var i = 0; i < results.Length; i++) (newStore, results[i]) = Apply(newStore, batch.Changes[i]);
+        for (var i = 0; i < results.Length; i++)
+        {
+            var change = context.FeatureLevel == 1 ? batch.Changes[i] : WithDuration(batch.Changes[i], batch.Time);
+            (newStore, results[i]) = Apply(newStore, change);
+        }
+
         return (newStore, toSeq(results));
     }
 
@@ -43,6 +51,20 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
             || text.Span is [(byte)'-', >= (byte)'1' and <= (byte)'9', ..])
             ? number
             : None;
+
+    /// <summary>Continues the store's clock from where level 1 has left it, so that existing deadlines stay valid.</summary>
+    private static Store AdvanceClock(Store store, ApplyContext context)
+    {
+        var elapsed = context.ElapsedTime.Ticks / TimeSpan.TicksPerMillisecond;
+        var offset  = store.ClockOffset.IfNone(store.Now - elapsed);
+        return (store.ClockOffset.IsSome ? store : store with { ClockOffset = offset }).AdvanceClock(offset + elapsed, MaxRemovalsPerBatch);
+    }
+
+    /// <summary>Converts a date to a duration, by the clock of the node that received it. A wrong clock affects only this key.</summary>
+    private static Change WithDuration(Change change, long receivedAt) =>
+        change is Change.Set { Lifetime: Lifetime.Until end } set ? set with { Lifetime = end.From(receivedAt) }
+        : change is Change.SetLifetime { Lifetime: Lifetime.Until newEnd } update ? update with { Lifetime = newEnd.From(receivedAt) }
+        : change;
 
     private static (Store, ChangeResult) Apply(Store store, Change change) => change switch
     {
@@ -133,7 +155,9 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
     {
         Lifetime.Forever => None,
         Lifetime.Unchanged => oldDeadline,
-        Lifetime.For(var milliseconds) => milliseconds > long.MaxValue - store.Now ? long.MaxValue : store.Now + milliseconds,
+        Lifetime.For(var milliseconds) => milliseconds >= long.MaxValue - store.Now
+            ? long.MaxValue
+            : store.Now + milliseconds + (milliseconds > 0 ? store.RoundingMargin : 0),
         Lifetime.Until(var time) => time,
         _ => throw Unreachable.Case(lifetime),
     };
