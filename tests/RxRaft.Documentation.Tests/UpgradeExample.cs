@@ -1,0 +1,57 @@
+using RxRaft;
+using RxRaft.Testing;
+
+namespace Examples;
+
+// example
+public sealed record Acquire(string Owner, TimeSpan Duration);
+
+public sealed record Holder(string Owner, TimeSpan Until);
+
+public sealed class LockService : JsonStateMachine<Holder, Acquire, bool>
+{
+    public override Holder InitialState => new("", TimeSpan.Zero);
+
+    public override (Holder State, bool Result) Apply(Holder holder, Acquire acquire, ApplyContext context) =>
+        context.ElapsedTime >= holder.Until
+            ? (new(acquire.Owner, context.ElapsedTime + acquire.Duration), true)
+            : (holder, false);
+}
+// end
+
+// example
+public sealed record AcquireV2(string Owner, TimeSpan Duration, bool? Force = null);
+
+public sealed class LockServiceV2 : JsonStateMachine<Holder, AcquireV2, bool>
+{
+    public override Holder InitialState => new("", TimeSpan.Zero);
+
+    public override int MaxFeatureLevel => 2;
+
+    public override int GetFeatureLevel(AcquireV2 acquire) => acquire.Force is null ? 1 : 2;
+
+    public override (Holder State, bool Result) Apply(Holder holder, AcquireV2 acquire, ApplyContext context)
+    {
+        var renews = context.FeatureLevel >= 2 && acquire.Owner == holder.Owner;      // old commands keep the old rule
+        return context.ElapsedTime >= holder.Until || renews || acquire.Force == true
+            ? (new(acquire.Owner, context.ElapsedTime + acquire.Duration), true)
+            : (holder, false);
+    }
+}
+// end
+
+public sealed class UpgradeExample
+{
+    [Fact]
+    public void New_version_can_replace_the_old_one()
+    {
+        // example
+        var second = TimeSpan.FromSeconds(1);
+        RollingUpgradeTest.Run(
+            new WorkloadDefinition<Holder, Acquire, bool>(
+                new LockService(), (random, _, _) => new($"client {random.NextInt(3)}", second)),
+            new WorkloadDefinition<Holder, AcquireV2, bool>(
+                new LockServiceV2(), (random, _, _) => new($"client {random.NextInt(3)}", second, random.NextBool(0.2) ? true : null)));
+        // end
+    }
+}
