@@ -60,6 +60,14 @@ public abstract record Input
     /// <param name="Target">The voter that should become leader.</param>
     public sealed record TransferLeadership(RequestId Request, NodeId Target) : Input;
 
+    /// <summary>The status of the state machine has changed.</summary>
+    public sealed record StateMachineMeasured(StateMachineStatus Status) : Input;
+
+    /// <summary>An observer of the node has thrown an exception. This changes no state; it only becomes a reason, for the log.</summary>
+    /// <param name="Observable">The name of the node's property, such as <c>AppliedStates</c>.</param>
+    /// <param name="Exception">The exception as text, with its stack trace.</param>
+    public sealed record ObserverFailed(string Observable, string Exception) : Input;
+
     /// <summary>The storage reports how much space it has left.</summary>
     public sealed record DiskSpaceChanged(DiskSpace Space) : Input;
 

@@ -96,6 +96,8 @@ public static class Raft
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
+        Input.StateMachineMeasured(var status) => StateMachineStalls.OnMeasured(state, status),
+        Input.ObserverFailed(var observable, var exception) => state.WithReason(new Reason.ObserverFailed(observable, exception)),
         Input.DiskSpaceChanged(var space) => SpaceShortage.OnDiskSpaceChanged(state, space),
         Input.SnapshotChunkEnded result => SnapshotInstallation.OnChunkEnded(state, result),
         Input.Applied(var index) => Compaction.OnApplied(state, index),

@@ -15,12 +15,17 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine, SnapshotPolicy snapshots) : base(runtime)
     {
         client = new(runtime, stateMachine);
-        states = new((LogIndex.Zero, stateMachine.InitialState));
-        runtime.Start(new StateMachineWorker<TState, TCommand, TResult>(
+        var progress = new StateMachineProgress();
+        states = new((LogIndex.Zero, stateMachine.InitialState), state => progress.OnStarted(StateMachineActivity.Publishing, state.Index));
+        var monitor = new StateMachineMonitor(
+            progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
+        var worker = new StateMachineWorker<TState, TCommand, TResult>(
             stateMachine, runtime.Storage, runtime.Requests, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots)
         {
             MaxVerifiedBytes = snapshots.MaxVerifiedBytes,
-        });
+            Progress = progress,
+        };
+        runtime.Start(worker, monitor);
     }
 
     /// <summary>The state machine's latest state and every later one, in order, each with the index of the entry applied last.</summary>
@@ -28,14 +33,18 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <para>
     /// Until an entry is applied, the value is the initial state, at index 0. Entries that are not commands repeat the state with their own
     /// index. A restored snapshot replaces the states that it covers. Completes when the node stops or halts; fails with the reason if the
-    /// state machine or an observer of these states caused the halt.
+    /// state machine caused the halt.
     /// </para>
     /// <para>
     /// Observers run one at a time on the thread that applies commands, before the client of the command gets its result. A slow observer
-    /// delays all clients; one that throws halts the node.
+    /// delays all clients of this node, and counts as a slow state machine: see <see cref="AlarmKind.StateMachineStalled"/>. One that
+    /// throws is unsubscribed, and reported as <see cref="Reason.ObserverFailed"/>.
     /// </para>
     /// </remarks>
-    public IObservable<(LogIndex Index, TState State)> AppliedStates => states.WithExceptionSafeCompletion();
+    public IObservable<(LogIndex Index, TState State)> AppliedStates => UnguardedAppliedStates.Guard(Runtime);
+
+    /// <summary>The same states for checks of the simulator: an observer that throws halts the node.</summary>
+    internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();
 
     /// <summary>Proposes a command and returns its result. Retries if necessary, and never applies the command twice.</summary>
     /// <param name="command">The command for the state machine.</param>

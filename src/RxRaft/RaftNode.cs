@@ -7,8 +7,9 @@ namespace RxRaft;
 /// <summary>A running node of a Raft cluster: publishes its state as observables, and runs work while it is the leader.</summary>
 /// <remarks>
 /// Observers run inside the node's step, one at a time, before the effects of that step start. They run on the thread that delivered the
-/// input: a thread of a connection, the storage, a timer or a caller. So an observer must be quick and must not wait for the node; if it
-/// throws, the node halts. A new subscriber gets the latest value at once.
+/// input: a thread of a connection, the storage, a timer or a caller. So an observer must be quick and must not wait for the node. One that
+/// throws is unsubscribed, and reported as <see cref="Reason.ObserverFailed"/>, which a host logs; the node and its other observers
+/// continue. A new subscriber gets the latest value at once.
 /// </remarks>
 public class RaftNode : IAsyncDisposable
 {
@@ -80,33 +81,36 @@ public class RaftNode : IAsyncDisposable
     /// <summary>
     /// The latest step and every later one. Completes when the node is disposed; fails with the reason when the node halts.
     /// </summary>
-    public IObservable<Transition> Transitions => Runtime.Transitions;
+    public IObservable<Transition> Transitions => Runtime.Transitions.Guard(Runtime);
+
+    /// <summary>The same steps for checks of the simulator: an observer that throws halts the node.</summary>
+    internal IObservable<Transition> UnguardedTransitions => Runtime.Transitions;
 
     /// <summary>
     /// The leader and term according to this node: the current value and every change. Completes when the node stops or halts.
     /// </summary>
     public IObservable<Leadership> Leadership => Runtime.States
-        .Select(state => new Leadership(state.LeaderId, state.CurrentTerm)).DistinctUntilChanged();
+        .Select(state => new Leadership(state.LeaderId, state.CurrentTerm)).DistinctUntilChanged().Guard(Runtime);
 
     /// <summary>
     /// The node's role (follower, pre-candidate, candidate or leader): the current value and every change to another role. Completes when
     /// the node stops or halts. Changes within a role are in <see cref="Transitions"/>.
     /// </summary>
     public IObservable<Role> Role =>
-        Runtime.States.Select(state => state.Role).DistinctUntilChanged(role => role.GetType());
+        Runtime.States.Select(state => state.Role).DistinctUntilChanged(role => role.GetType()).Guard(Runtime);
 
     /// <summary>
     /// The cluster configuration that this node uses: the current value and every change. A new configuration is used before it is
     /// committed, and given up if it is never committed (§4.1). Completes when the node stops or halts.
     /// </summary>
     public IObservable<ClusterConfiguration> Membership =>
-        Runtime.States.Select(state => state.Configuration).DistinctUntilChanged();
+        Runtime.States.Select(state => state.Configuration).DistinctUntilChanged().Guard(Runtime);
 
     /// <summary>
     /// The problems that need an operator, oldest first: the current value and every change. Empty if there are none. Completes when the
     /// node stops or halts.
     /// </summary>
-    public IObservable<Seq<Alarm>> Alarms => Runtime.States.Select(state => state.Alarms).DistinctUntilChanged();
+    public IObservable<Seq<Alarm>> Alarms => Runtime.States.Select(state => state.Alarms).DistinctUntilChanged().Guard(Runtime);
 
     /// <summary>Completes when the node has stopped; fails with the reason when the node has halted.</summary>
     public Task Completion => Runtime.Completion;

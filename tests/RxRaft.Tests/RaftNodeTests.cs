@@ -141,18 +141,6 @@ public sealed class RaftNodeTests
     }
 
     [Fact]
-    public void Observer_that_throws_halts_the_node_and_not_the_process()
-    {
-        var harness = new NodeHarness(Configuration);
-        using var subscription = harness.Node.Leadership.Skip(1).Subscribe(_ => throw new InvalidOperationException("observer"));
-
-        harness.ReceiveHeartbeat(2);
-        harness.AdvanceBy(1);
-
-        Assert.Equal("observer", harness.Node.Completion.Exception?.InnerException?.Message);
-    }
-
-    [Fact]
     public async Task Disposal_completes_all_observables_and_can_be_repeated()
     {
         var harness = new NodeHarness(Configuration);

@@ -105,6 +105,9 @@ public abstract record RaftMessage
     {
         /// <summary>Whether the follower's free disk space is below its reserve.</summary>
         public bool IsShortOfSpace { get; init; }
+
+        /// <summary>The progress of the follower's state machine.</summary>
+        public ApplyProgress Applied { get; init; }
     }
 
     /// <summary>

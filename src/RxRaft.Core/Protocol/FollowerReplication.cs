@@ -75,6 +75,7 @@ internal static class FollowerReplication
         {
             Sender = state.Identity?.Info,
             IsShortOfSpace = state.Space.IsShort,
+            Applied = StateMachineStalls.CreateReport(state),
         });
 
     /// <summary>Whether the node has received nothing from any leader so far.</summary>

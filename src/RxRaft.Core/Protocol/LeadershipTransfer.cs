@@ -24,7 +24,7 @@ internal static class LeadershipTransfer
     /// </summary>
     private const ulong RoundsAhead = 1_000;
 
-    /// <summary>Starts a transfer at the request of an operator.</summary>
+    /// <summary>Starts a transfer at the request of an operator, or of <see cref="StateMachineStalls"/>.</summary>
     public static Transition OnTransferLeadership(NodeState state, RequestId request, NodeId target)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));

@@ -27,8 +27,8 @@ internal static class ProgressTracker
     /// <summary>Updates the progress with the result of an AppendEntries request.</summary>
     public static FollowerProgress ApplyReply(NodeState state, FollowerProgress follower, AppendEntriesReply reply)
     {
-        var answered = follower with { LastAnsweredRound = reply.Round };
-        return reply.Result switch
+        var answered = follower with { LastAnsweredRound = reply.Round, Applied = reply.Applied };
+        var updated = reply.Result switch
         {
             AppendResult.Success(var matchIndex) => OnSuccess(state, answered, matchIndex),
             // Probe without entries at the match index until the follower accepts entries again.
@@ -42,6 +42,7 @@ internal static class ProgressTracker
             AppendResult.StaleTerm => answered,         // answers a request of an earlier term: no information
             _ => throw Unreachable.Case(reply.Result),
         };
+        return updated.Applied == reply.Applied ? updated : updated with { Applied = reply.Applied };
     }
 
     /// <summary>Returns the index of the next entry to send to the follower.</summary>

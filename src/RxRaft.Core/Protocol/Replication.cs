@@ -85,9 +85,10 @@ internal static class Replication
         var progress = ProgressTracker.ApplyReply(state, follower, reply);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
 
-        return LeaderLifecycle.ConfirmLeadership(state, SpaceShortage.RecordReply(updatedLeader, from, reply))
+        var transition = LeaderLifecycle.ConfirmLeadership(state, SpaceShortage.RecordReply(updatedLeader, from, reply))
             .Then(OnProgressChanged, from, follower, reply.Result is AppendResult.Conflict)
             .Then(SendPendingEntries);
+        return StateMachineStalls.HasProblem(state) ? transition.Then(StateMachineStalls.TransferIfAhead, from, reply) : transition;
 
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(from, reply, cause));
     }

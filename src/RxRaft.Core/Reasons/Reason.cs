@@ -197,6 +197,18 @@ public abstract record Reason
     /// <summary>The leader appended a configuration. It is in force from now on (§4.1).</summary>
     public sealed record ConfigurationAppended(ClusterConfiguration Configuration, LogIndex Index) : Reason;
 
+    /// <summary>The leader starts a transfer, because its state machine hangs, has stopped, or is far slower than the target's.</summary>
+    /// <param name="Leader">This node.</param>
+    /// <param name="LastApplied">Inclusive: the last index that it has applied.</param>
+    /// <param name="Target">The voter that is to become leader.</param>
+    /// <param name="TargetApplied">Inclusive: the last index that the target has applied.</param>
+    /// <param name="Problem">What is wrong with the state machine, in English: <c>is far slower</c>, for example.</param>
+    public sealed record StateMachineBehind(NodeId Leader, LogIndex LastApplied, NodeId Target, LogIndex TargetApplied, string Problem)
+        : Reason;
+
+    /// <summary>An observer of the node threw an exception, and was unsubscribed. See <see cref="Input.ObserverFailed"/>.</summary>
+    public sealed record ObserverFailed(string Observable, string Exception) : Reason;
+
     /// <summary>A leadership transfer started: the leader waits until the target has caught up (§3.10).</summary>
     public sealed record TransferStarted(NodeId Leader, NodeId Target) : Reason;
 

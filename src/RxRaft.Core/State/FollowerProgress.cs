@@ -16,6 +16,9 @@ public abstract record FollowerProgress
     /// </summary>
     public LogIndex MatchIndex { get; init; }
 
+    /// <summary>The progress of the follower's state machine, from its last reply. Unknown again when a snapshot begins or ends.</summary>
+    public ApplyProgress Applied { get; init; }
+
     /// <summary>
     /// The leader searches for the last entry that both logs have. Until it is found, appends carry no entries. The only
     /// exception is the first entry of the leader's term, because most followers can append it at once.

@@ -17,6 +17,9 @@ public sealed record LeaderRequests(
 {
     /// <summary>No requests.</summary>
     public static readonly LeaderRequests Empty = new([], [], None, None, Round.Zero);
+
+    /// <summary>For each target of a transfer that the leader has started by itself, when it may try that target again.</summary>
+    public Map<NodeId, MonotonicTime> TransferRetryTimes { get; init; } = [];
 }
 
 /// <summary>Reads that share a round.</summary>

@@ -93,6 +93,9 @@ public sealed record NodeState(
     /// <summary>The free disk space, and what follows from a shortage.</summary>
     public SpaceState Space { get; init; } = SpaceState.Initial;
 
+    /// <summary>How well the state machine keeps up.</summary>
+    public StateMachineStatus StateMachine { get; init; } = StateMachineStatus.Initial;
+
     /// <summary>The snapshot that replaces the beginning of the log.</summary>
     public Snapshot Snapshot => Log.Snapshot;
 

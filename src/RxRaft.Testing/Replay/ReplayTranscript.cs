@@ -39,6 +39,8 @@ public static class ReplayTranscript
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
+        Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",
+        Input.ObserverFailed(var observable, _) => $"{self}  an observer of {observable} failed",
         Input.DiskSpaceChanged(var space) => $"{self}  disk space: {space}",
         Input.SnapshotChunkEnded result => $"{self}  the leader's snapshot {(result.IsStored ? "is stored" : "does not fit")}",
         Input.Applied(var index) => $"{self}  applied through {index}",

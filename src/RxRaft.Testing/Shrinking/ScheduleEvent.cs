@@ -65,6 +65,9 @@ public abstract record ScheduleEvent
     /// <summary>The state machine reports that a command has failed, or that it has stopped applying.</summary>
     public sealed record ApplyFailure(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);
 
+    /// <summary>The runtime reports the status of the state machine, or the failure of an observer.</summary>
+    public sealed record RuntimeReport(int Number, TimeSpan At, NodeId Node, Input Input) : ScheduleEvent(Number, At, Node);
+
     /// <summary>The state machine completes its oldest pending work: it has applied entries or restored a snapshot.</summary>
     public sealed record ApplyCompletion(int Number, TimeSpan At, NodeId Node) : ScheduleEvent(Number, At, Node);
 

@@ -63,6 +63,7 @@ internal sealed class ScheduledNode(
             ScheduleEvent.SpaceReport report => ProcessInput(report.Input),
             ScheduleEvent.ApplyFailure { Input: Input.ApplyStopped stopped } when stopped.LastApplied > state!.CommitIndex => false,
             ScheduleEvent.ApplyFailure failure => ProcessInput(failure.Input),
+            ScheduleEvent.RuntimeReport report => ProcessInput(report.Input),
             ScheduleEvent.WriteCompletion write => CompleteWrite(write.IsNotificationDelayed),
             ScheduleEvent.WriteNotification => delayedNotifications.TryDequeue(out var persisted) && ProcessInput(persisted),
             ScheduleEvent.DigestCompletion completion => ProcessInput(new Input.DigestComputed(completion.Digest)),

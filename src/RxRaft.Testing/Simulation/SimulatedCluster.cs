@@ -156,6 +156,12 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// </summary>
     public void Pause(NodeId node, TimeSpan duration) => nodesById[node].Pause(duration);
 
+    /// <summary>Freezes the state machine of a running node, like a command that hangs. The node still votes and replicates.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="duration">On the node's clock. It replaces an earlier one, so zero ends a freeze. A restart ends it, too.</param>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
+    public void FreezeStateMachine(NodeId node, TimeSpan duration) => nodesById[node].FreezeStateMachine(duration);
+
     /// <summary>Suspends the machine of a running node: a <see cref="Pause"/> in which its timers stand still, too.</summary>
     /// <param name="node">The node.</param>
     /// <param name="duration">The duration, in simulated time.</param>

@@ -50,6 +50,9 @@ public sealed record SimulatedClusterOptions
     /// </summary>
     public Func<NodeId, Journal?> JournalFor { get; init; } = _ => null;
 
+    /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
+    internal Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; init; } = options => options;
+
     /// <summary>Starts a node. By default without a state machine.</summary>
     internal Func<RaftNodeOptions, RaftNode> StartNode { get; init; } = RaftNode.Run;
 

@@ -15,6 +15,7 @@ internal sealed class SimulatedNode
     private readonly Func<NodeId, Effect, Option<CrashMoment>> onEffectStarting;
     private readonly PausingScheduler processScheduler;
     private readonly DriftingScheduler clockScheduler;
+    private readonly PausingScheduler stateMachineScheduler;
     private IStopwatch stopwatch;
     private NodeRun currentRun = new();
 
@@ -40,6 +41,7 @@ internal sealed class SimulatedNode
         processScheduler = new PausingScheduler(scheduler);
         ClockRate = random.NextBetween(1 - maxDeviation, 1 + maxDeviation);
         clockScheduler = new DriftingScheduler(processScheduler, ClockRate);
+        stateMachineScheduler = new PausingScheduler(clockScheduler);
         stopwatch = clockScheduler.StartStopwatch();
         Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
         Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);
@@ -89,8 +91,9 @@ internal sealed class SimulatedNode
         var settings = Deployment.Settings with { Seed = random.NextUInt64() };
         stopwatch = clockScheduler.StartStopwatch();
         State = CreateState(settings);
+        stateMachineScheduler.DiscardDeferredActions();
         var run = currentRun = new NodeRun();
-        Node = Deployment.StartNode(
+        Node = Deployment.StartNode(options.CustomizeNode(
             new()
             {
                 Id                   = id,
@@ -100,12 +103,12 @@ internal sealed class SimulatedNode
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
-                Threads              = _ => RaftNodeThreads.ForSingleScheduler(clockScheduler),
+                Threads              = _ => RaftNodeThreads.ForSingleScheduler(clockScheduler) with { StateMachine = stateMachineScheduler },
                 Step                 = options.Step,
                 Journal              = options.JournalFor(id),
                 InterceptEffects     = perform => effect => PerformEffect(run, perform, effect),
-            });
-        Node.Transitions.Select((transition, index) => (Step: transition, IsFirst: index == 0))
+            }));
+        Node.UnguardedTransitions.Select((transition, index) => (Step: transition, IsFirst: index == 0))
             .Subscribe(transition => OnTransition(transition.Step, transition.IsFirst), OnHalted);
         if (run.HasEnded && Node is not null) Crash();
     }
@@ -124,6 +127,13 @@ internal sealed class SimulatedNode
 
         processScheduler.Suspend(duration, stopsClock);
         publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
+    }
+
+    public void FreezeStateMachine(TimeSpan duration)
+    {
+        if (Node is null) throw new InvalidOperationException($"{id} is not running");
+
+        stateMachineScheduler.Pause(duration);
     }
 
     public void Crash()
@@ -169,9 +179,17 @@ internal sealed class SimulatedNode
     {
         var before = State;
         State = transition.State;
-        publishEvent(isFirst
-            ? new SimulationEvent.Started(getNow(), id, transition)
-            : new SimulationEvent.Stepped(getNow(), id, before, transition));
+        try
+        {
+            publishEvent(isFirst
+                ? new SimulationEvent.Started(getNow(), id, transition)
+                : new SimulationEvent.Stepped(getNow(), id, before, transition));
+        }
+        catch (Exception failure) when (!isFirst)
+        {
+            OnHalted(failure);      // the exception also ends this subscription, so it would not see the halt
+            throw;
+        }
     }
 
     private void OnHalted(Exception cause)

@@ -34,6 +34,8 @@ internal sealed class StepReader
                 ReadSingleRequest(step), TreeCodec.Read<MembershipChange>(step.Value ?? new())),
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
+            Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<StateMachineStatus>(step.Value ?? new())),
+            Kind.ObserverFailed => ReadObserverFailure(step),
             Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),
@@ -83,6 +85,12 @@ internal sealed class StepReader
     {
         var (isStored, isAwaited) = TreeCodec.Read<(bool, bool)>(step.Value ?? new());
         return new(isStored, isAwaited);
+    }
+
+    private static Input.ObserverFailed ReadObserverFailure(Journals.Step step)
+    {
+        var (observable, exception) = TreeCodec.Read<(string, string)>(step.Value ?? new());
+        return new(observable, exception);
     }
 
     private static RequestId ReadSingleRequest(Journals.Step step) =>

@@ -38,6 +38,9 @@ internal sealed class StepWriter
         Input.TransferLeadership(var request, var target) => SetNode(
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
         Input.DigestComputed(var digest) => SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write(digest)),
+        Input.StateMachineMeasured(var status) => SetValue(new() { Kind = Kind.StateMachineMeasured }, TreeCodec.Write(status)),
+        Input.ObserverFailed(var observable, var exception) =>
+            SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),
         Input.SnapshotChunkEnded(var isStored, var isAwaited) =>
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),

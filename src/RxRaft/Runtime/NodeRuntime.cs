@@ -18,6 +18,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> clientRequests = new();         // called from any thread; the input queue serializes them
     private readonly Subject<Proposal> proposals = new();           // likewise
+    private readonly Subject<Input> reports = new();                // likewise
     private readonly CancellationTokenSource stoppedSource = new();
     private long rejectedMessageCount;
     private ClusterIdentity? announcedIdentity;
@@ -160,13 +161,18 @@ internal sealed class NodeRuntime : IDisposable
         throw new ObjectDisposedException($"Node {options.Id} {status}", reason);
     }
 
+    /// <summary>Submits an input that has no answer. Can be called from any thread, also within a step.</summary>
+    public void Report(Input input) => reports.OnNext(input);
+
     /// <summary>Starts the node with this state machine.</summary>
-    public void Start(IStateMachineWorker stateMachine)
+    public void Start(IStateMachineWorker stateMachine, StateMachineMonitor? monitor = null)
     {
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var messages = options.Transport.Received.Select(RejectUnknownSenders);
         var diskSpace = options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
-        var inputSources = new InputSources(Seq(stateMachine.Run(stateMachineWork), diskSpace), messages, clientRequests, proposals);
+        var status = monitor?.Run(Threads.Node) ?? Observable.Never<Input>();
+        var inputSources = new InputSources(
+            Seq(stateMachine.Run(stateMachineWork), diskSpace, status, reports), messages, clientRequests, proposals);
         var inputQueue = Threads.InputQueue;
         var interpreter = new EffectInterpreter(
             options.Transport, options.Storage, stateMachineWork, Requests, inputQueue.RunExclusively);
@@ -247,7 +253,7 @@ internal sealed class NodeRuntime : IDisposable
         }
         catch (Exception failure)
         {
-            StopImmediately(failure);       // an observer threw
+            StopImmediately(failure);       // the transport, or an observer within RxRaft, threw
         }
     }
 }

@@ -11,7 +11,8 @@ namespace RxRaft;
 /// 3 % of the work of a busy cluster. So while there is no observer, only the last value of a batch is published.
 /// </remarks>
 /// <param name="initialValue">The latest value until the first one is published.</param>
-internal sealed class LatestValueSubject<T>(T initialValue) : IObservable<T>
+/// <param name="onPublishing">Called before observers get a new value.</param>
+internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublishing = null) : IObservable<T>
 {
     private readonly Lock gate = new();
     private readonly ReplaySubject<T> subject = CreateSubject(initialValue);
@@ -46,7 +47,11 @@ internal sealed class LatestValueSubject<T>(T initialValue) : IObservable<T>
             }
         }
 
-        foreach (var value in values) subject.OnNext(value);
+        foreach (var value in values)
+        {
+            onPublishing?.Invoke(value);
+            subject.OnNext(value);
+        }
     }
 
     /// <summary>Completes the observers, or fails them with the reason if there is one.</summary>

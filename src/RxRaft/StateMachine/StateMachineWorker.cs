@@ -45,9 +45,18 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
     public long MaxVerifiedBytes { get; init; } = SnapshotPolicy.Default.MaxVerifiedBytes;
 
+    /// <summary>What the state machine is doing. Can be read from any thread.</summary>
+    public StateMachineProgress Progress { get; init; } = new();
+
     public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => work
+        .Do(Progress.OnQueued)
         .ObserveOn(scheduler)
-        .SelectMany(Process)
+        .SelectMany(workItem =>
+        {
+            var results = Process(workItem);
+            Progress.OnCompleted();
+            return results;
+        })
         .Do(_ => { }, states.Complete)
         .Finally(() => states.Complete());
 
@@ -107,6 +116,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
             for (var i = first; i < end; i++)
             {
                 var entry = entries[i];
+                Progress.OnStarted(StateMachineActivity.Applying, entry.Index);
                 outcomes.Add(ApplyEntry(entry));
                 if (stopped is not null) break;
                 if (entry.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
@@ -151,6 +161,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
     private void AnswerRequest(LogEntry entry, Option<RequestOutcome<TResult>> outcome)
     {
+        Progress.OnStarted(StateMachineActivity.Answering, entry.Index);
         switch (entry.Payload)
         {
             case Payload.Command command when outcome.Case is RequestOutcome<TResult> result:

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <param name="Node">The node's clock, and the timer that wakes it at its next deadline.</param>
 /// <param name="Timers">Runs the timers for the end of the lease, and for the pauses between a client's attempts.</param>
 /// <param name="StateMachine">Applies commands.</param>
-/// <param name="LeaderWork">Runs the leader's work.</param>
+/// <param name="LeaderWork">Runs the leader's work, and other code of the application that may never return.</param>
 /// <param name="Snapshots">Writes and verifies snapshots, and computes state digests.</param>
 /// <param name="RunContinuation">Runs the code of a caller that got its answer: at once, or on another thread.</param>
 /// <param name="PauseTaskOptions">Decides where a client continues after a pause: at once on the timer's thread, or on another.</param>

@@ -94,6 +94,11 @@ public class ReasonTextTests
         { new MembershipChangeEnded(ClusterOf(2), Succeeded: false), "Membership change failed: voters S1 S2" },
         { new MembershipChangeRolledBack(Set(S3)), "Membership change rolled back: S3 did not store it" },
         { new ConfigurationAppended(WithLearners(2, S3), Index(8)), "Configuration appended at #8: voters S1 S2, learners S3" },
+        {
+            new StateMachineBehind(S1, new(7), S2, new(9), "is far slower"),
+            "S1 transfers leadership to S2, because its own state machine is far slower: it has applied #7, and S2 #9"
+        },
+        { new ObserverFailed("Role", "failure"), "An observer of Role threw an exception and was unsubscribed: failure" },
         { new TransferStarted(S1, S2), "Leadership transfer from S1 to S2 started" },
         { new TransferTargetNotified(S1, S2), "Leadership transfer from S1 to S2: TimeoutNow sent" },
         { new TransferAborted(S1, S2), "Leadership transfer from S1 to S2 aborted: S2 did not become leader in time" },

@@ -82,22 +82,43 @@ public sealed class AppliedStatesTests
     }
 
     [Fact]
-    public void Observer_that_throws_halts_its_node_but_the_command_is_not_lost()
+    public void Observer_that_throws_is_unsubscribed_and_affects_no_client_or_observer()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
-        var node = cluster.Follower;
-        var states = ObserveStates(node);
+        var (node, calls) = (cluster.Follower, 0);
         using var faulty = node.AppliedStates.Where(applied => applied.State.Count > 0)
-            .Subscribe(_ => throw new InvalidOperationException("observer"));
+            .Subscribe(_ => throw new InvalidOperationException($"call {++calls}"));
+        var states = ObserveStates(node);
 
-        var failure = cluster.GetException<ObjectDisposedException>(node.ProposeAsync("a"));
+        Assert.Equal(1, cluster.GetResult(node.ProposeAsync("a")));
+        Assert.Equal(2, cluster.GetResult(node.ProposeAsync("b")));
 
-        Assert.Equal($"Node {node.Id} has halted: observer", failure.Message);
-        Assert.Equal("observer", node.Completion.Exception?.InnerException?.Message);
-        Assert.Equal(1, cluster.GetResult(cluster.Leader.ReadAsync(state => state.Count)));
-        cluster.Start(node.Id);
-        cluster.RunUntil(() => ThreeNodeCluster.GetAppliedCommands(cluster[node.Id]) is ["a"], "the command is applied after a restart");
-        Assert.Equal("a", Assert.Single(states[^1].State));         // the other observer got the state
+        Assert.Equal(1, calls);
+        Assert.Equal([1, 2], states[^2..].Select(applied => applied.State.Count));
+    }
+
+    [Theory]
+    [InlineData(0, "Alarms AppliedStates Leadership Membership Role Transitions")]
+    [InlineData(1, "AppliedStates Leadership Role Transitions")]
+    public void Exception_of_each_observer_is_reported_once(int acceptedValues, string observables)
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var (node, failures) = (cluster.Follower, new List<Reason.ObserverFailed>());
+        ThrowIn(node.Transitions);
+        ThrowIn(node.Leadership);
+        ThrowIn(node.Role);
+        ThrowIn(node.Membership);
+        ThrowIn(node.Alarms);
+        ThrowIn(node.AppliedStates);
+        using var log = node.Transitions.Subscribe(step => failures.AddRange(step.Reasons.OfType<Reason.ObserverFailed>()));
+
+        cluster.GetResult(cluster.Leader.TransferLeadershipAsync(node.Id));
+        cluster.GetResult(node.ProposeAsync("a"));
+
+        Assert.Equal(observables.Split(' '), failures.Select(failure => failure.Observable).Order());
+        Assert.All(failures, failure => Assert.Contains("InvalidOperationException: faulty", failure.Exception, StringComparison.Ordinal));
+
+        void ThrowIn<T>(IObservable<T> values) => values.Skip(acceptedValues).Subscribe(_ => throw new InvalidOperationException("faulty"));
     }
 
     [Fact]
@@ -105,7 +126,7 @@ public sealed class AppliedStatesTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (node, notified, shouldThrow) = (cluster.Follower, new List<string>(), false);
-        using var faulty = node.Transitions.Subscribe(
+        using var faulty = node.UnguardedTransitions.Subscribe(
             _ =>
             {
                 if (shouldThrow) throw new InvalidOperationException("observer");

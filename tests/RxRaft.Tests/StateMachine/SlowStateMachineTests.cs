@@ -62,9 +62,32 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
             .Timeout(MaxWait).ToTask();
 
         Assert.Equal((term, false), (later.CurrentTerm, result.IsCompleted));
+        foreach (var node in nodes) Assert.Matches(@"the command at #\d+ \(0\)", (await WaitForAlarms(node, count: 1))[0].Message);
         stateMachine.SlowCommand.Release();
         Assert.Equal(1_000, await result.WaitAsync(MaxWait));
     }
+
+    [Fact]
+    public async Task Leader_with_a_blocking_observer_is_replaced_and_recovers()
+    {
+        for (var n = 0; n < 300; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);
+        var leader = nodes.Single(node => node.State.Role is Role.Leader);
+        var follower = nodes.First(node => node != leader);
+        using var faulty = leader.AppliedStates.Where(applied => applied.State > 300).Subscribe(_ => throw new InvalidOperationException());
+        using var blocking = leader.AppliedStates.Where(applied => applied.State > 301).Subscribe(_ => stateMachine.SlowCommand.Run());
+
+        for (var n = 0; n < 2; n++) await follower.ProposeAsync(1).WaitAsync(MaxWait);
+        await follower.Leadership.FirstAsync(current => current.Leader.Exists(id => id != leader.Id)).Timeout(MaxWait).ToTask();
+
+        Assert.Matches("stalled by an observer of AppliedStates", (await WaitForAlarms(leader, count: 1))[0].Message);
+        Assert.Equal(303, await follower.ProposeAsync(1).WaitAsync(MaxWait));
+        stateMachine.SlowCommand.Release();
+        await WaitForAlarms(leader, count: 0);
+        Assert.Equal(304, await leader.ProposeAsync(1).WaitAsync(MaxWait));
+    }
+
+    private static Task<Seq<Alarm>> WaitForAlarms(RaftNode node, int count) =>
+        node.Alarms.FirstAsync(alarms => alarms.Count == count).Timeout(MaxWait).ToTask();
 
     /// <summary>Adds up all commands. The command 0 blocks until the test releases it.</summary>
     private sealed class BlockingStateMachine : JsonStateMachine<int, int, int>

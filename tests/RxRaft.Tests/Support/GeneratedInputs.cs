@@ -37,6 +37,9 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
             (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),
+        Gen.Select(Gen.Enum<StateMachineLoad>(), Gen.Bool, Gen.ULong, (load, isSaturated, index) =>
+            (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
+        Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),
         Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),

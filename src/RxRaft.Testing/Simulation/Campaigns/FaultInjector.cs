@@ -29,6 +29,7 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
     {
         cluster.CrashAt(default);
         if (faultKinds.FullDisks) FreeDisks();
+        if (faultKinds.FrozenStateMachines) cluster.RunningNodes.Iter(node => cluster.FreezeStateMachine(node, TimeSpan.Zero));
         cluster.Network.Faults = NetworkFaults.None;
         cluster.Network.HealAll();
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
@@ -71,6 +72,8 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
             actions += Seq<Action<NodeId>>(SuspendIfRunning, _ => cluster.Leader.IfSome(SuspendIfRunning));
         if (faultKinds.FullDisks)
             actions += Seq<Action<NodeId>>(ChangeDiskSpace, ChangeDiskSpace, _ => cluster.Nodes.Iter(ChangeDiskSpace), _ => FreeDisks());
+        if (faultKinds.FrozenStateMachines)
+            actions += Seq<Action<NodeId>>(FreezeIfRunning, _ => cluster.Leader.IfSome(FreezeIfRunning));
         if (faultKinds.Pauses)
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
         if (faultKinds.StorageLosses)
@@ -90,6 +93,16 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
     {
         var duration = random.NextBetween(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(700));
         if (cluster.IsRunning(node)) cluster.Pause(node, duration);
+    }
+
+    private void FreezeIfRunning(NodeId node)
+    {
+        if (!cluster.IsRunning(node)) return;
+
+        cluster.FreezeStateMachine(node, random.NextBetween(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)));
+
+        // A stall is noticed after 2 s. The next faults then meet the transfer, instead of ending the leadership before it.
+        if (cluster.Leader == node && random.NextBool(0.5)) cluster.RunFor(TimeSpan.FromSeconds(1.9));
     }
 
     private void ChangeDiskSpace(NodeId node) => cluster.SetDiskSpace(node, DiskSpace.Sufficient + random.NextInt(3));

@@ -46,6 +46,9 @@ public sealed record FaultKinds
     /// <summary>Disks run short of space, one or all together. Needs <see cref="StorageFaults.CanFillUp"/>.</summary>
     public bool FullDisks { get; init; }
 
+    /// <summary>State machines, often the leader's, hang for up to 5 s.</summary>
+    public bool FrozenStateMachines { get; init; }
+
     /// <summary>Operators change the membership.</summary>
     public bool MembershipChanges { get; init; }
 
@@ -62,7 +65,7 @@ public sealed record FaultKinds
                 (TimeoutChanges, "timeout changes"), (ScaleUps, "scale-ups"), (DetachedDisks, "detached disks"),
                 (RestoredBackups, "restored backups"), (Upgrades, "upgrades"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
-            (Suspends, "suspends"), (FullDisks, "full disks"),
+            (Suspends, "suspends"), (FullDisks, "full disks"), (FrozenStateMachines, "frozen state machines"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))
             .Filter(kind => kind.IsEnabled).Map(kind => kind.Name).Strict();

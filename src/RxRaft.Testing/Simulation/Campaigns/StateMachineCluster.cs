@@ -111,7 +111,7 @@ public class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     private void ObserveAppliedStates(NodeId node)
     {
         LatestStates = LatestStates.Remove(node);
-        this[node].AppliedStates.Subscribe(applied => OnStateApplied(node, applied.Index, applied.State), _ => { });
+        this[node].UnguardedAppliedStates.Subscribe(applied => OnStateApplied(node, applied.Index, applied.State), _ => { });
     }
 
     /// <summary>Compares a state with the one that other nodes had at the same index.</summary>

@@ -15,6 +15,7 @@ internal sealed class AlarmCheck
 
     // A snapshot can also fail because a disk is full.
     private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind is AlarmKind.StateDiverged or AlarmKind.ApplyStopped
+        || (alarm.Kind == AlarmKind.StateMachineStalled && !plan.Faults.FrozenStateMachines)
         || (alarm.Kind == AlarmKind.SnapshotFailed && plan.SerializerLossProbability == 0
             && alarm.Message.Contains("read back", StringComparison.Ordinal));
 }

@@ -133,7 +133,12 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
     private static FaultKinds AddMachineFaults(FaultKinds faultKinds, ulong seed)
     {
         var random = new SeededRandom(seed ^ 0x51EE9);
-        return faultKinds with { Suspends = random.NextBool(0.25), FullDisks = random.NextBool(0.25) };
+        return faultKinds with
+        {
+            Suspends            = random.NextBool(0.25),
+            FullDisks           = random.NextBool(0.25),
+            FrozenStateMachines = random.NextBool(0.15),
+        };
     }
 
     private static NetworkFaults ChooseNetworkFaults(SeededRandom random)

@@ -51,6 +51,9 @@ internal static class JournalNames
         [(typeof(NodeState), nameof(NodeState.Alarms))] = Seq<Alarm>(),
         [(typeof(PendingMembershipChange), nameof(PendingMembershipChange.CheckRound))] = Round.Zero,
         [(typeof(PendingMembershipChange), nameof(PendingMembershipChange.RollbackCause))] = Option<Set<NodeId>>.None,
+        [(typeof(NodeState), nameof(NodeState.StateMachine))] = StateMachineStatus.Initial,
+        [(typeof(FollowerProgress), nameof(FollowerProgress.Applied))] = default(ApplyProgress),
+        [(typeof(LeaderRequests), nameof(LeaderRequests.TransferRetryTimes))] = Map<NodeId, MonotonicTime>(),
         [(typeof(NodeState), nameof(NodeState.Space))] = SpaceState.Initial,
         [(typeof(Role.Leader), nameof(Role.Leader.FollowersShortOfSpace))] = Set<NodeId>(),
     };

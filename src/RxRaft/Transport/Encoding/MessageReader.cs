@@ -99,6 +99,7 @@ internal sealed class MessageReader
         {
             Sender = sender,
             IsShortOfSpace = proto.IsShortOfSpace,
+            Applied = new(new(proto.LastApplied), (StateMachineLoad)Math.Min(proto.StateMachineLoad, (uint)StateMachineLoad.Blocked)),
         };
     }
 
@@ -143,6 +144,7 @@ internal sealed class MessageReader
         appendReply.Term = appendReply.Round = appendReply.Index = appendReply.IndexTerm = 0;
         appendReply.Result = Result.None;
         appendReply.IsShortOfSpace = false;
+        appendReply.LastApplied = appendReply.StateMachineLoad = 0;
         return appendReply;
     }
 }

@@ -108,6 +108,8 @@ internal sealed class MessageWriter(int maximum)
         appendReply.Index     = index;
         appendReply.IndexTerm = term;
         appendReply.IsShortOfSpace = message.IsShortOfSpace;
+        appendReply.LastApplied = message.Applied.LastApplied.Value;
+        appendReply.StateMachineLoad = (uint)message.Applied.Load;
         return appendReply;
     }
 

@@ -122,8 +122,8 @@ internal static class GeneratedMessages
         Gen.Select(Term, Position, Gen.Bool, Round, (term, lastLog, isTransfer, round) =>
             (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None)),
         Gen.Select(Term, Gen.Bool, (term, isGranted) => (RaftMessage)new RequestVoteReply(term, isGranted)),
-        Gen.Select(Term, Round, Result, Gen.Bool, (term, round, result, isShort) =>
-            (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort }),
+        Gen.Select(Term, Round, Result, Gen.Bool, Position, Gen.Enum<StateMachineLoad>(), (term, round, result, isShort, applied, load) =>
+            (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort, Applied = new(applied.Index, load) }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new TimeoutNow(term, round)),

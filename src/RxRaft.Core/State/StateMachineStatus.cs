@@ -1,0 +1,37 @@
+namespace RxRaft.Protocol;
+
+/// <summary>How well the state machine of a node keeps up with its work, as the runtime has measured it.</summary>
+/// <param name="Load">The load of the last seconds.</param>
+/// <param name="IsSaturated">
+/// Whether it makes progress, but had work nearly all of the last 2 s, and work often waited for a quarter of a second or longer.
+/// </param>
+/// <param name="Stall">The work that has not ended for 2 s; none while the state machine makes progress.</param>
+public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated, Option<StalledWork> Stall)
+{
+    /// <summary>The status after a start.</summary>
+    public static readonly StateMachineStatus Initial = new(StateMachineLoad.Low, IsSaturated: false, None);
+}
+
+/// <summary>Work that blocks a state machine.</summary>
+/// <param name="Index">The entry that the work belongs to; zero for work without an entry, such as a read.</param>
+/// <param name="Description">An English noun phrase for the log, such as <c>the command at #7 (Add 5)</c>.</param>
+public sealed record StalledWork(LogIndex Index, string Description);
+
+/// <summary>What a follower reports about its state machine. The default value stands for no report, as from an older version.</summary>
+/// <param name="LastApplied">Inclusive: the last index that it has applied.</param>
+/// <param name="Load">Its load.</param>
+public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load);
+
+/// <summary>The load of a state machine, including its observers and reads.</summary>
+/// <remarks>The numbers are part of the formats of messages and journals, and must not change.</remarks>
+public enum StateMachineLoad
+{
+    /// <summary>It had work for less than a quarter of the last 2 s.</summary>
+    Low = 0,
+
+    /// <summary>It had more work than that, or was saturated within the last minute.</summary>
+    Busy = 1,
+
+    /// <summary>It has stopped, or has made no progress for 1 s. After such a pause this lasts as long again, at most 10 s.</summary>
+    Blocked = 2,
+}

@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>What a state machine is doing, for the <see cref="StateMachineMonitor"/> on another thread.</summary>
+/// <remarks>Reads no clock and takes no lock, because it is updated for every entry. Each field has one writer at a time.</remarks>
+internal sealed class StateMachineProgress
+{
+    private readonly ConcurrentQueue<StateMachineWorkItem> pending = new();
+    private long queuedCount;
+    private long completedCount;
+    private ulong index;
+    private volatile StateMachineActivity activity;
+
+    /// <summary>The number of work items so far, including the completed ones.</summary>
+    public long QueuedCount => Volatile.Read(ref queuedCount);
+
+    /// <summary>Changes whenever the state machine makes progress. Its parts belong together only while it makes none.</summary>
+    public (long CompletedCount, StateMachineActivity Activity, LogIndex Index) Position =>
+        (Volatile.Read(ref completedCount), activity, new(Volatile.Read(ref index)));
+
+    /// <summary>The oldest work item that is not completed; null if there is none.</summary>
+    public StateMachineWorkItem? CurrentWork => pending.TryPeek(out var workItem) ? workItem : null;
+
+    public void OnQueued(StateMachineWorkItem workItem)
+    {
+        pending.Enqueue(workItem);
+        Volatile.Write(ref queuedCount, queuedCount + 1);
+    }
+
+    public void OnStarted(StateMachineActivity started, LogIndex entry)
+    {
+        Volatile.Write(ref index, entry.Value);
+        activity = started;
+    }
+
+    public void OnCompleted()
+    {
+        OnStarted(StateMachineActivity.Applying, LogIndex.Zero);
+        pending.TryDequeue(out _);
+        Volatile.Write(ref completedCount, completedCount + 1);
+    }
+}
+
+/// <summary>The parts of the work on an entry that run code of the application.</summary>
+internal enum StateMachineActivity { Applying, Publishing, Answering }

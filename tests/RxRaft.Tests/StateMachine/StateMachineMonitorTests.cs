@@ -1,0 +1,56 @@
+using System.Reactive.Concurrency;
+
+namespace RxRaft.Tests;
+
+/// <summary>How the monitor judges a work item with the commands #1 to #9.</summary>
+public sealed class StateMachineMonitorTests
+{
+    private readonly HistoricalScheduler clock = new();
+    private readonly StateMachineProgress progress = new();
+    private Option<StalledWork> firstStall;
+
+    [Fact]
+    public void Stall_names_the_command_within_the_batch()
+    {
+        Start(background: clock);
+
+        Work(StateMachineActivity.Applying, index: 5, seconds: 2.1);
+
+        Assert.Equal(new StalledWork(new(5), "the command at #5 (5 bytes)"), firstStall);
+    }
+
+    [Fact]
+    public void Stall_is_reported_even_if_formatting_the_command_hangs()
+    {
+        Start(background: new HistoricalScheduler());
+
+        Work(StateMachineActivity.Applying, index: 5, seconds: 2.1);
+
+        Assert.Equal(new StalledWork(new(5), "the command at #5"), firstStall);
+    }
+
+    [Fact]
+    public void Long_batch_that_makes_progress_is_no_stall()
+    {
+        Start(background: clock);
+
+        foreach (var activity in Enum.GetValues<StateMachineActivity>())
+            for (var index = 1UL; index <= 9; index++) Work(activity, index, seconds: 1.5);
+
+        Assert.True(firstStall.IsNone);
+    }
+
+    private void Start(IScheduler background)
+    {
+        progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
+            new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, new byte[index]))).Strict()));
+        new StateMachineMonitor(progress, bytes => $"{bytes.Length} bytes", background).Run(clock)
+            .Subscribe(input => firstStall |= ((Input.StateMachineMeasured)input).Status.Stall);
+    }
+
+    private void Work(StateMachineActivity activity, ulong index, double seconds)
+    {
+        progress.OnStarted(activity, new(index));
+        clock.AdvanceBy(TimeSpan.FromSeconds(seconds));
+    }
+}
