@@ -20,7 +20,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         var monitor = new StateMachineMonitor(
             progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
-            stateMachine, runtime.Storage, runtime.Requests, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots)
+            runtime.Decorator?.Decorate(Id, stateMachine) ?? stateMachine,
+            runtime.Storage, runtime.Requests, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots)
         {
             MaxVerifiedBytes = snapshots.MaxVerifiedBytes,
             Progress = progress,

@@ -48,6 +48,9 @@ public sealed record RaftNodeOptions
     internal Func<Func<Effect, IObservable<Input>>, Func<Effect, IObservable<Input>>> InterceptEffects { get; init; } =
         static perform => perform;
 
+    /// <summary>Wraps the state machine, if a simulation checks it.</summary>
+    internal IStateMachineDecorator? Decorator { get; init; }
+
     /// <summary>Whether the node behaves like the first version of RxRaft, for tests of clusters with both versions.</summary>
     internal bool IsAtLibraryLevel1 { get; init; }
 

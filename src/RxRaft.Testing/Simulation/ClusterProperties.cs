@@ -57,6 +57,9 @@ internal sealed class ClusterProperties(IClusterView cluster)
         }
     }
 
+    /// <summary>Records a violation that another check has found.</summary>
+    public void Report(string property, string detail) => Require(property, holds: false, () => detail);
+
     private void CheckNewLeader(NodeState leader)
     {
         CheckElectionSafety(leader);

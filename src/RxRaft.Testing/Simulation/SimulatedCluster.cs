@@ -34,9 +34,10 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         var random = new SeededRandom(options.Seed);
         Nodes = toSeq(options.Configuration.Members.Union(options.NewMembers)).Strict();
         Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), options.Network, Nodes, PublishEvent);
+        properties = new ClusterProperties(this);
+        if (options.ChecksDeterminism) options = new DeterminismChecks(properties).AddTo(options);
         nodesById = toMap(Nodes.Map(id =>
             (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).Strict());
-        properties = new ClusterProperties(this);
     }
 
     /// <summary>The seed that reproduces this run.</summary>

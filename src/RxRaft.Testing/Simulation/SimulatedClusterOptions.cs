@@ -50,6 +50,12 @@ public sealed record SimulatedClusterOptions
     /// </summary>
     public Func<NodeId, Journal?> JournalFor { get; init; } = _ => null;
 
+    /// <summary>
+    /// Whether a state machine that is not deterministic violates <see cref="SimulationFailure.Determinism"/>. By default true. The
+    /// check calls <c>Apply</c> several times for a command, so turn it off for a test double that counts calls or fails on purpose.
+    /// </summary>
+    public bool ChecksDeterminism { get; init; } = true;
+
     /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
     internal Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; init; } = options => options;
 

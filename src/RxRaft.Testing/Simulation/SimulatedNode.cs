@@ -15,7 +15,7 @@ internal sealed class SimulatedNode
     private readonly Func<NodeId, Effect, Option<CrashMoment>> onEffectStarting;
     private readonly PausingScheduler processScheduler;
     private readonly DriftingScheduler clockScheduler;
-    private readonly PausingScheduler stateMachineScheduler;
+    private readonly PausingScheduler applyScheduler;
     private IStopwatch stopwatch;
     private NodeRun currentRun = new();
 
@@ -41,7 +41,7 @@ internal sealed class SimulatedNode
         processScheduler = new PausingScheduler(scheduler);
         ClockRate = random.NextBetween(1 - maxDeviation, 1 + maxDeviation);
         clockScheduler = new DriftingScheduler(processScheduler, ClockRate);
-        stateMachineScheduler = new PausingScheduler(clockScheduler);
+        applyScheduler = new PausingScheduler(clockScheduler);
         stopwatch = clockScheduler.StartStopwatch();
         Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
         Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);
@@ -91,7 +91,7 @@ internal sealed class SimulatedNode
         var settings = Deployment.Settings with { Seed = random.NextUInt64() };
         stopwatch = clockScheduler.StartStopwatch();
         State = CreateState(settings);
-        stateMachineScheduler.DiscardDeferredActions();
+        applyScheduler.DiscardDeferredActions();
         var run = currentRun = new NodeRun();
         Node = Deployment.StartNode(options.CustomizeNode(
             new()
@@ -103,7 +103,7 @@ internal sealed class SimulatedNode
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
-                Threads              = _ => RaftNodeThreads.ForSingleScheduler(clockScheduler) with { StateMachine = stateMachineScheduler },
+                Threads              = _ => RaftNodeThreads.ForSingleScheduler(clockScheduler) with { StateMachine = applyScheduler },
                 Step                 = options.Step,
                 Journal              = options.JournalFor(id),
                 InterceptEffects     = perform => effect => PerformEffect(run, perform, effect),
@@ -133,7 +133,7 @@ internal sealed class SimulatedNode
     {
         if (Node is null) throw new InvalidOperationException($"{id} is not running");
 
-        stateMachineScheduler.Pause(duration);
+        applyScheduler.Pause(duration);
     }
 
     public void Crash()

@@ -57,6 +57,8 @@ internal sealed class NodeRuntime : IDisposable
 
     public IStorage Storage => options.Storage;
 
+    public IStateMachineDecorator? Decorator => options.Decorator;
+
     public INodeTelemetry? Telemetry => options.Telemetry;
 
     public Func<Task>? StopHosted => options.StopHosted;

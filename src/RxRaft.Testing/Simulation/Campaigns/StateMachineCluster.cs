@@ -125,7 +125,8 @@ public class StateMachineCluster<TState, TCommand, TResult> : IDisposable
             && ValueDigest.Compute(state) == ValueDigest.Compute(statesByIndex[index])
             ? $"{node}'s state after {index} has the same bytes as another node's, but is not equal to it: states must be "
                 + $"compared by value. Implement equality in {typeof(TState)}, or set the StateComparer of the workload"
-            : $"{node}'s state after {index} is {state}, but another node's is {statesByIndex[index]}");
+            : $"{node}'s state after {index} is {state}, but another node's is {statesByIndex[index]}: "
+                + $"they differ in {ValueDifference.Find(statesByIndex[index], state, "state") ?? "their bytes"}");
     }
 
     private ReadOnlySpan<byte> Serialize(TState state) => SerializationBuffer.Serialize(serializer, state).Span;

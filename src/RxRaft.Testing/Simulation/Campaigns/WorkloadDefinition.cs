@@ -47,6 +47,9 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
     /// </summary>
     public Seq<TCommand> FinalCommands { get; init; } = [];
 
+    /// <inheritdoc cref="SimulatedClusterOptions.ChecksDeterminism"/>
+    public bool ChecksDeterminism { get; init; } = true;
+
     private sealed class StateMachineModel(
         IStateMachine<TState, TCommand, TResult> stateMachine, IEqualityComparer<TState> stateComparer)
         : ISequentialModel<TState, TCommand, TResult>

@@ -107,6 +107,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
         {
+            ChecksDeterminism = definition.ChecksDeterminism,
             NewMembers = Set(new NodeId(4)),
             Storage = SlowStorage,
             Step = AlgorithmFactory(),

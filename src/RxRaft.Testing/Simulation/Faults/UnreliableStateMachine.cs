@@ -8,29 +8,12 @@ namespace RxRaft.Testing;
 /// <param name="random">Selects the snapshots.</param>
 internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, double lossProbability, SeededRandom random)
-    : IStateMachine<TState, TCommand, TResult>, ISerializer<TState>
+    : StateMachineWrapper<TState, TCommand, TResult>(stateMachine), ISerializer<TState>
 {
-    public TState InitialState => stateMachine.InitialState;
-
-    public ISerializer<TState> StateSerializer => lossProbability == 0 ? stateMachine.StateSerializer : this;
-
-    public ISerializer<TCommand> CommandSerializer => stateMachine.CommandSerializer;
-
-    public ISerializer<TResult> ResultSerializer => stateMachine.ResultSerializer;
-
-    public (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
-        stateMachine.Apply(state, command, context);
-
-    public int MaxFeatureLevel => stateMachine.MaxFeatureLevel;
-
-    public int MinFeatureLevel => stateMachine.MinFeatureLevel;
-
-    public int GetFeatureLevel(TCommand command) => stateMachine.GetFeatureLevel(command);
-
-    public object? GetComparedValue(TState state) => stateMachine.GetComparedValue(state);
+    public override ISerializer<TState> StateSerializer => lossProbability == 0 ? base.StateSerializer : this;
 
     public void Serialize(TState value, IBufferWriter<byte> writer) =>
-        stateMachine.StateSerializer.Serialize(random.NextBool(lossProbability) ? InitialState : value, writer);
+        base.StateSerializer.Serialize(random.NextBool(lossProbability) ? InitialState : value, writer);
 
-    public TState Deserialize(ReadOnlyMemory<byte> bytes) => stateMachine.StateSerializer.Deserialize(bytes);
+    public TState Deserialize(ReadOnlyMemory<byte> bytes) => base.StateSerializer.Deserialize(bytes);
 }

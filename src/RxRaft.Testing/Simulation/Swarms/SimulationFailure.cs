@@ -18,6 +18,9 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// <summary>The property that states survive their serializer, and have the same digest on all nodes.</summary>
     public const string StateIntegrity = "State Integrity";
 
+    /// <summary>The property that a command has the same effect and result on every node, and in every process.</summary>
+    public const string Determinism = "Determinism";
+
     /// <summary>
     /// Identifies the kind of failure: two failures of the same kind are treated as the same. It is the property, with more
     /// detail where possible, but does not depend on node ids, times or counts.

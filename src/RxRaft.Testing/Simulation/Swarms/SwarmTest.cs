@@ -30,8 +30,9 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     {
         var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
             definition.StateMachine, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
+        var checksDeterminism = definition.ChecksDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
-            plan.Options with { Step = AlgorithmFactory() }, stateMachine, new HistoricalScheduler(),
+            plan.Options with { Step = AlgorithmFactory(), ChecksDeterminism = checksDeterminism }, stateMachine, new HistoricalScheduler(),
             definition.Model.StateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);

@@ -59,7 +59,7 @@ public sealed class SwarmTestTests
             && !plan.Faults.FrozenStateMachines         // they compute no digests
             && plan.Options.Settings.Snapshots.Entries < 25 == takesSnapshots
             && plan.Options.Settings.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
-        var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine() };
+        var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), ChecksDeterminism = false };
 
         var failure = new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
 

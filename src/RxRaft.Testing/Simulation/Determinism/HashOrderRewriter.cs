@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace RxRaft.Testing;
+
+/// <summary>Creates an equal value whose hash collections enumerate in another order. The original does not change.</summary>
+/// <remarks>
+/// .NET seeds the hash codes of strings once per process, so all simulated nodes see the same order, and real nodes do not. This covers
+/// HashMap and HashSet of LanguageExt, ImmutableDictionary and ImmutableHashSet. The order of a Dictionary does not depend on hash codes.
+/// </remarks>
+internal sealed class HashOrderRewriter(HashOrder order)
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly ConcurrentDictionary<Type, FieldInfo[]> Fields = new();
+    private static readonly Func<object, object> Clone =
+        typeof(object).GetMethod(nameof(MemberwiseClone), Declared)!.CreateDelegate<Func<object, object>>();
+
+    private readonly Dictionary<object, object> copies = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>The approximate size of the value, in objects and items of arrays.</summary>
+    public long ValueCount { get; private set; }
+
+    /// <summary>Whether the value has a hash collection.</summary>
+    public bool HasChanges { get; private set; }
+
+    public T Rewrite<T>(T value) => (T)Visit(value)!;
+
+    private object? Visit(object? value)
+    {
+        if (value is null or Delegate or MemberInfo) return value;
+
+        ValueCount++;
+        if (IsScalar(value.GetType()) || !RuntimeHelpers.TryEnsureSufficientExecutionStack()) return value;
+        if (!copies.TryAdd(value, value)) return copies[value];         // shared, or part of a cycle
+
+        var copy = value is ReversedTrieNode node ? Visit(node.Inner)!
+            : value is Array array ? VisitItems(array)
+            : ChangeComparer(VisitFields(value));
+        HasChanges |= !ReferenceEquals(copy, value);
+        return copies[value] = copy;
+    }
+
+    private Array VisitItems(Array array)
+    {
+        if (!array.GetType().IsSZArray || IsScalar(array.GetType().GetElementType()!))
+        {
+            ValueCount += array.Length;
+            return array;
+        }
+
+        Array? copy = null;
+        for (var i = 0; i < array.Length; i++)
+        {
+            var item = array.GetValue(i);
+            if (Visit(item) is var changed && !ReferenceEquals(changed, item)) (copy ??= (Array)array.Clone()).SetValue(changed, i);
+        }
+
+        return copy ?? array;
+    }
+
+    private object VisitFields(object value)
+    {
+        object? copy = null;
+        foreach (var field in Fields.GetOrAdd(value.GetType(), FindFields))
+        {
+            var part = field.GetValue(value);
+            var changed = Visit(part);
+            if (order != HashOrder.Original && ReversedTrieNode.FindKeyType(field) is { } key && !HasStableHash(key))
+                changed = ReversedTrieNode.Wrap(field.FieldType, changed!, order);
+            if (!ReferenceEquals(changed, part)) field.SetValue(copy ??= Clone(value), changed);
+        }
+
+        return copy ?? value;
+    }
+
+    private object ChangeComparer(object value)
+    {
+        var type = value.GetType();
+        var method = ValueShape.IsOneOf(type, typeof(ImmutableDictionary<,>)) ? nameof(ReorderDictionary)
+            : ValueShape.IsOneOf(type, typeof(ImmutableHashSet<>)) ? nameof(ReorderSet)
+            : null;
+        return method is null || HasStableHash(type.GenericTypeArguments[0])
+            ? value
+            : GetType().GetMethod(method, Declared)!.MakeGenericMethod(type.GenericTypeArguments).Invoke(this, [value])!;
+    }
+
+    private ImmutableDictionary<TKey, TValue> ReorderDictionary<TKey, TValue>(ImmutableDictionary<TKey, TValue> items)
+        where TKey : notnull => items.WithComparers(SelectComparer(items.KeyComparer));
+
+    private ImmutableHashSet<T> ReorderSet<T>(ImmutableHashSet<T> items) => items.WithComparer(SelectComparer(items.KeyComparer));
+
+    private IEqualityComparer<T> SelectComparer<T>(IEqualityComparer<T> comparer) =>
+        order == HashOrder.Original ? (comparer as ReversingComparer<T>)?.Inner ?? comparer : new ReversingComparer<T>(comparer);
+
+    private static FieldInfo[] FindFields(Type? type) =>
+        type is null ? [] : [.. type.GetFields(Declared).Where(field => !IsScalar(field.FieldType)), .. FindFields(type.BaseType)];
+
+    private static bool IsScalar(Type type) => HasStableHash(type) || type == typeof(string) || type.IsPointer;
+
+    private static bool HasStableHash(Type type) => type.IsPrimitive || type.IsEnum || type == typeof(Guid);
+
+    /// <summary>The immutable collections of .NET enumerate in the order of the hash codes.</summary>
+    private sealed record ReversingComparer<T>(IEqualityComparer<T> Inner) : IEqualityComparer<T>
+    {
+        public bool Equals(T? x, T? y) => Inner.Equals(x, y);
+
+        public int GetHashCode(T obj) => ~Inner.GetHashCode(obj!);
+    }
+}
+
+/// <summary>The order in which hash collections enumerate.</summary>
+internal enum HashOrder
+{
+    Original,
+
+    /// <summary>Fast, but equal collections of LanguageExt may then be unequal: it compares them item by item.</summary>
+    Reversed,
+
+    /// <summary>Exact, but slow.</summary>
+    ReversedExceptInComparisons,
+}

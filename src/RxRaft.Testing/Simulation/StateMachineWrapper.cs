@@ -1,0 +1,25 @@
+namespace RxRaft.Testing;
+
+/// <summary>A state machine that forwards every member to another one, including those with a default implementation.</summary>
+internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> inner)
+    : IStateMachine<TState, TCommand, TResult>
+{
+    public TState InitialState => inner.InitialState;
+
+    public virtual ISerializer<TState> StateSerializer => inner.StateSerializer;
+
+    public ISerializer<TCommand> CommandSerializer => inner.CommandSerializer;
+
+    public ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
+
+    public int MaxFeatureLevel => inner.MaxFeatureLevel;
+
+    public int MinFeatureLevel => inner.MinFeatureLevel;
+
+    public virtual (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
+        inner.Apply(state, command, context);
+
+    public int GetFeatureLevel(TCommand command) => inner.GetFeatureLevel(command);
+
+    public object? GetComparedValue(TState state) => inner.GetComparedValue(state);
+}

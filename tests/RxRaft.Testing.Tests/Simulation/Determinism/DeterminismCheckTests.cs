@@ -1,0 +1,129 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Reactive.Concurrency;
+
+namespace RxRaft.Tests;
+
+/// <summary>The simulator reports state machines that are not deterministic, and no others. The commands are "a" to "d".</summary>
+public sealed class DeterminismCheckTests
+{
+    private const string OtherOrder = "when hash collections enumerate in another order";
+
+    [Fact]
+    public void Clock_is_reported_with_command_and_field() => Assert.Matches(
+        """^Determinism violated .* the command at #\d+ \("c"\) gives a different state\[\].Value.Created """,
+        Run(ImmutableSortedDictionary<string, Order>.Empty, (state, key) =>
+            (state.Add(key, new(default, key == "c" ? DateTime.UtcNow : default)), 0)));
+
+    [Fact]
+    public void New_guid_in_a_result_is_reported_even_with_a_single_node() =>
+        Assert.Matches("different result.Id when it is applied", Run(0, (state, _) => (state, new Order(Guid.NewGuid(), default)), 1));
+
+    [Fact]
+    public void Exception_with_a_random_message_is_reported() =>
+        Assert.Matches("different exception", Run<int, int>(0, (_, _) => throw new FormatException($"{Guid.NewGuid()}")));
+
+    [Fact]
+    public void Value_that_changes_only_between_nodes_is_reported()
+    {
+        var calls = 0;
+
+        Assert.Matches(@"different state on S\d and S\d", Run(0, (_, _) => (calls++ / 2, 0)));
+    }
+
+    [Fact]
+    public void Change_of_the_given_state_is_reported() =>
+        Assert.Matches("changes the state that it gets", Run(new int[1], (state, _) => (state, state[0]++)));
+
+    [Fact]
+    public void Order_of_a_hash_map_is_reported() => Assert.Matches(
+        $"""\("b"\) gives a different state.First {OtherOrder}""",
+        Run(new Waiters([], ""), (state, key) => (new Waiters(state.All.Add(key, 1), state.All.Add(key, 1).Keys.First()), 0)));
+
+    [Fact]
+    public void Order_of_a_nested_hash_set_is_reported() => Assert.Matches(OtherOrder, Run(
+        Map((1, Some(HashSet("x", "y")))), (state, _) => (state, toSeq(state[1].Single()))));
+
+    [Fact]
+    public void Order_of_an_immutable_dictionary_is_reported() => Assert.Matches(OtherOrder, Run(
+        ImmutableDictionary<string, int>.Empty, (state, key) => (state.Add(key, 1), state.Keys.ToArray())));
+
+    [Fact]
+    public void Order_of_an_immutable_hash_set_is_reported() => Assert.Matches(OtherOrder, Run(
+        ImmutableHashSet<string>.Empty, (state, key) => (state.Add(key), string.Concat(state))));
+
+    [Fact]
+    public void Lookups_updates_and_sorted_items_of_hash_collections_pass() => Assert.Null(Run(
+        HashMap(("x", ImmutableHashSet.Create("p", "q"))), (state, key) =>
+            (state.Remove("absent").Add(key, state["x"].Add(key)).Remove("b"), string.Concat(state.Keys.Order(StringComparer.Ordinal)))));
+
+    [Fact]
+    public void Comparison_of_hash_collections_passes() => Assert.Null(Run(HashSet("x", "y"), (state, _) =>
+        (state, Seq(state == HashSet("y", "x"), HashSet(HashSet("x", "y")).Contains(state.Add("z").Remove("z"))))));
+
+    [Fact]
+    public void Order_of_integer_keys_passes() => Assert.Null(Run(HashSet(1, 2, 3), (state, _) => (state, state.First())));
+
+    [Fact]
+    public void Large_state_is_checked_only_at_some_commands()
+    {
+        var commands = new List<string>();
+
+        Assert.Null(Run(new int[2_500], (state, key) => { commands.Add(key); return (state, 0); }, nodes: 1));
+
+        Assert.Equal("aabcdd", string.Concat(commands));
+    }
+
+    [Fact]
+    public void Difference_from_a_skipped_command_is_found_in_the_states_of_the_nodes() => Assert.Matches(
+        """\("d"\) starts from a different state""",
+        Run(new long[2_500], (state, key) => (key == "b" ? [.. state, Random.Shared.NextInt64()] : state, 0)));
+
+    [Theory]
+    [InlineData(true, SimulationFailure.Determinism)]
+    [InlineData(false, SimulationFailure.Linearizability)]
+    public void Swarm_test_checks_determinism_unless_it_is_turned_off(bool isOn, string property)
+    {
+        var workload = new WorkloadDefinition<int, string, Guid>(new Machine<int, Guid>(0, (_, _) => (0, Guid.NewGuid())), (_, _, _) => "");
+
+        var result = new SwarmTest<int, string, Guid>(isOn ? workload : workload with { ChecksDeterminism = false }).Run(1);
+
+        Assert.Equal(property, result.Failure.Single().Property);
+    }
+
+    /// <returns>The message of the violation; null if there is none.</returns>
+    private static string? Run<TState, TResult>(TState initial, Func<TState, string, (TState, TResult)> apply, int nodes = 3)
+    {
+        var options = SimulatedClusterOptions.Create(nodes, seed: 1).WithStateMachine(new Machine<TState, TResult>(initial, apply));
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        try
+        {
+            foreach (var command in "abcd")
+            {
+                var result = cluster.GetNode<TState, string, TResult>(cluster.Leader.Single()).ProposeAsync($"{command}");
+                cluster.RunFor(TimeSpan.FromSeconds(0.2));
+                Assert.True(result.IsCompletedSuccessfully);
+            }
+
+            return null;
+        }
+        catch (PropertyViolationException violation)
+        {
+            return violation.Message;
+        }
+    }
+
+    private sealed record Order(Guid Id, DateTime Created);
+
+    private sealed record Waiters(HashMap<string, int> All, string First);
+
+    private sealed class Machine<TState, TResult>(TState initial, Func<TState, string, (TState, TResult)> apply)
+        : JsonStateMachine<TState, string, TResult>
+    {
+        public override TState InitialState => initial;
+
+        public override (TState State, TResult Result) Apply(TState state, string command, ApplyContext context) => apply(state, command);
+    }
+}
