@@ -1,4 +1,3 @@
-using System.Linq;
 using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Tests;

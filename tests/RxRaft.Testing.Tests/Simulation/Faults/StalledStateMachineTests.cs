@@ -80,6 +80,23 @@ public sealed class StalledStateMachineTests : IDisposable
     }
 
     [Fact]
+    public void Leader_that_stops_applying_is_replaced_within_three_heartbeats()
+    {
+        var failing = Followers[0];
+        Cluster.Redeploy(failing, () => Cluster.SetStateMachine(failing, new StateMachineWithLittleMemory()));
+        store.RunForMilliseconds(2_000);
+        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[leader].TransferLeadershipAsync(failing)));
+
+        _ = store.Append(failing, "key", "value");
+        store.RunForMilliseconds(750);
+        Assert.NotEqual(failing, store.Leader);
+        store.RunForMilliseconds(5_000);
+
+        Assert.Equal("has stopped applying", Assert.Single(Transfers).Problem);
+        Assert.Equal(AlarmKind.ApplyStopped, Assert.Single(reasons.OfType<Reason.AlarmRaised>()).Alarm.Kind);
+    }
+
+    [Fact]
     public void Alarm_names_a_read_and_ends_with_the_stall()
     {
         Cluster.FreezeStateMachine(Followers[0], TimeSpan.FromSeconds(3));
@@ -173,6 +190,14 @@ public sealed class StalledStateMachineTests : IDisposable
             return threads with { StateMachine = new DelayingScheduler(threads.StateMachine, () => getMillisecondsPerEntry(options.Id)) };
         },
     };
+
+    private sealed class StateMachineWithLittleMemory()
+        : StateMachineWrapper<Map<string, string>, KeyValueCommand, Option<string>>(KeyValueStateMachine.Instance)
+    {
+        public override (Map<string, string> State, Option<string> Result) Apply(
+            Map<string, string> state, KeyValueCommand command, ApplyContext context) =>
+            command is KeyValueCommand.Append ? throw new InsufficientMemoryException() : base.Apply(state, command, context);
+    }
 
     private sealed class DelayingScheduler(IScheduler inner, Func<double> getMilliseconds) : LocalScheduler
     {
