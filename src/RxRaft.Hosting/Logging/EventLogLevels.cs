@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 internal static class EventLogLevels
 {
     /// <summary>
-    /// Error: alarms, and exceptions of the application.
+    /// Error: alarms.
     /// Warning: an operator should look at it. Information: elections, leaders, members and installed snapshots. Debug: single
     /// votes, rejections and own snapshots. Trace: everything that happens for each command.
     /// </summary>
@@ -26,8 +26,7 @@ internal static class EventLogLevels
 
         Reason.MembershipChangeRolledBack => LogLevel.Warning,
 
-        Reason.StateMachineBehind => LogLevel.Warning,
-        Reason.ObserverFailed => LogLevel.Error,
+        Reason.StateMachineBehind or Reason.ObserverFailed => LogLevel.Warning,
 
         Reason.Started or Reason.LeaderTimedOut or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaseGained
             or Reason.SteppedDown or Reason.LeaderRecognised or Reason.MembershipChangeStarted or Reason.MembershipChangeEnded
