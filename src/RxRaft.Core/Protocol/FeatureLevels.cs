@@ -14,25 +14,36 @@ internal static class FeatureLevels
             ? new Payload.Configure(state.Configuration with { Metadata = metadata with { FeatureLevel = level } })
             : Payload.Noop.Instance;
 
-    /// <summary>Returns the metadata with a higher library level or feature level; null if both have to stay.</summary>
-    /// <param name="state">A leader at library level 2 or above, whose configuration is committed.</param>
-    public static ClusterMetadata? FindRaisedLevel(NodeState state, Role.Leader leader)
+    /// <summary>Raises the library level or the feature level, if all members allow that and work with their current programs.</summary>
+    /// <param name="state">Any node; a leader has just started a round.</param>
+    /// <remarks>
+    /// There is no way back. A member that is down, or cannot apply the log, may be the sign of a bad release.
+    /// </remarks>
+    public static Transition RaiseIfPossible(NodeState state)
     {
-        var (metadata, own) = (state.Configuration.Metadata, state.Identity!.Info);
-        if (own.LibraryLevel <= metadata.LibraryLevel && own.MaxFeatureLevel <= metadata.FeatureLevel) return null;
+        if (state is not { Identity: not null, Role: Role.Leader leader } || !Membership.IsIdle(state, leader)) return state.ToTransition();
 
-        // There is no way back. So the release must have shown that it can apply the log, and no member may be away for a rollback.
-        var hasAppliedLog = state.LastApplied >= leader.TermStartIndex && !state.HasAlarm(AlarmKind.ApplyStopped);
-        var allReplicate = leader.Followers.Values.ForAll(progress =>
-            progress is FollowerProgress.Replicate && progress.MatchIndex >= state.Log.ConfigurationIndex);
-        var isHeldBack = GetLowest(state, node => node.FeatureLevelLimit ?? int.MaxValue) <= metadata.FeatureLevel;
-        if (!hasAppliedLog || !allReplicate || isHeldBack) return null;
+        var check = leader.Requests.LevelCheck;
+        if (FindHigherLevel(state) is not { } raised) return (check is null ? state : WithCheck(null)).ToTransition();
+        if (check is null || state.Now > check.Deadline)
+            return WithCheck(new(state.Round, check?.Index ?? state.CommitIndex, state.Now + 2 * state.Settings.MaxElectionTimeout))
+                .ToTransition();
 
-        var (libraryLevel, featureLevel) = (GetLowest(state, node => node.LibraryLevel), GetLowest(state, GetAllowedLevel));
-        return libraryLevel > metadata.LibraryLevel ? metadata with { LibraryLevel = libraryLevel }
-            : featureLevel > metadata.FeatureLevel ? metadata with { FeatureLevel = featureLevel }
-            : null;
+        var allWork = HasApplied(StateMachineStalls.CreateReport(state), check) && leader.Followers.Values.ForAll(follower =>
+            follower.LastAnsweredRound >= check.Round && HasApplied(follower.Applied, check));
+        return !allWork ? state.ToTransition()
+            : Membership.AppendConfiguration(WithCheck(null), state.Configuration, raised).WithReason(
+                raised.LibraryLevel > state.Configuration.Metadata.LibraryLevel
+                    ? new Reason.LibraryLevelRaised(raised.LibraryLevel, raised.Identity)
+                    : new Reason.FeatureLevelRaised(raised.FeatureLevel));
+
+        NodeState WithCheck(LevelCheck? next) =>
+            state with { Role = leader with { Requests = leader.Requests with { LevelCheck = next } } };
     }
+
+    /// <summary>Whether a node is known to lack the rules of the active level.</summary>
+    public static bool IsTooOld(NodeState state, NodeId node) =>
+        FindInfo(state, node).Exists(info => info.MaxFeatureLevel < state.Configuration.Metadata.FeatureLevel);
 
     /// <summary>Says why a feature level is not active, as far as this node knows.</summary>
     public static string DescribeInactive(NodeState state, int level)
@@ -45,7 +56,23 @@ internal static class FeatureLevels
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}")
             : !limited.IsEmpty
             ? TextFormat.Invariant($"feature level {level} is held back by the FeatureLevelLimit of {TextFormat.Nodes(limited)}")
-            : TextFormat.Invariant($"feature level {level} is not active yet: it will be when all members run and replicate");
+            : TextFormat.Invariant($"feature level {level} is not active yet: it will be when all members run and apply the log");
+    }
+
+    private static bool HasApplied(ApplyProgress progress, LevelCheck check) =>
+        progress.LastApplied >= check.Index && progress.Load != StateMachineLoad.Blocked;
+
+    /// <summary>Returns the metadata with a higher library level or feature level; null if both have to stay.</summary>
+    private static ClusterMetadata? FindHigherLevel(NodeState state)
+    {
+        var (metadata, own) = (state.Configuration.Metadata, state.Identity!.Info);
+        if (metadata.IsEmpty || (own.LibraryLevel <= metadata.LibraryLevel && own.MaxFeatureLevel <= metadata.FeatureLevel)) return null;
+        if (GetLowest(state, node => node.FeatureLevelLimit ?? int.MaxValue) <= metadata.FeatureLevel) return null;
+
+        var (libraryLevel, featureLevel) = (GetLowest(state, node => node.LibraryLevel), GetLowest(state, GetAllowedLevel));
+        return libraryLevel > metadata.LibraryLevel ? metadata with { LibraryLevel = libraryLevel }
+            : featureLevel > metadata.FeatureLevel ? metadata with { FeatureLevel = featureLevel }
+            : null;
     }
 
     private static int GetAllowedLevel(NodeInfo node) => Math.Min(node.MaxFeatureLevel, node.FeatureLevelLimit ?? int.MaxValue);

@@ -67,7 +67,8 @@ internal static class LeaderLifecycle
         return stallDuration >= settings.StorageStallTimeout && !state.IsQuorumAlone
             ? StepDown(state, leader, new StepDownCause.StorageStalled(stallDuration))
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
-                .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle);
+                .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)
+                .Then(FeatureLevels.RaiseIfPossible);
     }
 
     /// <summary>Steps down because no quorum has answered for the maximum election timeout.</summary>

@@ -87,6 +87,10 @@ internal static class Membership
         if (!newMembers.IsEmpty)
             return AppendConfiguration(state, current with { Learners = current.Learners.Union(newMembers) });
 
+        if (newVoters.Filter(node => FeatureLevels.IsTooOld(state, node)) is { IsEmpty: false } tooOld)
+            return EndChange(state, leader, change, new RequestOutcome.Rejected(TextFormat.Invariant(
+                $"{TextFormat.Nodes(tooOld)} cannot apply feature level {current.Metadata.FeatureLevel}: a voter needs a newer program")));
+
         var behind = newVoters.Filter(node => !HasCaughtUp(state, leader, node));
         if (behind.IsEmpty)
             return current.Voters.Equals(change.Voters)                 // same quorums: no joint configuration needed
@@ -173,6 +177,7 @@ internal static class Membership
     /// </remarks>
     public static bool HasCaughtUp(NodeState state, Leader leader, NodeId node) =>
         leader.Followers.Find(node).Case is FollowerProgress.Replicate { MatchIndex: var matchIndex }
+        && !FeatureLevels.IsTooOld(state, node)
         && matchIndex >= state.Log.ConfigurationIndex
         && state.CommitIndex.Value <= matchIndex.Value + (ulong)state.Settings.Limits.MaxPromotionLag;
 

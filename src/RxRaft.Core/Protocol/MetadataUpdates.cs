@@ -17,7 +17,7 @@ internal static class MetadataUpdates
         return metadata with { Disks = GetDisks(state, next), Removed = metadata.Removed.Union(removed) };
     }
 
-    /// <summary>Raises the library level or the feature level when all members support that, and records changed timeouts.</summary>
+    /// <summary>Raises the library level to 2 when all members understand it, and records changed timeouts.</summary>
     /// <param name="state">Any node; appends nothing unless it is a leader without a pending transfer or membership change.</param>
     public static Transition UpdateIfIdle(NodeState state)
     {
@@ -32,10 +32,6 @@ internal static class MetadataUpdates
 
         var metadata = state.Configuration.Metadata;
         if (metadata.IsEmpty) return RaiseLibraryLevelIfPossible(state, identity, leader);
-        if (FeatureLevels.FindRaisedLevel(state, leader) is { } raised)
-            return Membership.AppendConfiguration(state, state.Configuration, raised).WithReason(raised.LibraryLevel > metadata.LibraryLevel
-                ? new Reason.LibraryLevelRaised(raised.LibraryLevel, raised.Identity)
-                : new Reason.FeatureLevelRaised(raised.FeatureLevel));
         return metadata.Timeouts == identity.Info.Timeouts
             ? AgreedTimeouts.UpdateLeader(state, leader)
             : Membership.AppendConfiguration(state, state.Configuration, metadata with { Timeouts = identity.Info.Timeouts });

@@ -20,6 +20,9 @@ public sealed record LeaderRequests(
 
     /// <summary>For each target of a transfer that the leader has started by itself, when it may try that target again.</summary>
     public Map<NodeId, MonotonicTime> TransferRetryTimes { get; init; } = [];
+
+    /// <summary>What the members have to show before a level rises; null if none can rise.</summary>
+    public LevelCheck? LevelCheck { get; init; }
 }
 
 /// <summary>Reads that share a round.</summary>
@@ -82,3 +85,9 @@ public sealed record PendingMembershipChange(RequestId Request, Set<NodeId> Vote
 public sealed record PendingTransfer(
     RequestId Request, NodeId Target, MonotonicTime Deadline, bool IsTargetNotified,
     Seq<(Option<NodeId> From, Proposal Proposal)> HeldProposals, long HeldSize);
+
+/// <summary>The proof that all members work, which a leader needs to raise the library level or the feature level.</summary>
+/// <param name="Round">Each member must answer this round or a later one.</param>
+/// <param name="Index">Inclusive: each member must have applied this entry.</param>
+/// <param name="Deadline">After this time the answers are too old, and a later round is needed.</param>
+public sealed record LevelCheck(Round Round, LogIndex Index, MonotonicTime Deadline);

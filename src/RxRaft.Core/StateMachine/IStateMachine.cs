@@ -47,8 +47,8 @@ public interface IStateMachine<TState, TCommand, TResult>
 
     /// <summary>Converts states for snapshots.</summary>
     /// <remarks>
-    /// A state, together with the results stored for client sessions, must be smaller than 2 GB. A larger state cannot be written: each
-    /// snapshot fails with an alarm, and the log grows. If only the sum is larger, every node halts when it takes a snapshot.
+    /// A state, together with the results stored for retries, must be smaller than 2 GB. A larger state cannot be written: each
+    /// snapshot fails with an alarm, and the log grows.
     /// </remarks>
     ISerializer<TState> StateSerializer { get; }
 

@@ -16,7 +16,11 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     {
         var bytes = SerializationBuffer.Serialize(stateMachine.CommandSerializer, command);
         stateMachine.CommandSerializer.Deserialize(bytes);
-        return new(bytes, Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command)), key);
+        var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command));
+        return level <= stateMachine.MaxFeatureLevel
+            ? new(bytes, level, key)
+            : throw new InvalidOperationException(
+                $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }
 
     public static IdempotencyKey CreateKey(string text, ProtocolSettings settings) => new(

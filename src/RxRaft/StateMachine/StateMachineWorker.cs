@@ -67,7 +67,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) =>
             TakeSnapshot(replicatedState.ReplicatedState, last, configuration),
-        StateMachineWorkItem.Restore(var snapshot, var bytes) => new SingleValueObservable<Input>(Restore(snapshot, bytes)),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) => Restore(snapshot, bytes),
         _ => throw Unreachable.Case(workItem),
     };
 
@@ -188,7 +188,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         var save = Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => WriteSnapshot(state, last, writer)));
         return RunInBackground(save).Select(snapshot => snapshot.Size <= System.Array.MaxLength
             ? snapshot
-            : throw new InvalidOperationException($"The state machine wrote a snapshot at {last} that is too large to be read back: "
+            : throw new SerializationLossException($"the snapshot at {last} is too large to be read back: "
                 + TextFormat.Invariant($"it has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}"))).ToInput();
     }
 
@@ -216,7 +216,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         }
     }
 
-    private Input Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
+    private SingleValueObservable<Input> Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
     {
         try
         {
@@ -224,7 +224,8 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
-            return stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
+            stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
+            return new(stopped);
         }
 
         if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
@@ -232,6 +233,6 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
         states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
-        return new Input.Applied(replicatedState.LastApplied);
+        return new(new Input.Applied(replicatedState.LastApplied));
     }
 }

@@ -49,13 +49,17 @@ public class IdentityTests
     public void Leader_activates_the_feature_level_that_all_members_allow(int maxOfS3, int? limitOfS3, int expected)
     {
         var leader = Leader();
-        var reply = Messages.AppendSucceeded(leader);
-        var informed = leader.WithInfo(leader.Identity!.Info with { MaxFeatureLevel = 3 })
-            .Process(new Input.Applied(leader.CommitIndex)).State
-            .Receive(S2, reply with { Sender = InfoOf(S2) with { MaxFeatureLevel = 4 } }).State
-            .Receive(S3, reply with { Sender = InfoOf(S3) with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 } }).State;
+        leader = leader.WithInfo(leader.Identity!.Info with { MaxFeatureLevel = 3 }).Process(new Input.Applied(leader.CommitIndex)).State;
 
-        Assert.Equal(expected, informed.TickAt(informed.NextDeadline).State.Configuration.Metadata.FeatureLevel);
+        for (var heartbeats = 0; heartbeats < 2; heartbeats++)
+        {
+            var reply = Messages.AppendSucceeded(leader) with { Applied = new(leader.CommitIndex, StateMachineLoad.Low) };
+            leader = leader.Receive(S2, reply with { Sender = InfoOf(S2) with { MaxFeatureLevel = 4 } }).State
+                .Receive(S3, reply with { Sender = InfoOf(S3) with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 } }).State;
+            leader = leader.TickAt(leader.NextDeadline).State;
+        }
+
+        Assert.Equal(expected, leader.Configuration.Metadata.FeatureLevel);
     }
 
     [Fact]

@@ -57,13 +57,12 @@ public sealed class StateMachineWorkerTests
             ListStateMachine.Instance, new LargeSnapshotStorage(), requests, new(default),
             ImmediateScheduler.Instance, ImmediateScheduler.Instance);
         using var subscription = worker.Run(workItems)
-            .Subscribe(input => events.Add($"{input}"), failure => events.Add(failure.Message));
+            .Subscribe(input => events.Add($"discarded: {((Input.SnapshotFailed)input).Problem}"));
 
         workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
 
         Assert.Equal(
-            "The state machine wrote a snapshot at T0#0 that is too large to be read back: "
-                + "it has 3000000000 bytes; the maximum is 2147483591",
+            "discarded: the snapshot at T0#0 is too large to be read back: it has 3000000000 bytes; the maximum is 2147483591",
             Assert.Single(events));
     }
 

@@ -20,25 +20,38 @@ public static class RollingUpgradeTest
     /// The versions reached different states or results, or one could not read what the other wrote. Names the command and the member.
     /// </exception>
     /// <exception cref="LivenessException">The cluster did not answer, or did not reach the new feature level.</exception>
-    /// <remarks>Runs in virtual time on the calling thread.</remarks>
+    /// <remarks>Runs once from each level that both versions support, in virtual time on the calling thread.</remarks>
     public static void Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
         WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
         ulong seed = 1)
     {
         ArgumentNullException.ThrowIfNull(oldVersion);
         ArgumentNullException.ThrowIfNull(newVersion);
+        var highest = oldVersion.StateMachine.MaxFeatureLevel;
+        var lowest = Math.Max(oldVersion.StateMachine.MinFeatureLevel, newVersion.StateMachine.MinFeatureLevel);
+        for (var level = Math.Min(lowest, highest); level <= highest; level++) RunFromLevel(oldVersion, newVersion, level, seed);
+    }
+
+    private static void RunFromLevel<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
+        WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
+        int level, ulong seed)
+    {
         var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion);
         var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion);
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
-            Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 } },
+            Settings = ProtocolSettings.Default with
+            {
+                Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 },
+                FeatureLevelLimit = level,
+            },
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
 
         SendCommands();
-        Deploy(isNew: true, limit: oldProgram.MaxFeatureLevel);
-        Deploy(isNew: false, limit: null);
+        Deploy(isNew: true, limit: level);
+        Deploy(isNew: false, limit: level);
         Deploy(isNew: true, limit: null);
         WaitUntil(() => cluster.GetState(cluster.Nodes[0]).CommittedMetadata.FeatureLevel == newProgram.MaxFeatureLevel, "new level");
         Deploy(isNew: true, limit: null);

@@ -54,6 +54,7 @@ internal static class JournalNames
         [(typeof(NodeState), nameof(NodeState.StateMachine))] = StateMachineStatus.Initial,
         [(typeof(FollowerProgress), nameof(FollowerProgress.Applied))] = default(ApplyProgress),
         [(typeof(LeaderRequests), nameof(LeaderRequests.TransferRetryTimes))] = Map<NodeId, MonotonicTime>(),
+        [(typeof(LeaderRequests), nameof(LeaderRequests.LevelCheck))] = null,
         [(typeof(NodeState), nameof(NodeState.Space))] = SpaceState.Initial,
         [(typeof(Role.Leader), nameof(Role.Leader.FollowersShortOfSpace))] = Set<NodeId>(),
     };

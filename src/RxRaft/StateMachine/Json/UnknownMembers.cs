@@ -40,12 +40,17 @@ internal static class UnknownMembers
         JsonElement IDictionary<string, JsonElement>.this[string key]
         {
             get => this[key];
-            set
-            {
-                if (value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined))
-                    throw new JsonException($"{owner.Name} has no member {key}. If another version has written it and its value "
-                        + "may be dropped, declare the member with [JsonIgnore]");
-            }
+            set => RequireNull(key, value);
+        }
+
+        // Used instead of the indexer if the options forbid duplicate properties.
+        void IDictionary<string, JsonElement>.Add(string key, JsonElement value) => RequireNull(key, value);
+
+        private void RequireNull(string key, JsonElement value)
+        {
+            if (value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined))
+                throw new JsonException($"{owner.Name} has no member {key}. If another version has written it and its value "
+                    + "may be dropped, declare the member with [JsonIgnore]");
         }
     }
 }

@@ -69,10 +69,11 @@ public sealed class FeatureLevelTests
     {
         using var cluster = StartOld();
         cluster.Deploy(new NewAccount(), S1, S2);
+        cluster.Await(cluster[(NodeId)cluster.Leader].TransferLeadershipAsync(S2));
+        cluster.RunFor(TimeSpan.FromSeconds(1));
         cluster.Crash(S1);
-        cluster.Crash(S2);
 
-        cluster.Deploy(new NewAccount(), S3, S2);
+        cluster.Deploy(new NewAccount(), S3);
 
         Assert.Matches("when all members run", cluster.AwaitRejection(Reset(cluster, S2)));
     }
@@ -81,7 +82,8 @@ public sealed class FeatureLevelTests
     public void Release_that_cannot_apply_the_log_can_be_rolled_back()
     {
         using var cluster = StartOld();
-        cluster.Deploy(new NewAccount(minLevel: 2), S1, S2, S3);
+        cluster.Deploy(new NewAccount(minLevel: 2), S1, S2);
+        cluster.Deploy(new NewAccount(), S3);
         Assert.Matches("supports feature level 1; this one supports 2 to 2", cluster.AwaitAlarm(S1));
 
         cluster.Deploy(new OldAccount(), S1, S2, S3);
@@ -126,11 +128,22 @@ public sealed class FeatureLevelTests
         Assert.All(Seq(S2, S3), node => Assert.Matches("cannot apply the entry at #.*reset", cluster.AwaitAlarm(node)));
 
         cluster.Deploy(new NewAccount(), S1);
-        cluster.Await(cluster[(NodeId)cluster.Leader].TransferLeadershipAsync(S1)); // by hand
         for (var i = 0; i < 30; i++) cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1)));
         cluster.Deploy(new NewAccount(), S2);
 
         Assert.Equal(30, cluster.Await(cluster.New(S2).ReadAsync(state => state.Balance)));
+    }
+
+    [Fact]
+    public void Node_that_is_too_old_does_not_become_a_voter()
+    {
+        var options = SimulatedClusterOptions.Create(1, seed: 1).WithStateMachine(new NewAccount()) with { NewMembers = Set(S2) };
+        using var cluster = new SimulatedCluster(options, new System.Reactive.Concurrency.HistoricalScheduler()).Start();
+        cluster.Deploy(new OldAccount(), S2);
+
+        var outcome = cluster.Await(cluster[S1].AddMemberAsync(S2));
+
+        Assert.Matches("S2 cannot apply feature level 2", Assert.IsType<RequestOutcome.Rejected>(outcome).Reason);
     }
 
     [Fact]

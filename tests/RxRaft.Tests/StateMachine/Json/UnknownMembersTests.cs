@@ -26,6 +26,15 @@ public sealed class UnknownMembersTests
         Assert.Equal(7, Read(json).Id);
     }
 
+    [Fact]
+    public void Rules_are_the_same_if_duplicate_properties_are_forbidden()
+    {
+        var serializer = new SystemTextJsonSerializer<Seq<Item>>(new() { AllowDuplicateProperties = false });
+
+        Assert.Equal(2, serializer.Deserialize("""[{"Extra":null},{"Extra":null}]"""u8.ToArray()).Count);
+        Assert.Throws<JsonException>(() => serializer.Deserialize("""[{"Other":1}]"""u8.ToArray()));
+    }
+
     private static Order Read(string json) => new SystemTextJsonSerializer<Order>().Deserialize(Encoding.UTF8.GetBytes(json));
 
     private sealed record Order(int Id, Seq<Item> Items, Point? Point, Lenient? Lenient)
