@@ -171,9 +171,7 @@ internal sealed class LocalNode : IAsyncDisposable
     private void Handle(TransportEvent transportEvent)
     {
         connections = PeerConnection.Update(connections, transportEvent);       // the transport raises one event at a time
-        var isExpected = transportEvent is TransportEvent.MessagesDropped dropped
-            && !PeerConnection.Get(connections, dropped.Peer).Outbound;
-        if (!isExpected) events.OnNext(NodeEvents.Create(stopwatch.Elapsed, Self, transportEvent));
+        events.OnNext(NodeEvents.Create(stopwatch.Elapsed, Self, transportEvent));
     }
 
     private async Task<string> GetResultAsync(NodeCommand command)

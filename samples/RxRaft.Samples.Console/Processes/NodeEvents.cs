@@ -26,7 +26,10 @@ internal static class NodeEvents
                 $"Cannot connect to {e.Peer} at {Address.Format(e.RemoteEndPoint)}: {e.Detail}", Severity.Warning,
                 $"connect {e.Peer}"),
             TransportEvent.MessagesDropped e =>
-                CreateLine(Invariant($"Messages to {e.Peer} dropped: {e.Count}"), Severity.Warning, "dropped"),
+                CreateLine(Invariant($"Messages to {e.Peer} are being dropped: {e.Count} so far"), Severity.Warning),
+            TransportEvent.DroppingEnded e => CreateLine(
+                Invariant($"Messages to {e.Peer} are sent again: {e.Count} were dropped in {e.Duration.TotalSeconds:0.0} s"),
+                Severity.Information),
             TransportEvent.UnknownMessageSkipped e =>
                 CreateLine(Invariant($"Message from {e.Peer} skipped: unknown kind {e.MessageKind}"), Severity.Failure),
             TransportEvent.OperationFailed e =>

@@ -45,7 +45,8 @@ internal static class EventLogLevels
 
     public static LogLevel GetLevel(TransportEvent transportEvent) => transportEvent switch
     {
-        TransportEvent.Connected or TransportEvent.Disconnected or TransportEvent.EventsSuppressed => LogLevel.Information,
+        TransportEvent.Connected or TransportEvent.Disconnected or TransportEvent.DroppingEnded
+            or TransportEvent.EventsSuppressed => LogLevel.Information,
         TransportEvent.Rejected or TransportEvent.ConnectFailed or TransportEvent.MessagesDropped
             or TransportEvent.UnknownMessageSkipped => LogLevel.Warning,
         TransportEvent.OperationFailed => LogLevel.Error,

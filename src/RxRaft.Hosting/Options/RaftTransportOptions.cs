@@ -21,6 +21,9 @@ public sealed class RaftTransportOptions
     /// <inheritdoc cref="TcpTransportOptions.UnresponsivePeerTimeout"/>
     public TimeSpan UnresponsivePeerTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <inheritdoc cref="TcpTransportOptions.KeepAliveInterval"/>
+    public TimeSpan KeepAliveInterval { get; set; } = TimeSpan.FromMilliseconds(50);
+
     /// <inheritdoc cref="TcpTransportOptions.ReceiveSpinTime"/>
     public TimeSpan ReceiveSpinTime { get; set; } = TimeSpan.FromMicroseconds(60);
 

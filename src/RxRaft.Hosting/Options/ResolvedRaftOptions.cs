@@ -112,6 +112,7 @@ internal sealed record ResolvedRaftOptions(
         HandshakeTimeout        = options.Transport.HandshakeTimeout,
         FrameTimeout            = options.Transport.FrameTimeout,
         UnresponsivePeerTimeout = options.Transport.UnresponsivePeerTimeout,
+        KeepAliveInterval       = options.Transport.KeepAliveInterval,
         MinReconnectDelay       = options.Transport.MinReconnectDelay,
         MaxReconnectDelay       = options.Transport.MaxReconnectDelay,
         ReceiveSpinTime         = options.Transport.ReceiveSpinTime,

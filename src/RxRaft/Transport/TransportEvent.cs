@@ -44,7 +44,7 @@ public abstract record TransportEvent
 
     /// <summary>
     /// An attempt to connect to another node failed: the node did not answer in time, or one of the two nodes rejected
-    /// the other. The transport tries again. It raises this event again only if <paramref name="Detail"/> changes, or
+    /// the other. The transport tries again. It raises this event again only if <paramref name="Detail"/> is new, or
     /// after a connection has succeeded.
     /// </summary>
     /// <param name="Peer">The other node.</param>
@@ -56,11 +56,17 @@ public abstract record TransportEvent
 
     /// <summary>
     /// Messages to a peer were not sent: there was no connection, the send queue was full, a message was too large for a
-    /// frame, or the connection was lost. Raised periodically.
+    /// frame, or the connection was lost. Raised once, and not again before <see cref="DroppingEnded"/>.
     /// </summary>
     /// <param name="Peer">The receiver of the messages.</param>
-    /// <param name="Count">Number of messages since the previous event of this type.</param>
+    /// <param name="Count">Number of messages so far.</param>
     public sealed record MessagesDropped(NodeId Peer, long Count) : TransportEvent;
+
+    /// <summary>After <see cref="MessagesDropped"/>: the peer is connected, and no message to it was dropped for two seconds.</summary>
+    /// <param name="Peer">The receiver of the messages.</param>
+    /// <param name="Count">Number of dropped messages in the whole period.</param>
+    /// <param name="Duration">The time from the first to the last of them, to within a second.</param>
+    public sealed record DroppingEnded(NodeId Peer, long Count, TimeSpan Duration) : TransportEvent;
 
     /// <summary>
     /// A message was skipped, because this version does not know its kind or a part of it: a later version sent it. It

@@ -57,6 +57,7 @@ public sealed class ResolvedRaftOptionsTests
             ("Transport:HandshakeTimeout", "00:00:05"),
             ("Transport:FrameTimeout", "00:00:06"),
             ("Transport:UnresponsivePeerTimeout", "00:00:07"),
+            ("Transport:KeepAliveInterval", "00:00:00.070"),
             ("Transport:MinReconnectDelay", "00:00:02"),
             ("Transport:MaxReconnectDelay", "00:00:03"),
             ("Transport:ReceiveSpinTime", "00:00:00"));
@@ -86,6 +87,7 @@ public sealed class ResolvedRaftOptionsTests
                 HandshakeTimeout = TimeSpan.FromSeconds(5),
                 FrameTimeout = TimeSpan.FromSeconds(6),
                 UnresponsivePeerTimeout = TimeSpan.FromSeconds(7),
+                KeepAliveInterval = TimeSpan.FromMilliseconds(70),
                 MinReconnectDelay = TimeSpan.FromSeconds(2),
                 MaxReconnectDelay = TimeSpan.FromSeconds(3),
                 ReceiveSpinTime = TimeSpan.Zero,

@@ -86,6 +86,8 @@ internal sealed class FrameReader(
         while (!hasBufferedFrames
             && FrameHeader.TryReadFrame(ref bytes, maxFrameBytes, out var header, out var messageBytes, out var attachment))
         {
+            if (header.Kind == Proto.Kind.Ping) continue;
+
             FramesRead++;
             if (messageReader.Read(header.Kind, messageBytes, attachment) is { } message)
             {

@@ -53,6 +53,14 @@ internal sealed class ConnectionListener(
         foreach (var connection in current) connection.CheckDeadline(now);
     }
 
+    /// <inheritdoc/>
+    public void SendPongs()
+    {
+        InboundConnection[] current;
+        lock (gate) current = [.. connectionsByPeer.Values];
+        foreach (var connection in current) connection.SendPongIfDue();
+    }
+
     /// <summary>Closes the connection from a node that is no longer a peer.</summary>
     public void RemovePeer(NodeId node)
     {
@@ -99,7 +107,10 @@ internal sealed class ConnectionListener(
             if (stoppingToken.IsCancellationRequested || connection.IsClosing || findPeer(peer) is not { } remotePeer) return false;
 
             if (connectionsByPeer.TryGetValue(peer, out var older))
-                older.Close($"A newer connection from {peer} replaced this one; if this repeats, two processes run as {peer}");
+                older.Close(connection.IsTentative
+                    ? $"{peer} replaced this connection, which had ended or stalled on its side; if this repeats, check the network, "
+                        + $"and that only one process runs as {peer}"
+                    : $"A newer connection from {peer} replaced this one; if this repeats, two processes run as {peer}");
             connectionsByPeer[peer] = connection;
             connection.IsHandshaking = false;
             remotePeer.ReconnectNow();                                  // the peer is running, so it can be reached

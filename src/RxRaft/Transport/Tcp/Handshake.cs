@@ -11,7 +11,7 @@ internal static class Handshake
     public const uint MinVersion = 1, MaxVersion = 2;
 
     /// <summary>The capabilities of this version, as a set of bits.</summary>
-    public const ulong Capabilities = 0;
+    public const ulong Capabilities = KeepAlive.Capability;
 
     /// <summary>Maximum size of a handshake frame, in bytes, including its header.</summary>
     public const int MaxFrameBytes = 4 << 10;
@@ -108,10 +108,10 @@ internal static class Handshake
     }
 
     /// <summary>Evaluates the reply to a Hello.</summary>
-    /// <returns>The protocol version of the connection.</returns>
+    /// <returns>The Welcome, with the version and the capabilities of the connection.</returns>
     /// <exception cref="ConnectionRejectedException">The peer rejected the connection, or there is no common version.</exception>
     /// <exception cref="InvalidFrameException">The message is not a valid reply.</exception>
-    public static int ProcessReply(FrameHeader header, in ReadOnlySequence<byte> message) => header.Kind switch
+    public static Proto.Welcome ProcessReply(FrameHeader header, in ReadOnlySequence<byte> message) => header.Kind switch
     {
         Proto.Kind.Welcome => ProcessReply(Parse(Proto.Welcome.Parser, message)),
         Proto.Kind.Rejection => throw CreateException(Parse(Proto.Rejection.Parser, message)),
@@ -147,9 +147,9 @@ internal static class Handshake
         });
     }
 
-    private static int ProcessReply(Proto.Welcome welcome) =>
+    private static Proto.Welcome ProcessReply(Proto.Welcome welcome) =>
         welcome.Version is >= MinVersion and <= MaxVersion
-            ? (int)welcome.Version
+            ? welcome
             : throw new ConnectionRejectedException(ConnectionRejectionReason.NoCommonVersion, TextFormat.Invariant(
                 $"The peer selected version {welcome.Version}, but this node supports {MinVersion} to {MaxVersion}"));
 

@@ -10,6 +10,9 @@ internal interface IConnectionOwner
     /// <returns>False if the node is no longer a peer, or the connection or the transport is closing.</returns>
     bool TryAdmit(InboundConnection connection, NodeId peer);
 
+    /// <summary>Answers on all admitted connections on which bytes have arrived.</summary>
+    void SendPongs();
+
     /// <summary>Processes the messages of one read, in their order.</summary>
     void OnMessagesReceived(Seq<Input.Receive> messages);
 

@@ -16,6 +16,7 @@ internal sealed class InboundConnection(
     TcpTransportOptions options, Socket socket, TlsAuthenticator? tls, IConnectionOwner owner, TransportMonitor monitor)
 {
     private readonly EndPoint remoteEndPoint = socket.RemoteEndPoint ?? options.Listen;
+    private readonly PongSender pongs = new(socket);
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? closeReason;
     private volatile ConnectionRejectedException? rejection;
@@ -32,6 +33,9 @@ internal sealed class InboundConnection(
 
     /// <summary>Whether the handshake is not complete yet. The owner resets it when it admits the connection.</summary>
     public bool IsHandshaking { get; set; } = true;
+
+    /// <summary>Whether the peer has opened this connection as a possible replacement for another one.</summary>
+    public bool IsTentative { get; private set; }
 
     /// <summary>Whether this node has closed the connection. Its thread may still be running.</summary>
     public bool IsClosing => closeReason is not null;
@@ -59,6 +63,9 @@ internal sealed class InboundConnection(
             : $"A frame was not complete within {options.FrameTimeout}");
     }
 
+    /// <inheritdoc cref="PongSender.SendIfDue"/>
+    public void SendPongIfDue() => pongs.SendIfDue();
+
     /// <summary>Closes the connection and counts it as rejected.</summary>
     public void Reject(ConnectionRejectionReason reason, string detail)
     {
@@ -80,7 +87,7 @@ internal sealed class InboundConnection(
         try
         {
             socket.Configure(options.UnresponsivePeerTimeout);
-            var networkStream = new NetworkStream(socket, ownsSocket: false);
+            var networkStream = pongs.CreateStream();
             stream = tls is null ? networkStream : tls.AuthenticateAsServer(networkStream);
             var receiveSpin = tls is null && options.ReceiveSpinTime > TimeSpan.Zero
                 ? new ReceiveSpin(() => socket.Available > 0, options.ReceiveSpinTime, TimeProvider.System, ReceiveSpin.SharedSlots)
@@ -171,13 +178,42 @@ internal sealed class InboundConnection(
 
         var (from, version, capabilities) = (HandshakeResult.Accepted)result;
         if (stream is SslStream sslStream) RequireCertificateOf(sslStream, from);
-        if (!owner.TryAdmit(this, from)) throw SendRejection(stream, ConnectionRejectionReason.UnknownNode, $"{from} was removed");
+        var welcome = Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome
+        {
+            Version = version,
+            Capabilities = capabilities,
+            PongIntervalMs = (uint)options.KeepAliveInterval.TotalMilliseconds,
+        });
+        IsTentative = hello.IsTentative;
+        if (IsTentative) AdmitAfterFirstPing(stream, from, welcome.Span);
+        else if (owner.TryAdmit(this, from)) stream.Write(welcome.Span);
+        else throw SendRejection(stream, ConnectionRejectionReason.UnknownNode, $"{from} was removed");
 
-        stream.Write(Handshake.EncodeWithPreface(
-            Proto.Kind.Welcome, new Proto.Welcome { Version = version, Capabilities = capabilities }).Span);
+        if ((capabilities & KeepAlive.Capability) != 0) pongs.Start(stream);
         Interlocked.Exchange(ref deadline, 0);
         monitor.ReportConnected(new(from, ConnectionDirection.Inbound, remoteEndPoint, (int)version));
         return from;
+    }
+
+    /// <summary>Leaves the peer's previous connection open until the peer has decided to use this one.</summary>
+    private void AdmitAfterFirstPing(Stream stream, NodeId from, ReadOnlySpan<byte> welcome)
+    {
+        owner.SendPongs();                      // if the previous connection works, its answer arrives first
+        Span<byte> frame = stackalloc byte[KeepAlive.Ping.Length];
+        try
+        {
+            stream.Write(welcome);
+            stream.ReadExactly(frame);
+        }
+        catch (IOException)
+        {
+            Close("The peer uses another connection");                  // not a rejection
+            throw;
+        }
+
+        if (!frame.SequenceEqual(KeepAlive.Ping.Span)) throw new InvalidFrameException("A tentative connection must begin with a Ping");
+        if (!owner.TryAdmit(this, from))
+            throw new ConnectionRejectedException(ConnectionRejectionReason.UnknownNode, $"{from} was removed");
     }
 
     private void RequireCertificateOf(SslStream sslStream, NodeId from)

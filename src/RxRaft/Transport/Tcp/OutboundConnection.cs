@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.IO;
 using System.Net;
 using System.Net.Sockets;
@@ -7,55 +8,96 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>One connection from this node to a peer. The peer only replies to the handshake.</summary>
+/// <summary>One connection from this node to a peer. The peer only replies to the handshake and sends Pongs.</summary>
 internal sealed class OutboundConnection(
     TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls) : IDisposable
 {
     private readonly Socket socket = options.Platform.CreateSocket(address);
-    private readonly byte[] closeProbe = new byte[1];
+    private readonly EndPoint address = address;
+    private readonly long createdAt = Stopwatch.GetTimestamp();
+    private Proto.Welcome welcome = new();
+    private TimeSpan handshakeTime;
+    private int silentIntervals;
     private volatile string? abortReason;
 
     /// <summary>The stream to write frames to, after the connection is established.</summary>
     public Stream Stream { get; private set; } = Stream.Null;
 
     /// <summary>The address of the peer.</summary>
-    public EndPoint RemoteEndPoint => socket.RemoteEndPoint ?? address;
+    public EndPoint RemoteEndPoint { get; private set; } = address;
 
-    /// <summary>Connects and performs the handshake.</summary>
-    /// <returns>The protocol version of the connection.</returns>
+    /// <summary>The protocol version, after the handshake.</summary>
+    public int Version => (int)welcome.Version;
+
+    /// <summary>Whether the peer sends Pongs. Earlier versions do not; only the operating system checks connections to them.</summary>
+    public bool HasKeepAlive => (welcome.Capabilities & KeepAlive.Capability) != 0;
+
+    /// <summary>The time since the attempt to connect began.</summary>
+    public TimeSpan Age => Stopwatch.GetElapsedTime(createdAt);
+
+    /// <summary>The time since the last Pong. It is counted in timer ticks, so that a pause of this process does not count.</summary>
+    public TimeSpan Silence => Volatile.Read(ref silentIntervals) * options.KeepAliveInterval;
+
+    /// <summary>Adds one <see cref="TcpTransportOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
+    public void CountInterval() => Interlocked.Increment(ref silentIntervals);
+
+    /// <summary>Whether the peer should have answered by now. See <see cref="KeepAlive.GetOverdueTime"/>.</summary>
+    public bool IsOverdue(int recentReplacements) =>
+        Silence > KeepAlive.GetOverdueTime(options.KeepAliveInterval, PongInterval, handshakeTime, recentReplacements);
+
+    private TimeSpan PongInterval => TimeSpan.FromMilliseconds(welcome.PongIntervalMs);
+
+    /// <summary>Connects the socket.</summary>
+    /// <exception cref="OperationCanceledException">As for <see cref="HandshakeAsync"/>: both steps share the timeout.</exception>
+    public async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = StartTimeout(cancellationToken);
+        await socket.ConnectAsync(address, timeout.Token).ConfigureAwait(false);
+        RemoteEndPoint = socket.RemoteEndPoint ?? address;
+    }
+
+    /// <summary>Performs the handshake.</summary>
+    /// <param name="isTentative">Whether the peer must keep the previous connection until the first Ping on this one.</param>
     /// <exception cref="ConnectionRejectedException">One of the two nodes rejected the other.</exception>
     /// <exception cref="InvalidFrameException">The remote side does not use this protocol.</exception>
     /// <exception cref="OperationCanceledException">
     /// <see cref="TcpTransportOptions.HandshakeTimeout"/> expired, or the caller cancelled.
     /// </exception>
-    public async Task<int> ConnectAsync(CancellationToken cancellationToken)
+    public async Task HandshakeAsync(bool isTentative, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(options.HandshakeTimeout);
-
-        await socket.ConnectAsync(address, timeout.Token).ConfigureAwait(false);
+        using var timeout = StartTimeout(cancellationToken);
         socket.Configure(options.UnresponsivePeerTimeout);
         Stream = new NetworkStream(socket, ownsSocket: false);
         if (tls is not null) Stream = await tls.AuthenticateAsClientAsync(Stream, peer, timeout.Token).ConfigureAwait(false);
 
-        var hello = Handshake.EncodeWithPreface(
-            Proto.Kind.Hello, Handshake.CreateHello(options.Cluster, options.NodeId, peer, options.GetClusterIdentity()));
-        await Stream.WriteAsync(hello, timeout.Token).ConfigureAwait(false);
+        var hello = Handshake.CreateHello(options.Cluster, options.NodeId, peer, options.GetClusterIdentity());
+        hello.IsTentative = isTentative;
+        var sentAt = Age;
+        await Stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), timeout.Token).ConfigureAwait(false);
 
         var (header, reply) = await ReadReplyAsync(timeout.Token).ConfigureAwait(false);
-        return Handshake.ProcessReply(header, new ReadOnlySequence<byte>(reply));
+        (welcome, handshakeTime) = (Handshake.ProcessReply(header, new ReadOnlySequence<byte>(reply)), Age - sentAt);
     }
 
-    /// <summary>Waits until the connection ends.</summary>
+    /// <summary>Reads Pongs until the connection ends.</summary>
     /// <returns>The reason for the end.</returns>
     public async Task<string> WaitForCloseAsync(CancellationToken cancellationToken)
     {
         try
         {
-            var bytesRead = await Stream.ReadAsync(closeProbe, cancellationToken).ConfigureAwait(false);
-            return abortReason ?? (bytesRead == 0
-                ? "The peer closed the connection"
-                : "The peer sent data after the handshake, which the protocol does not allow");
+            var frame = new byte[HasKeepAlive ? KeepAlive.Pong.Length : 1];
+            while (true)
+            {
+                await Stream.ReadExactlyAsync(frame, cancellationToken).ConfigureAwait(false);
+                if (!KeepAlive.Pong.Span.SequenceEqual(frame))
+                    return "The peer sent data after the handshake, which the protocol does not allow";
+
+                Volatile.Write(ref silentIntervals, 0);
+            }
+        }
+        catch (EndOfStreamException)
+        {
+            return abortReason ?? "The peer closed the connection";
         }
         catch (OperationCanceledException)
         {
@@ -79,6 +121,13 @@ internal sealed class OutboundConnection(
     {
         socket.ShutdownAndDispose();
         if (tls is not null) Stream.Dispose();
+    }
+
+    private CancellationTokenSource StartTimeout(CancellationToken cancellationToken)
+    {
+        var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(TimeSpan.FromTicks(Math.Max(0, (options.HandshakeTimeout - Age).Ticks)));
+        return timeout;
     }
 
     private async Task<(FrameHeader Header, byte[] Message)> ReadReplyAsync(CancellationToken cancellationToken)

@@ -1,24 +1,29 @@
-using System.IO;
 using System.Net;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>Sends messages to one peer. Keeps a connection to it open, and reconnects when the connection ends.</summary>
+/// <summary>Sends messages to one peer. Keeps a connection to it open, and replaces one that has ended or is overdue.</summary>
+/// <remarks>
+/// An overdue connection stays in use until a new one has completed its handshake. That distinguishes a broken connection from a slow
+/// network or a paused peer, where the old connection answers first and no message is lost.
+/// </remarks>
 internal sealed class RemotePeer(
-    TcpTransportOptions options, NodeId id, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor) : IDisposable
+    TcpTransportOptions options, NodeId id, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor) : IAsyncDisposable
 {
     private readonly Lock gate = new();
-    private readonly SemaphoreSlim reconnectSignal = new(0);
+    private readonly PeerConnector connector = new(options, id, address, tls, monitor);
+    private readonly DropReporter dropReporter = new(id);
     private readonly CancellationTokenSource stopping = new();
     private Task connectLoop = Task.CompletedTask;
     private SendQueue? sendQueue;
     private RaftMessage? pendingMessage;
     private OutboundConnection? connection;
-    private string lastFailure = "";
+    private RaftMessage? latestMessage;
+    private volatile TaskCompletionSource? overdueSignal;
+    private volatile int recentReplacements;
     private long dropped;
-    private long reportedDropped;
 
     /// <summary>The id of the peer.</summary>
     public NodeId Id => id;
@@ -48,9 +53,21 @@ internal sealed class RemotePeer(
     public void Flush() => Volatile.Read(ref sendQueue)?.Flush();
 
     /// <summary>Ends the current delay between two attempts to connect, because the peer is known to be running.</summary>
-    public void ReconnectNow()
+    public void ReconnectNow() => connector.RetryNow();
+
+    /// <summary>Sends a Ping if needed, and checks the answers. Called every <see cref="TcpTransportOptions.KeepAliveInterval"/>.</summary>
+    public void CheckAnswers()
     {
-        if (reconnectSignal.CurrentCount == 0) reconnectSignal.Release();
+        OutboundConnection? current;
+        SendQueue? queue;
+        lock (gate) (current, queue) = (connection, sendQueue);
+        if (queue is null || current is not { HasKeepAlive: true }) return;
+
+        queue.PingIfIdle();
+        current.CountInterval();
+        if (current.Silence > options.UnresponsivePeerTimeout && current.IsOverdue(recentReplacements: 0))
+            current.Abort($"{DescribeSilence(current)}: the node or the network is down");
+        else if (current.IsOverdue(recentReplacements)) overdueSignal?.TrySetResult();
     }
 
     /// <summary>Closes the connection if a write has stalled, and reports dropped messages. Called periodically.</summary>
@@ -60,26 +77,18 @@ internal sealed class RemotePeer(
         var queue = Volatile.Read(ref sendQueue);
         if (queue?.IsWriteStalled(now) == true) connection?.Abort($"A write was not complete within {options.FrameTimeout}");
 
-        var totalDropped = Interlocked.Read(ref dropped) + (queue?.DroppedMessages ?? 0);
-        if (totalDropped <= reportedDropped) return;
-
-        monitor.Report(new TransportEvent.MessagesDropped(id, totalDropped - reportedDropped));
-        reportedDropped = totalDropped;
+        long total;
+        lock (gate) total = dropped + (sendQueue?.DroppedMessages ?? 0);
+        if (dropReporter.Update(now, total, isConnected: queue is not null) is { } change) monitor.Report(change);
     }
 
     /// <summary>Closes the connection and stops reconnecting. Completes when both are done. Call it only once.</summary>
-    public async Task StopAsync()
+    public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
         await connectLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Dispose();
-    }
-
-    /// <summary>Called by <see cref="StopAsync"/>.</summary>
-    public void Dispose()
-    {
+        await connector.DisposeAsync().ConfigureAwait(false);
         stopping.Dispose();
-        reconnectSignal.Dispose();
     }
 
     /// <summary>Returns the send queue. If there is no connection, keeps the message instead of an older one.</summary>
@@ -87,6 +96,7 @@ internal sealed class RemotePeer(
     {
         lock (gate)
         {
+            latestMessage = message;
             if (sendQueue is not null) return sendQueue;
 
             if (pendingMessage is not null) CountDropped();
@@ -97,72 +107,80 @@ internal sealed class RemotePeer(
 
     private void CountDropped()
     {
-        Interlocked.Increment(ref dropped);
+        dropped++;
         monitor.CountDropped(1);
     }
 
     private async Task KeepConnectedAsync()
     {
-        var failures = 0;
-        while (!stopping.IsCancellationRequested)
+        var next = await connector.ConnectAsync(() => true, stopping.Token).ConfigureAwait(false);
+        while (next is { } current)
         {
-            var started = Environment.TickCount64;
-            await RunConnectionAsync().ConfigureAwait(false);
-            var duration = Environment.TickCount64 - started;
+            var closed = RunConnectionAsync(current);
+            next = await FindReplacementAsync(current, closed).ConfigureAwait(false);
+            if (next is not null) current.Abort($"{DescribeSilence(current)}, but answers on a new connection, which replaces this one");
+            await closed.ConfigureAwait(false);
 
-            // Only a connection that lasted resets the delay: the peer may close each new one at once.
-            var hasLasted = duration > 2 * options.MaxReconnectDelay.TotalMilliseconds && lastFailure == "";
-            failures = hasLasted ? 1 : failures + 1;
-            var delay = ReconnectDelay.Calculate(
-                failures, options.MinReconnectDelay, options.MaxReconnectDelay, Random.Shared.NextDouble());
-            if (await WaitForRetryAsync(delay).ConfigureAwait(false)) failures = 0;
+            recentReplacements = next is not null && current.Age < options.UnresponsivePeerTimeout ? recentReplacements + 1 : 0;
+            if (next is not null)
+            {
+                // The peer need not wait for the next heartbeat. Repeating these messages does no harm.
+                lock (gate)
+                    if (latestMessage is RaftMessage.AppendEntries or RaftMessage.AppendEntriesReply) pendingMessage ??= latestMessage;
+                continue;
+            }
+
+            connector.OnConnectionEnded(current.Age);
+            next = await connector.ConnectAsync(() => true, stopping.Token).ConfigureAwait(false);
         }
     }
 
-    /// <returns>Whether <see cref="ReconnectNow"/> ended the delay.</returns>
-    private async Task<bool> WaitForRetryAsync(TimeSpan delay)
+    /// <summary>Tries to open another connection whenever the current one is overdue.</summary>
+    /// <returns>Null if the current one ended without being overdue, or the transport stops.</returns>
+    private async Task<OutboundConnection?> FindReplacementAsync(OutboundConnection current, Task closed)
     {
-        try
+        while (true)
         {
-            return await reconnectSignal.WaitAsync(delay, stopping.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
+            overdueSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (await Task.WhenAny(closed, overdueSignal.Task).ConfigureAwait(false) == closed) return null;
+
+            var replacement = await connector
+                .ConnectAsync(() => closed.IsCompleted || current.IsOverdue(recentReplacements), stopping.Token).ConfigureAwait(false);
+            if (replacement is not null) return replacement;
         }
     }
 
-    /// <summary>Opens one connection, and returns when it has failed or ended.</summary>
-    private async Task RunConnectionAsync()
+    private string DescribeSilence(OutboundConnection silent) =>
+        TextFormat.Invariant($"{id} has not answered for {silent.Silence.TotalSeconds:0.0} s");
+
+    /// <summary>Sends the messages over a connection, until it has ended.</summary>
+    private async Task RunConnectionAsync(OutboundConnection current)
     {
-        OutboundConnection? attempt = null;
+        string detail;
         try
         {
-            connection = attempt = new OutboundConnection(options, id, address, tls);       // throws if there is no free socket
-            var version = await attempt.ConnectAsync(stopping.Token).ConfigureAwait(false);
-            OnConnected(attempt);
-            monitor.ReportConnected(new(id, ConnectionDirection.Outbound, attempt.RemoteEndPoint, version));
-            var detail = await attempt.WaitForCloseAsync(stopping.Token).ConfigureAwait(false);
-            monitor.Report(new TransportEvent.Disconnected(id, ConnectionDirection.Outbound, detail));
+            OnConnected(current);
+            monitor.ReportConnected(new(id, ConnectionDirection.Outbound, current.RemoteEndPoint, current.Version));
+            detail = await current.WaitForCloseAsync(stopping.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            if (!stopping.IsCancellationRequested) ReportFailure(failure);
+            detail = failure.Message;
         }
-        finally
-        {
-            OnDisconnected();
-            attempt?.Dispose();
-        }
+
+        OnDisconnected();
+        current.Dispose();
+        monitor.Report(new TransportEvent.Disconnected(id, ConnectionDirection.Outbound, detail));
     }
 
     private void OnConnected(OutboundConnection connected)
     {
         var queue = new SendQueue(connected.Stream, options, monitor, failure => connected.Abort(failure.Message));
+        if (connected.HasKeepAlive) queue.PingIfIdle();                 // confirms a tentative connection
         lock (gate)
         {
             if (pendingMessage is not null) queue.Enqueue(pendingMessage);
-            (pendingMessage, lastFailure) = (null, "");
+            (pendingMessage, connection) = (null, connected);
             Volatile.Write(ref sendQueue, queue);
         }
 
@@ -171,30 +189,11 @@ internal sealed class RemotePeer(
 
     private void OnDisconnected()
     {
-        SendQueue? queue;
-        lock (gate) (queue, sendQueue) = (sendQueue, null);
-        if (queue is null) return;
-
-        queue.Close();
-        Interlocked.Add(ref dropped, queue.DroppedMessages);
-    }
-
-    /// <summary>Counts a failed attempt, and reports it if the previous one had another cause.</summary>
-    private void ReportFailure(Exception failure)
-    {
-        monitor.CountFailedAttempt();
-        var (reason, detail) = failure switch
+        lock (gate)
         {
-            ConnectionRejectedException rejected => (Some(rejected.Reason), rejected.Message),
-            InvalidFrameException invalid => (Some(invalid.Reason), invalid.Message),
-            OperationCanceledException => (None, $"No connection within {options.HandshakeTimeout}"),
-            EndOfStreamException => (None,
-                $"The peer closed the connection during the handshake: {tls?.LikelyDisconnectReason ?? "it may require TLS"}"),
-            _ => (Option<ConnectionRejectionReason>.None, failure.Message),
-        };
-        if (detail == lastFailure) return;
-
-        lastFailure = detail;
-        monitor.Report(new TransportEvent.ConnectFailed(id, address, reason, detail));
+            sendQueue?.Close();
+            dropped += sendQueue?.DroppedMessages ?? 0;
+            sendQueue = null;
+        }
     }
 }

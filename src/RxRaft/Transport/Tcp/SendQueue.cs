@@ -24,6 +24,7 @@ internal sealed class SendQueue(
     private int writingFrames;
     private bool isWriting;
     private bool isClosed;
+    private bool hasWrittenMessages;                // since the last call of PingIfIdle
     private long writeStartedAt;
 
     /// <summary>Total number of dropped messages.</summary>
@@ -56,6 +57,22 @@ internal sealed class SendQueue(
     public void Flush()
     {
         if (TryBeginWrite()) WriteQueuedFrames();
+    }
+
+    /// <summary>Writes a Ping, unless messages have been written since the last call. It does not count as a frame.</summary>
+    public void PingIfIdle()
+    {
+        lock (gate)
+        {
+            var isIdle = !hasWrittenMessages && !isWriting && !isClosed;
+            hasWrittenMessages = false;
+            if (!isIdle) return;
+
+            writingBuffer.Append(KeepAlive.Ping);
+            (isWriting, writeStartedAt) = (true, Environment.TickCount64);
+        }
+
+        WriteQueuedFrames();
     }
 
     /// <summary>Whether the current write has taken longer than <see cref="TcpTransportOptions.FrameTimeout"/>.</summary>
@@ -123,6 +140,7 @@ internal sealed class SendQueue(
 
         (queuedBuffer, writingBuffer, queuedFrames, writingFrames) = (writingBuffer, queuedBuffer, 0, queuedFrames);
         writeStartedAt = Environment.TickCount64;
+        hasWrittenMessages = true;
         return isWriting = true;
     }
 

@@ -23,6 +23,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private readonly Subject<Seq<Input.Receive>> received = new();      // not synchronized: connections call it concurrently
     private readonly ConnectionListener listener;
     private readonly Timer checkTimer;
+    private readonly Timer keepAliveTimer;
     private volatile RemotePeer[] peers = [];                           // replaced as a whole
     private ulong clusterIdentity;
 
@@ -32,6 +33,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster) : null;
         listener     = new ConnectionListener(this.options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
         checkTimer   = new Timer(_ => CheckConnections());
+        keepAliveTimer = new Timer(_ => KeepConnectionsAlive());
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
     }
 
@@ -117,7 +119,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
             if (previous?.Address.Equals(address) == true) return;
             var added = new RemotePeer(options, node, PrintableDnsEndPoint.FromEndPoint(address), tls, monitor);
             peers = [.. peers.Where(peer => peer.Id != node), added];
-            _ = previous?.StopAsync();
+            _ = previous?.DisposeAsync().AsTask();
             added.Start();
         }
     }
@@ -127,7 +129,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     {
         lock (gate)
         {
-            _ = FindPeer(node)?.StopAsync();
+            _ = FindPeer(node)?.DisposeAsync().AsTask();
             peers = [.. peers.Where(peer => peer.Id != node)];
             listener.RemovePeer(node);
         }
@@ -147,9 +149,10 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         }
 
         var listenerClosed = listener.CloseAsync();
-        await Task.WhenAll(peers.Select(peer => peer.StopAsync())).ConfigureAwait(false);
+        await Task.WhenAll(peers.Select(peer => peer.DisposeAsync().AsTask())).ConfigureAwait(false);
         await listenerClosed.ConfigureAwait(false);
         await checkTimer.DisposeAsync().ConfigureAwait(false);
+        await keepAliveTimer.DisposeAsync().ConfigureAwait(false);
         received.OnCompleted();
         monitor.Complete();
     }
@@ -170,12 +173,23 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         var shortestTimeout = Math.Min(options.HandshakeTimeout.TotalMilliseconds, options.FrameTimeout.TotalMilliseconds);
         var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
         checkTimer.Change(period, period);
+        keepAliveTimer.Change(options.KeepAliveInterval, Timeout.InfiniteTimeSpan);
         listener.StartAccepting();
     }
 
     private void PublishReceived(Seq<Input.Receive> messages)
     {
         if (!stopping.IsCancellationRequested) received.OnNext(messages);
+    }
+
+    private void KeepConnectionsAlive()
+    {
+        listener.SendPongs();
+        foreach (var peer in peers) peer.CheckAnswers();
+
+        // The calls of a periodic timer could pile up in a busy thread pool, and would then all count as silence of the peers.
+        lock (gate)
+            if (!stopping.IsCancellationRequested) keepAliveTimer.Change(options.KeepAliveInterval, Timeout.InfiniteTimeSpan);
     }
 
     private void CheckConnections()

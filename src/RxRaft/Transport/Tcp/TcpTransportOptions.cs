@@ -72,20 +72,30 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Time after which a host that acknowledges no data is considered unreachable. Rounded to whole seconds where the operating
-    /// system requires it. Above 0, at most one hour; default: 10 s.
+    /// Time without an answer of a peer after which its connection is closed, even if no new one can be opened. Rounded to whole seconds
+    /// where the operating system requires it. Above 0, at most one hour; default: 10 s.
     /// </summary>
     public TimeSpan UnresponsivePeerTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Delay before the second attempt to connect to a peer. It doubles with each further attempt, and each delay is shortened
-    /// randomly by up to half. Also the delay after a connection could not be accepted. Above 0, at most one hour;
-    /// default: 50 ms.
+    /// Time between two checks that a peer still answers, and between two attempts to connect while it is unreachable. Should not
+    /// exceed <see cref="ProtocolSettings.HeartbeatInterval"/>; nodes may differ. 1 ms to one hour; default: 50 ms.
+    /// </summary>
+    /// <remarks>
+    /// A connection is overdue after three intervals, two round trips and 250 ms without an answer. It is replaced if the peer answers
+    /// on a new connection first.
+    /// </remarks>
+    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>
+    /// Delay before the next attempt to connect, after a connection was closed or rejected, or a name was not found. It doubles with each
+    /// such failure, and each delay is shortened randomly by up to half. Also the delay after a connection could not be accepted. Above 0,
+    /// at most one hour; default: 50 ms.
     /// </summary>
     public TimeSpan MinReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Maximum delay between two attempts to connect to a peer. <see cref="MinReconnectDelay"/> to one hour; default: 1 s.
+    /// Maximum to which that delay grows. <see cref="MinReconnectDelay"/> to one hour; default: 1 s.
     /// </summary>
     public TimeSpan MaxReconnectDelay { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -142,6 +152,8 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
             (MaxReconnectDelay < MinReconnectDelay, TextFormat.Invariant(
                 $"{nameof(MaxReconnectDelay)} is {MaxReconnectDelay}: it must not be below ")
                 + TextFormat.Invariant($"{nameof(MinReconnectDelay)}, {MinReconnectDelay}")),
+            (KeepAliveInterval < TimeSpan.FromMilliseconds(1) || KeepAliveInterval > TimeSpan.FromHours(1), TextFormat.Invariant(
+                $"{nameof(KeepAliveInterval)} is {KeepAliveInterval}: it must be at least one millisecond and at most one hour")),
             (ReceiveSpinTime < TimeSpan.Zero || ReceiveSpinTime > TimeSpan.FromMilliseconds(1), TextFormat.Invariant(
                 $"{nameof(ReceiveSpinTime)} is {ReceiveSpinTime}: it must be at least 0 and at most one millisecond")),
             (Tls is null && !AllowPlaintext && !IsLoopback(Listen), DescribePlaintextProblem(nameof(Listen), Listen)))

@@ -1,0 +1,193 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.IO;
+using System.Linq;
+using System.Net;
+using System.Net.Sockets;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Transport;
+
+/// <summary>Opens connections to one peer. Only <see cref="RetryNow"/> may be called concurrently with other methods.</summary>
+/// <remarks>
+/// TCP repeats a lost request to connect only after a second or more. So while an attempt gets no answer, further ones start beside
+/// it, and the first to succeed is used. The earlier ones continue, because the peer may only be far away.
+/// </remarks>
+internal sealed class PeerConnector(
+    TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor) : IAsyncDisposable
+{
+    private const int MaxAttempts = 64;
+    private const int MaxRememberedFailures = 16;
+
+    private readonly SemaphoreSlim wakeUp = new(0);
+    private readonly List<Attempt> attempts = [];                       // oldest first
+    private readonly List<string> reportedFailures = [];                // since the last connection
+    private readonly Stopwatch clock = Stopwatch.StartNew();
+    private TimeSpan nextAttempt;
+    private int failures;
+    private bool mustRetryNow;
+
+    // Known from the previous connection. Other peers close a connection as soon as the Hello of the next one arrives.
+    private bool canOverlapHandshakes;
+
+    /// <summary>Ends the current delay between two attempts, because the peer is known to be running.</summary>
+    public void RetryNow()
+    {
+        if (!Interlocked.Exchange(ref mustRetryNow, true)) wakeUp.Release();
+    }
+
+    /// <summary>Delays the next attempt. Only a connection that lasted resets the delay: the peer may close each new one at once.</summary>
+    public void OnConnectionEnded(TimeSpan lifetime)
+    {
+        if (lifetime > 2 * options.MaxReconnectDelay) failures = 0;
+        BackOff();
+    }
+
+    /// <summary>Tries to connect until an attempt succeeds.</summary>
+    /// <returns>The connection, after its handshake. Null if it is no longer needed, or the caller cancelled.</returns>
+    public async Task<OutboundConnection?> ConnectAsync(Func<bool> isNeeded, CancellationToken cancellationToken)
+    {
+        OutboundConnection? connected = null;
+        while (!cancellationToken.IsCancellationRequested && isNeeded())
+        {
+            connected = await AdvanceAttemptsAsync(cancellationToken).ConfigureAwait(false);
+            if (connected is not null) break;
+
+            if (Interlocked.Exchange(ref mustRetryNow, false)) (failures, nextAttempt) = (0, TimeSpan.Zero);
+            if (clock.Elapsed >= nextAttempt) StartAttempt(cancellationToken);
+            var milliseconds = (int)Math.Max(1, (nextAttempt - clock.Elapsed).TotalMilliseconds);
+            await ((Task)wakeUp.WaitAsync(milliseconds, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Abandon(_ => true);
+        reportedFailures.Clear();
+        return connected;
+    }
+
+    /// <summary>Waits for the remaining attempts, after their cancellation.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(attempts.Select(attempt => attempt.CleanUp)).ConfigureAwait(false);
+        wakeUp.Dispose();
+    }
+
+    private void StartAttempt(CancellationToken cancellationToken)
+    {
+        nextAttempt = clock.Elapsed + options.KeepAliveInterval;
+        if (attempts.Count >= MaxAttempts || (!canOverlapHandshakes && attempts.Exists(attempt => attempt.IsOpen))) return;
+
+        try
+        {
+            var connection = new OutboundConnection(options, peer, address, tls);       // throws if there is no free socket
+            var attempt = new Attempt(connection);
+            attempts.Add(attempt);
+            attempt.Run(connection.OpenAsync(cancellationToken), wakeUp);
+        }
+        catch (Exception failure)
+        {
+            OnFailure(failure);
+        }
+    }
+
+    /// <summary>Starts the handshake of an attempt whose socket has connected, and returns the first complete connection.</summary>
+    private async Task<OutboundConnection?> AdvanceAttemptsAsync(CancellationToken cancellationToken)
+    {
+        attempts.RemoveAll(attempt => attempt.IsAbandoned && attempt.CleanUp.IsCompleted);
+        while (attempts.Find(attempt => !attempt.IsAbandoned && attempt.Step.IsCompleted) is { } attempt)
+        {
+            if (await attempt.GetFailureAsync().ConfigureAwait(false) is { } failure)
+            {
+                attempts.Remove(attempt);
+                attempt.Connection.Dispose();
+                if (!cancellationToken.IsCancellationRequested) OnFailure(failure);
+            }
+            else if (attempt.IsOpen)
+            {
+                attempts.Remove(attempt);
+                canOverlapHandshakes = attempt.Connection.HasKeepAlive;
+                return attempt.Connection;
+            }
+            else
+            {
+                attempt.IsOpen = true;
+                Abandon(other => !other.IsOpen);
+                attempt.Run(attempt.Connection.HandshakeAsync(isTentative: canOverlapHandshakes, cancellationToken), wakeUp);
+            }
+        }
+
+        return null;
+    }
+
+    private void Abandon(Func<Attempt, bool> isSelected)
+    {
+        foreach (var attempt in attempts)
+            if (!attempt.IsAbandoned && isSelected(attempt)) attempt.Abandon();
+    }
+
+    private void BackOff() => nextAttempt = clock.Elapsed + ReconnectDelay.Calculate(
+        ++failures, options.MinReconnectDelay, options.MaxReconnectDelay, Random.Shared.NextDouble());
+
+    /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
+    private void OnFailure(Exception failure)
+    {
+        // The network may heal at any moment. A relay shows such a failure by closing the connection to a peer that worked before.
+        // Other failures last, and each attempt costs the peer a log message, or the name server a query.
+        var isNetworkFailure = failure is OperationCanceledException
+            or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
+            || (failure is IOException && canOverlapHandshakes);
+        if (!isNetworkFailure) BackOff();
+
+        monitor.CountFailedAttempt();
+        var (reason, detail) = failure switch
+        {
+            ConnectionRejectedException rejected => (Some(rejected.Reason), rejected.Message),
+            InvalidFrameException invalid => (Some(invalid.Reason), invalid.Message),
+            OperationCanceledException => (None, $"No connection within {options.HandshakeTimeout}"),
+            EndOfStreamException => (None,
+                $"The peer closed the connection during the handshake: {tls?.LikelyDisconnectReason ?? "it may require TLS"}"),
+            _ => (Option<ConnectionRejectionReason>.None, failure.Message),
+        };
+        if (reportedFailures.Contains(detail)) return;
+
+        if (reportedFailures.Count == MaxRememberedFailures) reportedFailures.RemoveAt(0);
+        reportedFailures.Add(detail);
+        monitor.Report(new TransportEvent.ConnectFailed(peer, address, reason, detail));
+    }
+
+    /// <summary>One attempt. It has two steps: opening the socket, and the handshake.</summary>
+    private sealed class Attempt(OutboundConnection connection)
+    {
+        public OutboundConnection Connection => connection;
+
+        public Task Step { get; private set; } = Task.CompletedTask;
+
+        /// <summary>Completes after the step, when nothing of this attempt runs any more. Never fails.</summary>
+        public Task CleanUp { get; private set; } = Task.CompletedTask;
+
+        public bool IsOpen { get; set; }
+
+        public bool IsAbandoned { get; private set; }
+
+        public void Run(Task step, SemaphoreSlim completed) => (Step, CleanUp) = (step, RunAfterAsync(step, () => completed.Release()));
+
+        public async Task<Exception?> GetFailureAsync()
+        {
+            await CleanUp.ConfigureAwait(false);
+            return Step.IsCanceled ? new OperationCanceledException() : Step.Exception?.InnerException;
+        }
+
+        /// <summary>Closes the connection. A running handshake finishes first, or the peer would log it as rejected.</summary>
+        public void Abandon()
+        {
+            if (!IsOpen) connection.Dispose();
+            (IsAbandoned, CleanUp) = (true, RunAfterAsync(CleanUp, connection.Dispose));
+        }
+
+        private static async Task RunAfterAsync(Task task, Action action)
+        {
+            await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            action();
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using System.IO;
+using System.Net.Sockets;
+using System.Threading;
+
+namespace RxRaft.Transport;
+
+/// <summary>Tells the other side of an inbound connection that its bytes arrive. Thread-safe.</summary>
+/// <remarks>It does not depend on the reading thread: a busy node or a slow disk is no reason to replace a connection.</remarks>
+internal sealed class PongSender(Socket socket)
+{
+    private readonly Lock gate = new();
+    private volatile Stream? output;
+    private volatile bool isWaitingForBytes;
+    private volatile bool hasReceivedBytes;
+
+    /// <summary>Creates the stream of the socket. It lies below TLS, so that an incomplete TLS record also counts as progress.</summary>
+    public NetworkStream CreateStream() => new ObservedStream(socket, this);
+
+    /// <summary>Enables the answers, after the handshake. From now on nothing else may write to the stream.</summary>
+    public void Start(Stream stream) => output = stream;
+
+    /// <summary>Sends a Pong, unless the reading thread has waited for bytes ever since the last one. Does not block.</summary>
+    public void SendIfDue()
+    {
+        if (output is not { } stream) return;
+
+        try
+        {
+            lock (gate)
+            {
+                var isDue = socket.Available > 0 || !isWaitingForBytes || hasReceivedBytes;
+                if (!isDue || !socket.Poll(0, SelectMode.SelectWrite)) return;
+
+                hasReceivedBytes = false;
+                stream.Write(KeepAlive.Pong.Span);
+            }
+        }
+        catch (Exception)
+        {
+            output = null;                  // the connection has ended, which the reading thread reports
+        }
+    }
+
+    private sealed class ObservedStream(Socket socket, PongSender sender) : NetworkStream(socket, ownsSocket: false)
+    {
+        // For a derived class, NetworkStream.Read would copy the bytes through a rented array.
+        public override int Read(Span<byte> buffer)
+        {
+            sender.isWaitingForBytes = true;
+            try
+            {
+                return Socket.Receive(buffer);
+            }
+            catch (SocketException failure)
+            {
+                throw new IOException(failure.Message, failure);
+            }
+            finally
+            {
+                sender.hasReceivedBytes = true;
+                sender.isWaitingForBytes = false;
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+/// <summary>A TCP proxy that can be slow, or discard bytes while its connections stay open.</summary>
+internal sealed class Relay : IDisposable
+{
+    private readonly TcpListener listener = new(IPAddress.Loopback, 0);
+    private readonly CancellationTokenSource stopping = new();
+    private int accepted;
+    private volatile int lastBroken;
+
+    public Relay(IPEndPoint target)
+    {
+        listener.Start();
+        var cancellationToken = stopping.Token;
+        _ = Task.Run(async () =>
+        {
+            while (true) _ = Forward(await listener.AcceptTcpClientAsync(cancellationToken), target, cancellationToken);
+        });
+    }
+
+    public EndPoint Address => listener.LocalEndpoint;
+
+    public int AcceptedConnections => Volatile.Read(ref accepted);
+
+    /// <summary>The delay of each read towards the target.</summary>
+    public TimeSpan Delay { get; set; }
+
+    public int BytesPerRead { get; set; } = 64 << 10;
+
+    /// <summary>The existing connections never deliver anything again; new ones work.</summary>
+    public void BreakOnlyExistingConnections() => lastBroken = AcceptedConnections;
+
+    public void BreakAllConnections() => lastBroken = int.MaxValue;
+
+    public void Dispose()
+    {
+        stopping.Cancel();
+        stopping.Dispose();
+        listener.Dispose();
+    }
+
+    private async Task Forward(TcpClient client, IPEndPoint target, CancellationToken cancellationToken)
+    {
+        var number = Interlocked.Increment(ref accepted);
+        using var near = client;
+        using var far = new TcpClient { NoDelay = near.NoDelay = true };
+        await far.ConnectAsync(target, cancellationToken);
+        await Task.WhenAny(Copy(near, far), Copy(far, near));
+
+        async Task Copy(TcpClient from, TcpClient to)
+        {
+            var buffer = new byte[64 << 10];
+            while (await from.GetStream().ReadAsync(buffer.AsMemory(0, BytesPerRead), cancellationToken) is > 0 and var count)
+            {
+                if (to == far && Delay > TimeSpan.Zero) await Observable.Timer(Delay);
+                if (number > lastBroken) await to.GetStream().WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+            }
+
+            if (number <= lastBroken) await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+        }
+    }
+}

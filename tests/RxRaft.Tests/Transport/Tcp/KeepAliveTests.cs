@@ -1,0 +1,233 @@
+using System.Linq;
+using System.Net;
+using System.Net.Sockets;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using static RxRaft.Tests.TestTransport;
+
+namespace RxRaft.Tests;
+
+/// <summary>A connection is judged by the answers of the other node.</summary>
+public sealed class KeepAliveTests
+{
+    private static readonly RaftMessage Heartbeat = new RaftMessage.AppendEntries(new(1), new(1), LogPosition.Zero, [], new(0));
+    private static readonly TimeSpan LongerThanOverdue = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Never = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Idle_connection_through_a_dead_relay_is_replaced(bool useTls)
+    {
+        await using var link = await Link.Connect(useTls);
+
+        link.Relay.BreakOnlyExistingConnections();
+        await link.Sender.WaitForConnection(S2, times: 2);
+        link.Sender.Send(S2, Heartbeat);
+
+        await link.Receiver.WaitForMessage(Heartbeat);
+        Assert.Matches(@"^S2 has not answered for [\d.]+ s, but answers on a new connection", link.Disconnections[0]);
+    }
+
+    [Fact]
+    public async Task Latest_heartbeat_is_repeated_on_the_new_connection()
+    {
+        await using var link = await Link.Connect();
+
+        link.Relay.BreakOnlyExistingConnections();
+        link.Sender.Send(S2, Heartbeat);
+
+        await link.Receiver.WaitForMessage(Heartbeat);
+    }
+
+    [Fact]
+    public async Task Hanging_handshake_does_not_delay_the_next_attempt()
+    {
+        await using var link = await Link.Connect();
+        link.Relay.BreakAllConnections();
+        await WaitUntil(() => link.Relay.AcceptedConnections > 3);
+
+        link.Relay.BreakOnlyExistingConnections();
+
+        await link.Sender.WaitForConnection(S2, times: 2);
+    }
+
+    [Fact]
+    public async Task Unreachable_peer_is_tried_again_without_backing_off()
+    {
+        await using var node = Start(CreateOptions(S1) with { MinReconnectDelay = Never, MaxReconnectDelay = Never });
+
+        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
+
+        await WaitUntil(() => node.Transport.Counters.FailedConnectionAttempts > 3);
+        Assert.Single(node.RaisedEvents.OfType<TransportEvent.ConnectFailed>());
+    }
+
+    [Fact]
+    public async Task Unanswered_request_to_connect_does_not_delay_the_next_attempt()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start(backlog: 0);
+        using var first = new TcpClient();
+        await first.ConnectAsync((IPEndPoint)server.LocalEndpoint);         // Linux ignores requests while the backlog is full
+        var sockets = 0;
+        await using var node = Start(CreateOptions(S1) with
+        {
+            HandshakeTimeout = OperatingSystem.IsLinux() ? Never : LongerThanOverdue,
+            Platform = new() { CreateSocket = CreateSocket },
+        });
+
+        node.Transport.AddPeer(S2, server.LocalEndpoint);
+
+        await WaitUntil(() => Volatile.Read(ref sockets) > 3);
+
+        Socket CreateSocket(EndPoint address)
+        {
+            Interlocked.Increment(ref sockets);
+            return SocketExtensions.CreateFor(address);
+        }
+    }
+
+    [Fact]
+    public async Task Silent_connection_is_closed_even_without_a_replacement()
+    {
+        await using var link = await Link.Connect(unresponsivePeerTimeout: LongerThanOverdue);
+
+        link.Relay.BreakAllConnections();
+
+        var closed = await link.Sender.WaitForEvent<TransportEvent.Disconnected>();
+        Assert.EndsWith("the node or the network is down", closed.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Idle_connection_that_works_is_kept()
+    {
+        await using var link = await Link.Connect();
+
+        await Observable.Timer(LongerThanOverdue);
+
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    public async Task Connection_is_kept_while_one_TLS_record_arrives_slowly()
+    {
+        await using var link = await Link.Connect(useTls: true);
+        (link.Relay.BytesPerRead, link.Relay.Delay) = (200, TimeSpan.FromMilliseconds(20));
+        var large = new RaftMessage.Forward(new(1), Seq1(new Proposal(new Payload.Command(new(new(1), 1), 1, new byte[32_000]))));
+
+        link.Sender.Send(S2, large);
+
+        await link.Receiver.WaitForMessage(large);
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    public async Task Connection_is_kept_when_the_latency_of_the_network_rises()
+    {
+        await using var link = await Link.Connect();
+
+        link.Relay.Delay = 2 * LongerThanOverdue;
+        link.Sender.Send(S2, Heartbeat);
+
+        await link.Receiver.WaitForMessage(Heartbeat);
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    public async Task Connection_is_kept_while_the_peer_is_too_busy_to_read()
+    {
+        await using var link = await Link.Connect();
+        using var work = new BlockingWork();
+        using var subscription = link.Receiver.Transport.Received.Subscribe(_ => work.Run());
+
+        link.Sender.Send(S2, Heartbeat);
+        await Observable.Timer(LongerThanOverdue);
+        work.Release();
+
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    public async Task Unused_tentative_connection_does_not_replace_the_current_one()
+    {
+        await using var link = await Link.Connect();
+        using var client = await RawClient.Connect(link.Receiver);
+
+        await client.GetStream().WriteAsync(RawClient.EncodeHello(hello => (hello.From, hello.To, hello.IsTentative) = (1, 2, true)));
+        var stream = client.GetStream();
+        client.Client.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
+
+        Assert.DoesNotContain(
+            link.Receiver.RaisedEvents, raised => raised is TransportEvent.Disconnected or TransportEvent.Rejected { Peer.IsSome: true });
+    }
+
+    [Fact]
+    public async Task Peer_of_an_earlier_version_gets_neither_pings_nor_pongs()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        await using var node = Start(CreateOptions(S1) with { HandshakeTimeout = Never, KeepAliveInterval = LongerThanOverdue / 4 });
+        node.Transport.AddPeer(S2, server.LocalEndpoint);
+        using var outbound = await server.AcceptTcpClientAsync();
+        using var inbound = await RawClient.Connect(node);
+        await outbound.GetStream().WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome { Version = 2 }));
+        await inbound.GetStream().WriteAsync(RawClient.EncodeHello(hello => hello.Capabilities = 0));
+        foreach (var client in new[] { outbound, inbound }) await client.GetStream().ReadAtLeastAsync(new byte[1_000], 1);
+
+        await inbound.GetStream().WriteAsync(TestFrames.Encode(Heartbeat));
+        await Observable.Timer(LongerThanOverdue);
+
+        Assert.Equal((0, 0), (outbound.Available, inbound.Available));
+        Assert.Empty(node.RaisedEvents.OfType<TransportEvent.Disconnected>());
+    }
+
+    [Theory]
+    [InlineData(0, 0, 400)]
+    [InlineData(300, 0, 1_000)]
+    [InlineData(0, 1, 800)]
+    [InlineData(0, 100, 3_200)]
+    public void Overdue_time_grows_with_the_round_trip_and_with_repeated_replacements(int roundTrip, int replacements, int expected)
+    {
+        var interval = TimeSpan.FromMilliseconds(50);
+
+        var time = KeepAlive.GetOverdueTime(interval, interval, TimeSpan.FromMilliseconds(roundTrip), replacements);
+
+        Assert.Equal(expected, time.TotalMilliseconds);
+    }
+
+    private static async Task WaitUntil(Func<bool> condition) =>
+        await Observable.Interval(TimeSpan.FromMilliseconds(10)).FirstAsync(_ => condition()).Timeout(MaxWait);
+
+    /// <summary>S1, connected to S2 through a relay. No timeout ends a connection or an attempt.</summary>
+    private sealed record Link(TestTransport Sender, Relay Relay, TestTransport Receiver) : IAsyncDisposable
+    {
+        public string[] Disconnections => [.. Sender.RaisedEvents.OfType<TransportEvent.Disconnected>().Select(lost => lost.Detail)];
+
+        public static async Task<Link> Connect(bool useTls = false, TimeSpan? unresponsivePeerTimeout = null)
+        {
+            var (sender, receiver) = (StartNode(S1), StartNode(S2));
+            var relay = new Relay(receiver.Transport.LocalEndPoint);
+            receiver.Transport.AddPeer(S1, FreePorts.GetEndPoint());
+            sender.Transport.AddPeer(S2, relay.Address);
+            await sender.WaitForConnection(S2);
+            return new(sender, relay, receiver);
+
+            TestTransport StartNode(NodeId id) => Start(CreateOptions(id) with
+            {
+                HandshakeTimeout = Never,
+                UnresponsivePeerTimeout = unresponsivePeerTimeout ?? Never,
+                Tls = useTls ? TestCertificates.CreateTlsOptions(id) : null,
+            });
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await Sender.DisposeAsync();
+            await Receiver.DisposeAsync();
+            Relay.Dispose();
+        }
+    }
+}
