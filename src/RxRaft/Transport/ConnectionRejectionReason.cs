@@ -9,7 +9,7 @@ public enum ConnectionRejectionReason
 
     /// <summary>
     /// The remote side does not use this protocol: its first bytes or its first message are wrong, or it closed the
-    /// connection before it sent them.
+    /// connection in the middle of them.
     /// </summary>
     NotRaft = 1,
 

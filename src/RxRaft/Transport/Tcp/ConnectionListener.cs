@@ -53,12 +53,12 @@ internal sealed class ConnectionListener(
         foreach (var connection in current) connection.CheckDeadline(now);
     }
 
-    /// <inheritdoc/>
+    /// <summary>Answers on all admitted connections on which bytes have arrived. Called periodically.</summary>
     public void SendPongs()
     {
         InboundConnection[] current;
         lock (gate) current = [.. connectionsByPeer.Values];
-        foreach (var connection in current) connection.SendPongIfDue();
+        foreach (var connection in current) connection.Pongs.SendIfDue();
     }
 
     /// <summary>Closes the connection from a node that is no longer a peer.</summary>
@@ -116,6 +116,14 @@ internal sealed class ConnectionListener(
             remotePeer.ReconnectNow();                                  // the peer is running, so it can be reached
             return true;
         }
+    }
+
+    uint IConnectionOwner.AnswerOnCurrentConnection(NodeId peer)
+    {
+        PongSender? pongs;
+        lock (gate) pongs = connectionsByPeer.GetValueOrDefault(peer)?.Pongs;
+        pongs?.SendIfDue();
+        return pongs?.Silence ?? uint.MaxValue;
     }
 
     void IConnectionOwner.OnMessagesReceived(Seq<Input.Receive> messages) => onReceived(messages);

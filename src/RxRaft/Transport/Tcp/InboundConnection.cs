@@ -63,8 +63,8 @@ internal sealed class InboundConnection(
             : $"A frame was not complete within {options.FrameTimeout}");
     }
 
-    /// <inheritdoc cref="PongSender.SendIfDue"/>
-    public void SendPongIfDue() => pongs.SendIfDue();
+    /// <summary>Answers on this connection.</summary>
+    public PongSender Pongs => pongs;
 
     /// <summary>Closes the connection and counts it as rejected.</summary>
     public void Reject(ConnectionRejectionReason reason, string detail)
@@ -183,6 +183,7 @@ internal sealed class InboundConnection(
             Version = version,
             Capabilities = capabilities,
             PongIntervalMs = (uint)options.KeepAliveInterval.TotalMilliseconds,
+            PreviousSilenceMs = hello.IsTentative ? owner.AnswerOnCurrentConnection(from) : 0,
         });
         IsTentative = hello.IsTentative;
         if (IsTentative) AdmitAfterFirstPing(stream, from, welcome.Span);
@@ -198,7 +199,6 @@ internal sealed class InboundConnection(
     /// <summary>Leaves the peer's previous connection open until the peer has decided to use this one.</summary>
     private void AdmitAfterFirstPing(Stream stream, NodeId from, ReadOnlySpan<byte> welcome)
     {
-        owner.SendPongs();                      // if the previous connection works, its answer arrives first
         Span<byte> frame = stackalloc byte[KeepAlive.Ping.Length];
         try
         {
@@ -269,6 +269,7 @@ internal sealed class InboundConnection(
     private (ConnectionRejectionReason Reason, string Detail)? FindRejection(Exception failure) =>
         rejection is { } known ? (known.Reason, known.Message)
         : closeReason is not null ? null
+        : !pongs.HasEverReceived ? null                 // one of several simultaneous attempts of a peer, or a check of the port
         : failure switch
         {
             ConnectionRejectedException rejected => (rejected.Reason, rejected.Message),

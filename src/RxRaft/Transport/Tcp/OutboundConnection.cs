@@ -41,9 +41,15 @@ internal sealed class OutboundConnection(
     /// <summary>Adds one <see cref="TcpTransportOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
     public void CountInterval() => Interlocked.Increment(ref silentIntervals);
 
-    /// <summary>Whether the peer should have answered by now. See <see cref="KeepAlive.GetOverdueTime"/>.</summary>
-    public bool IsOverdue(int recentReplacements) =>
-        Silence > KeepAlive.GetOverdueTime(options.KeepAliveInterval, PongInterval, handshakeTime, recentReplacements);
+    /// <summary>For how long the peer had received nothing on the previous connection, at the handshake of this one.</summary>
+    public TimeSpan PreviousSilence => TimeSpan.FromMilliseconds(welcome.PreviousSilenceMs);
+
+    /// <summary>Whether the peer should have answered by now.</summary>
+    public bool IsOverdue(int recentReplacements) => Silence > GetOverdueTime(recentReplacements);
+
+    /// <inheritdoc cref="KeepAlive.GetOverdueTime"/>
+    public TimeSpan GetOverdueTime(int recentReplacements) =>
+        KeepAlive.GetOverdueTime(options.KeepAliveInterval, PongInterval, handshakeTime, recentReplacements);
 
     private TimeSpan PongInterval => TimeSpan.FromMilliseconds(welcome.PongIntervalMs);
 

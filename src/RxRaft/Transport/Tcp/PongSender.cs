@@ -12,6 +12,13 @@ internal sealed class PongSender(Socket socket)
     private volatile Stream? output;
     private volatile bool isWaitingForBytes;
     private volatile bool hasReceivedBytes;
+    private long lastDueAt = Environment.TickCount64;
+
+    /// <summary>The time since a Pong was last due, in milliseconds.</summary>
+    public uint Silence => (uint)Math.Clamp(Environment.TickCount64 - Volatile.Read(ref lastDueAt), 0, uint.MaxValue);
+
+    /// <summary>Whether the other side has sent anything at all. Only for the reading thread.</summary>
+    public bool HasEverReceived { get; private set; }
 
     /// <summary>Creates the stream of the socket. It lies below TLS, so that an incomplete TLS record also counts as progress.</summary>
     public NetworkStream CreateStream() => new ObservedStream(socket, this);
@@ -32,6 +39,7 @@ internal sealed class PongSender(Socket socket)
                 if (!isDue || !socket.Poll(0, SelectMode.SelectWrite)) return;
 
                 hasReceivedBytes = false;
+                Volatile.Write(ref lastDueAt, Environment.TickCount64);
                 stream.Write(KeepAlive.Pong.Span);
             }
         }
@@ -49,7 +57,9 @@ internal sealed class PongSender(Socket socket)
             sender.isWaitingForBytes = true;
             try
             {
-                return Socket.Receive(buffer);
+                var count = Socket.Receive(buffer);
+                sender.HasEverReceived |= count > 0;
+                return count;
             }
             catch (SocketException failure)
             {

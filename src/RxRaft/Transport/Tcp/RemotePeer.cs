@@ -66,7 +66,7 @@ internal sealed class RemotePeer(
         queue.PingIfIdle();
         current.CountInterval();
         if (current.Silence > options.UnresponsivePeerTimeout && current.IsOverdue(recentReplacements: 0))
-            current.Abort($"{DescribeSilence(current)}: the node or the network is down");
+            current.Abort($"{DescribeSilence(current.Silence)}: the node or the network is down");
         else if (current.IsOverdue(recentReplacements)) overdueSignal?.TrySetResult();
     }
 
@@ -118,7 +118,6 @@ internal sealed class RemotePeer(
         {
             var closed = RunConnectionAsync(current);
             next = await FindReplacementAsync(current, closed).ConfigureAwait(false);
-            if (next is not null) current.Abort($"{DescribeSilence(current)}, but answers on a new connection, which replaces this one");
             await closed.ConfigureAwait(false);
 
             recentReplacements = next is not null && current.Age < options.UnresponsivePeerTimeout ? recentReplacements + 1 : 0;
@@ -135,7 +134,7 @@ internal sealed class RemotePeer(
         }
     }
 
-    /// <summary>Tries to open another connection whenever the current one is overdue.</summary>
+    /// <summary>Tries to open another connection whenever the current one is overdue. If that succeeds, closes the current one.</summary>
     /// <returns>Null if the current one ended without being overdue, or the transport stops.</returns>
     private async Task<OutboundConnection?> FindReplacementAsync(OutboundConnection current, Task closed)
     {
@@ -144,14 +143,30 @@ internal sealed class RemotePeer(
             overdueSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
             if (await Task.WhenAny(closed, overdueSignal.Task).ConfigureAwait(false) == closed) return null;
 
-            var replacement = await connector
-                .ConnectAsync(() => closed.IsCompleted || current.IsOverdue(recentReplacements), stopping.Token).ConfigureAwait(false);
-            if (replacement is not null) return replacement;
+            // A Pong from before a partition may arrive after it, while TCP still waits to send in the other direction. So the attempts
+            // continue for a while, and the peer's view of the connection counts too.
+            var (silence, overdueAt) = (current.Silence, current.Age);
+            if (await connector.ConnectAsync(IsNeeded, stopping.Token).ConfigureAwait(false) is not { } next) continue;
+
+            if (IsBroken() || next.PreviousSilence > current.GetOverdueTime(recentReplacements))
+            {
+                current.Abort($"{DescribeSilence(silence)}, but answers on a new connection, which replaces this one");
+                return next;
+            }
+
+            next.Dispose();
+
+            bool IsNeeded()
+            {
+                if (IsBroken()) (silence, overdueAt) = (current.Silence, current.Age);
+                return current.Age - overdueAt < options.HandshakeTimeout || closed.IsCompleted;
+            }
         }
+
+        bool IsBroken() => closed.IsCompleted || current.IsOverdue(recentReplacements);
     }
 
-    private string DescribeSilence(OutboundConnection silent) =>
-        TextFormat.Invariant($"{id} has not answered for {silent.Silence.TotalSeconds:0.0} s");
+    private string DescribeSilence(TimeSpan silence) => TextFormat.Invariant($"{id} has not answered for {silence.TotalSeconds:0.0} s");
 
     /// <summary>Sends the messages over a connection, until it has ended.</summary>
     private async Task RunConnectionAsync(OutboundConnection current)

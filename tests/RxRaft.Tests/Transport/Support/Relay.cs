@@ -38,6 +38,9 @@ internal sealed class Relay : IDisposable
 
     public void BreakAllConnections() => lastBroken = int.MaxValue;
 
+    /// <summary>The side of the first connection that leads to the client.</summary>
+    public NetworkStream? FirstClient { get; private set; }
+
     public void Dispose()
     {
         stopping.Cancel();
@@ -49,6 +52,7 @@ internal sealed class Relay : IDisposable
     {
         var number = Interlocked.Increment(ref accepted);
         using var near = client;
+        if (number == 1) FirstClient = near.GetStream();
         using var far = new TcpClient { NoDelay = near.NoDelay = true };
         await far.ConnectAsync(target, cancellationToken);
         await Task.WhenAny(Copy(near, far), Copy(far, near));

@@ -54,6 +54,34 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    public async Task Late_pongs_do_not_save_a_connection_on_which_the_peer_receives_nothing()
+    {
+        await using var link = await Link.Connect();
+        link.Relay.BreakAllConnections();
+        await WaitUntil(() => link.Relay.AcceptedConnections > 6);
+        link.Relay.FirstClient!.Write(KeepAlive.Pong.Span);
+        using var pongs = Observable.Interval(TimeSpan.FromMilliseconds(20))
+            .Select(_ => link.Relay.FirstClient.Socket.Send(KeepAlive.Pong.Span)).Subscribe(_ => { }, onError: _ => { });
+
+        link.Relay.BreakOnlyExistingConnections();
+
+        await link.Sender.WaitForConnection(S2, times: 2);
+    }
+
+    [Fact]
+    public async Task Connection_that_ends_without_a_byte_does_not_count_as_rejected()
+    {
+        await using var node = Start(CreateOptions(S1) with { HandshakeTimeout = Never });
+        using var client = await RawClient.Connect(node);
+        var stream = client.GetStream();
+
+        client.Client.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
+
+        Assert.True(node.Transport.Counters.RejectedConnections.IsEmpty);
+    }
+
+    [Fact]
     public async Task Unreachable_peer_is_tried_again_without_backing_off()
     {
         await using var node = Start(CreateOptions(S1) with { MinReconnectDelay = Never, MaxReconnectDelay = Never });
