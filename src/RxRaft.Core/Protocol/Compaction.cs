@@ -58,8 +58,8 @@ internal static class Compaction
         Require(snapshot.LastIncluded.Index <= state.CommitIndex, "a snapshot contains only committed entries");
         var trailingEntries = (ulong)state.Settings.Snapshots.TrailingEntries;
         var lastIncluded = snapshot.LastIncluded.Index.Value;
-        var newBase = LogIndex.Max(
-            state.Log.Base.Index, new LogIndex(lastIncluded > trailingEntries ? lastIncluded - trailingEntries : 0));
+        var newBase = CatchUp.LimitCompaction(state, LogIndex.Max(
+            state.Log.Base.Index, new LogIndex(lastIncluded > trailingEntries ? lastIncluded - trailingEntries : 0)));
         var log = state.Log.WithSnapshot(snapshot, state.Log.PositionAt(newBase));
         var droppedEntries = newBase.Value - state.Log.Base.Index.Value;
 
@@ -82,10 +82,10 @@ internal static class Compaction
         var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
             ? state.Now >= retryAt
             : entries >= policy.Entries || bytes >= policy.Bytes || state.Space.NeedsSnapshot;
-        if (!isDue || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
+        if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
-        // A newer snapshot makes a running installation start again. So wait while a follower installs the current
-        // snapshot, but only until four times the usual amount has been applied.
+        // A newer snapshot makes a running installation start again. So wait also for a follower that is slow or has not
+        // answered yet, but only until four times the usual amount has been applied.
         if (entries / 4 < policy.Entries && bytes / 4 < policy.Bytes && IsSendingSnapshot(state) && !state.Space.IsShort)
             return state.ToTransition();
 

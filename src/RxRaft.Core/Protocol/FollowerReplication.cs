@@ -46,7 +46,9 @@ internal static class FollowerReplication
             : (follower with
             {
                 Role = new Follower(leader),
-                Compaction = state.Compaction with { Incoming = None },     // snapshots of two leaders may have different bytes
+
+                // Snapshots of two leaders may have different bytes. With the same leader, a transfer continues after an interruption.
+                Compaction = isSameTerm ? state.Compaction : state.Compaction with { Incoming = None },
             })
                 .WithReason(new Reason.LeaderRecognised(leader, state.CurrentTerm));
     }

@@ -17,6 +17,7 @@ internal static class Replication
         return StartRound(state, updated, IsAnyFollower)
             .Then(RestoredStorage.NotifyExcludedFollowers)
             .Then(SnapshotInstallation.ResendLostChunks)
+            .Then(CatchUp.CheckProgress)
             .Then(SendPendingEntries);
     }
 

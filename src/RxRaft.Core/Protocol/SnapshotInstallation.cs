@@ -8,9 +8,8 @@ namespace RxRaft.Protocol;
 /// its reply.
 /// </summary>
 /// <remarks>
-/// §5.1. The leader sends the snapshot in chunks, and only a few at a time, so that they do not delay heartbeats. If the
-/// follower makes no progress for a heartbeat interval, it may be down. The leader then sends only one chunk with each
-/// heartbeat until the follower answers.
+/// §5.1. The leader sends the snapshot in chunks, as many at a time as the <see cref="ChunkWindow"/> allows. A follower that is silent
+/// gets only heartbeats. <see cref="CatchUp"/> keeps the snapshot until the transfer is complete.
 /// </remarks>
 internal static class SnapshotInstallation
 {
@@ -42,9 +41,9 @@ internal static class SnapshotInstallation
                     : transition)
             : state.ToTransition();
 
-    /// <summary>Sends as many chunks as <see cref="Limits.MaxInflightChunks"/> allows.</summary>
+    /// <summary>Sends as many chunks as the window allows.</summary>
     public static Transition SendChunks(NodeState state, NodeId follower, FollowerProgress.Install install) =>
-        SendChunks(state, follower, install, state.Settings.Limits.MaxInflightChunks);
+        SendChunks(state, follower, install, Math.Min(install.Window.Chunks, state.Settings.Limits.MaxInflightChunks));
 
     /// <summary>Stores a chunk from the leader, and installs the snapshot after the last one.</summary>
     /// <param name="state">A node in the request's term.</param>
@@ -98,9 +97,9 @@ internal static class SnapshotInstallation
         var progress = reply.Installed
             ? ProgressTracker.ReplicateAfter(
                 state, answered with { MatchIndex = reply.LastIncluded.Index }, reply.LastIncluded.Index)
-            : UpdateReceivedBytes(answered, reply.ReceivedBytes, isLatest);
+            : UpdateReceivedBytes(state, answered, reply.ReceivedBytes, isLatest);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
-        var transition = LeaderLifecycle.ConfirmLeadership(state, updatedLeader);
+        var transition = LeaderLifecycle.ConfirmLeadership(state, CatchUp.RecordReply(state, updatedLeader, from, reply));
 
         if (progress is not FollowerProgress.Install next)
             return transition.WithReason(new Reason.FollowerMatched(from, progress.MatchIndex))
@@ -134,22 +133,25 @@ internal static class SnapshotInstallation
             (offset, mustSendEmptyChunk) = (offset + length, false);
         }
 
-        var updated = SetProgress(state, follower, install with { SentBytes = offset });
+        var window = chunks.IsEmpty ? install.Window : install.Window.OnSent(round, offset, state.Now);
+        var updated = SetProgress(state, follower, install with { SentBytes = offset, Window = window });
         return new(updated with { Round = round }, chunks, []);
     }
 
     /// <summary>
-    /// Sends one chunk again if the follower has made no progress since the last heartbeat. Otherwise the chunks in flight
-    /// are probably not lost.
+    /// Sends one chunk again if the follower has made no progress since the last heartbeat, although it has answered a message that
+    /// was sent after the chunks. Silence alone proves no loss: on a slow link, copies would use up the bandwidth.
     /// </summary>
     private static Transition ResendLostChunks(NodeState state, NodeId follower, FollowerProgress.Install install)
     {
         var hasNewerSnapshot = install.Snapshot.LastIncluded != state.Snapshot.LastIncluded;
         if (!install.HasProgressed)
         {
+            if (!hasNewerSnapshot && install.LastAnsweredRound <= install.Window.LastSentRound) return state.ToTransition();
+
             var restarted = hasNewerSnapshot
                 ? StartInstall(state, install)
-                : install with { SentBytes = install.ReceivedBytes };
+                : install with { SentBytes = install.ReceivedBytes, Window = install.Window.OnLost() };
             return SendChunks(state, follower, restarted with { HasProgressed = false }, maxChunks: 1);
         }
 
@@ -164,17 +166,19 @@ internal static class SnapshotInstallation
     /// only means that the replies were reordered.
     /// </remarks>
     private static FollowerProgress.Install UpdateReceivedBytes(
-        FollowerProgress.Install install, long receivedBytes, bool isLatest) =>
+        NodeState state, FollowerProgress.Install install, long receivedBytes, bool isLatest) =>
         receivedBytes > install.ReceivedBytes ? install with
         {
             ReceivedBytes = receivedBytes,
             SentBytes = Math.Max(receivedBytes, install.SentBytes),
+            Window = install.Window.OnAcknowledged(receivedBytes, state.Now, state.Settings),
             HasProgressed = true,
         }
         : receivedBytes < install.ReceivedBytes && isLatest ? install with
         {
             ReceivedBytes = receivedBytes,
             SentBytes = receivedBytes,
+            Window = install.Window.OnLost(),
             HasProgressed = true,
         }
         : install;

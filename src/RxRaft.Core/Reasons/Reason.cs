@@ -163,6 +163,12 @@ public abstract record Reason
     /// <summary>A follower needs entries that are no longer in the leader's log, so the leader sends its snapshot (§5.1).</summary>
     public sealed record SnapshotNeeded(NodeId Follower, LogPosition LastIncluded) : Reason;
 
+    /// <summary>The leader no longer keeps its snapshot and log for a follower that is catching up (§5.1).</summary>
+    /// <param name="Follower">The follower. It may have to start again with a newer snapshot.</param>
+    /// <param name="NeededBytes">The size of the entries that it still needs.</param>
+    /// <param name="IsOverBudget">Whether that exceeds <see cref="SnapshotPolicy.MaxCatchUpBytes"/>. If not, it was too slow.</param>
+    public sealed record CatchUpAbandoned(NodeId Follower, long NeededBytes, bool IsOverBudget) : Reason;
+
     /// <summary>The state machine started to take a snapshot (§5.1).</summary>
     public sealed record SnapshotStarted(LogPosition LastIncluded) : Reason;
 

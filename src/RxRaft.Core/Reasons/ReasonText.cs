@@ -53,6 +53,10 @@ internal static class ReasonText
             $"Entries from {r.Leader} rejected: {r.Backlog} bytes of entries wait for the state machine"),
         Reason.FollowerExcluded r => FormatFollowerExcluded(r),
         Reason.SnapshotNeeded r => $"{r.Follower} needs the snapshot up to {r.LastIncluded}",
+        Reason.CatchUpAbandoned r => TextFormat.Invariant($"Snapshot and {r.NeededBytes} bytes of log no longer kept for {r.Follower}: ")
+            + (r.IsOverBudget
+                ? "raise Snapshots.MaxCatchUpBytes, or write less until it has caught up"
+                : "it is down, or slower than Snapshots.MinCatchUpBytesPerSecond"),
         Reason.SnapshotStarted r => $"Snapshot up to {r.LastIncluded} started",
         Reason.LogCompacted r => TextFormat.Invariant(
             $"Snapshot up to {r.LastIncluded} taken, {r.Size} bytes; {TextFormat.EntryCount(r.DroppedEntries)} dropped from the log"),

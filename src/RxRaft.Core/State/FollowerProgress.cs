@@ -66,13 +66,17 @@ public abstract record FollowerProgress
     /// <param name="ReceivedBytes">The number of bytes that the follower has acknowledged.</param>
     /// <param name="SentBytes">The number of bytes sent. Those above <paramref name="ReceivedBytes"/> are in flight.</param>
     /// <param name="HasProgressed">
-    /// Whether the follower has acknowledged more since the last heartbeat. If not, the bytes in flight count as lost,
-    /// and a single chunk is sent again.
+    /// Whether the follower has acknowledged more since the last heartbeat. If not, and it has answered a later message, the
+    /// bytes in flight count as lost, and a single chunk is sent again.
     /// </param>
     /// <remarks>§5.1.</remarks>
     public sealed record Install(
         Round LastAnsweredRound, LogIndex MatchIndex, Snapshot Snapshot, long ReceivedBytes, long SentBytes, bool HasProgressed)
-        : FollowerProgress(LastAnsweredRound, MatchIndex);
+        : FollowerProgress(LastAnsweredRound, MatchIndex)
+    {
+        /// <summary>How many chunks may be in flight.</summary>
+        public ChunkWindow Window { get; init; } = ChunkWindow.Initial;
+    }
 
     /// <summary>
     /// The follower has lost entries that it had acknowledged, for example because its disk was replaced. The leader sends it

@@ -46,8 +46,11 @@ public sealed record Limits
     /// <summary>The maximum size of one snapshot chunk in a message, in bytes. Default: 64 KiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 << 10;
 
-    /// <summary>The maximum number of unacknowledged snapshot chunks per follower. Default: 8.</summary>
-    public int MaxInflightChunks { get; init; } = 8;
+    /// <summary>
+    /// The maximum number of unacknowledged snapshot chunks per follower. A transfer begins with two, and uses more as far as the link
+    /// and <see cref="MaxInflightBytes"/> allow. Default: 256.
+    /// </summary>
+    public int MaxInflightChunks { get; init; } = 256;
 
     /// <summary>
     /// The maximum number of client sessions. Above it, the least recently used session expires. Default: 1,024.

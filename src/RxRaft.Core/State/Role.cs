@@ -72,5 +72,8 @@ public abstract record Role
 
         /// <summary>The followers whose last reply said that their free disk space is below the reserve.</summary>
         public Set<NodeId> FollowersShortOfSpace { get; init; } = [];
+
+        /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
+        public Map<NodeId, CatchUpProgress> CatchUps { get; init; } = [];
     }
 }

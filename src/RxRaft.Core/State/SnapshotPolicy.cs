@@ -28,15 +28,33 @@ public sealed record SnapshotPolicy
     /// </summary>
     public long MaxVerifiedBytes { get; init; } = 64 << 20;
 
+    /// <summary>
+    /// The maximum size of the entries that a leader keeps, on disk and in memory, for a follower that is catching up from a snapshot.
+    /// In bytes as counted by <see cref="LogEntry.Size"/>, checked with each heartbeat. It must cover the writes during one transfer.
+    /// Above 0; default: 256 MiB.
+    /// </summary>
+    public long MaxCatchUpBytes { get; init; } = 256 << 20;
+
+    /// <summary>The lowest rate of such a follower at which the leader keeps snapshot and log for it. Above 0; default: 64 KiB.</summary>
+    public long MinCatchUpBytesPerSecond { get; init; } = 64 << 10;
+
+    /// <summary>
+    /// How far such a follower may fall behind that rate, for example while it restores its state machine. Above 0; default: 30 s.
+    /// </summary>
+    public TimeSpan CatchUpGracePeriod { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>One text for each invalid value, with its name.</summary>
     internal Seq<string> Problems =>
         Seq<(bool IsInvalid, string Text)>(
             (Entries <= 0, DescribeProblem(nameof(Entries), Entries, "above 0")),
             (Bytes <= 0, DescribeProblem(nameof(Bytes), Bytes, "above 0")),
             (MaxVerifiedBytes < 0, DescribeProblem(nameof(MaxVerifiedBytes), MaxVerifiedBytes, "at least 0")),
+            (MaxCatchUpBytes <= 0, DescribeProblem(nameof(MaxCatchUpBytes), MaxCatchUpBytes, "above 0")),
+            (MinCatchUpBytesPerSecond <= 0, DescribeProblem(nameof(MinCatchUpBytesPerSecond), MinCatchUpBytesPerSecond, "above 0")),
+            (CatchUpGracePeriod <= TimeSpan.Zero, DescribeProblem(nameof(CatchUpGracePeriod), CatchUpGracePeriod, "above 0")),
             (TrailingEntries < 0, DescribeProblem(nameof(TrailingEntries), TrailingEntries, "at least 0")))
         .Filter(problem => problem.IsInvalid).Map(problem => problem.Text).Strict();
 
-    private static string DescribeProblem(string name, long value, string expected) =>
+    private static string DescribeProblem<T>(string name, T value, string expected) =>
         TextFormat.Invariant($"{nameof(ProtocolSettings.Snapshots)}.{name} is {value}: it must be {expected}");
 }

@@ -24,7 +24,7 @@ internal static class EventLogLevels
 
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,
 
-        Reason.MembershipChangeRolledBack => LogLevel.Warning,
+        Reason.MembershipChangeRolledBack or Reason.CatchUpAbandoned => LogLevel.Warning,
 
         Reason.StateMachineBehind or Reason.ObserverFailed => LogLevel.Warning,
 

@@ -67,6 +67,8 @@ internal static class NodeFingerprint
         Role.Leader leader => fingerprint.AddWord(4UL).AddWord(leader.TermStartIndex.Value)
             .AddUnordered(
                 leader.Followers.AsEnumerable(), static (builder, follower) => builder.AddNode(follower.Key).Add(follower.Value))
+            .AddUnordered(
+                leader.CatchUps.AsEnumerable(), static (builder, each) => builder.AddNode(each.Key).AddWord(each.Value.IsAbandoned))
             .Add(leader.Requests),
         _ => throw Unreachable.Case(role),
     };
@@ -84,7 +86,8 @@ internal static class NodeFingerprint
                 .AddOrdered(replicate.InflightAppends, static (builder, sent) => builder.AddWord(sent.LastIndex.Value).AddWord(sent.Size))
                 .AddWord(replicate.SentCommitIndex.Value).AddWord(replicate.AwaitedCommitIndex.Value),
             FollowerProgress.Install install => fingerprint.AddWord(3UL).Add(install.Snapshot).AddWord(install.ReceivedBytes)
-                .AddWord(install.SentBytes).AddWord(install.HasProgressed),
+                .AddWord(install.SentBytes).AddWord(install.HasProgressed)
+                .AddWord(install.Window.LastSentRound.Value).AddWord((long)install.Window.Chunks),
             FollowerProgress.Excluded => fingerprint.AddWord(4UL),
             _ => throw Unreachable.Case(progress),
         };

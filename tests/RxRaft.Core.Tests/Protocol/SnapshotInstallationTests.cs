@@ -67,14 +67,14 @@ public class SnapshotInstallationTests
     }
 
     [Fact]
-    public void Leader_repeats_one_chunk_per_heartbeat_until_a_silent_follower_replies()
+    public void Leader_repeats_one_chunk_whenever_only_a_later_heartbeat_is_answered()
     {
         var leader = CreateInstallingLeader();
         leader = leader.Receive(S3, CreateReply(leader, 10)).State;
 
         var first = leader.TickAtDeadline();
-        var second = first.State.AcknowledgedBy(S2).TickAtDeadline();
-        var third = second.State.AcknowledgedBy(S2).TickAtDeadline();
+        var second = AnswerHeartbeat(first.State).TickAtDeadline();
+        var third = AnswerHeartbeat(second.State.TickAtDeadline().State).TickAtDeadline();
         var answered = third.State.Receive(S3, CreateReply(third.State, 20));
 
         Assert.Empty(GetChunks(first));
@@ -219,6 +219,16 @@ public class SnapshotInstallationTests
         Assert.Equal([0L, 10L], GetChunks(restarted).Select(chunk => chunk.Offset));
         Assert.Empty(GetChunks(heartbeat));
     }
+
+    [Fact]
+    public void Silent_follower_gets_no_copies_of_the_chunks_in_flight()
+    {
+        var leader = CreateInstallingLeader().TickAtDeadline().State.AcknowledgedBy(S2);
+
+        Assert.Empty(GetChunks(leader.TickAtDeadline()));
+    }
+
+    private static NodeState AnswerHeartbeat(NodeState leader) => leader.Receive(S3, Messages.AppendSucceeded(leader, through: 0)).State;
 
     private static Effect.SendSnapshotChunk[] GetChunks(Transition step) => [.. step.Effects.OfType<Effect.SendSnapshotChunk>()];
 

@@ -84,6 +84,14 @@ public class ReasonTextTests
         { new FollowerExcluded(S2, LogIndex.Zero),
             "S2 excluded from replication: it is a voter, but its storage is empty; remove it from the cluster and add it again" },
         { new SnapshotNeeded(S2, At(3, 7)), "S2 needs the snapshot up to T3#7" },
+        {
+            new CatchUpAbandoned(S2, 9, IsOverBudget: true),
+            "Snapshot and 9 bytes of log no longer kept for S2: raise Snapshots.MaxCatchUpBytes, or write less until it has caught up"
+        },
+        {
+            new CatchUpAbandoned(S2, 9, IsOverBudget: false),
+            "Snapshot and 9 bytes of log no longer kept for S2: it is down, or slower than Snapshots.MinCatchUpBytesPerSecond"
+        },
         { new SnapshotStarted(At(3, 7)), "Snapshot up to T3#7 started" },
         { new LogCompacted(At(3, 7), 1_500, 6), "Snapshot up to T3#7 taken, 1500 bytes; 6 entries dropped from the log" },
         { new SnapshotInstalled(S2, At(3, 7), 1_500), "Snapshot from S2 up to T3#7 installed, 1500 bytes" },

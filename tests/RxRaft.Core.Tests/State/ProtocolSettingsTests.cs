@@ -40,7 +40,7 @@ public class ProtocolSettingsTests
         Assert.Equal(
             (16_384, 67_108_864L, 16_384), (limits.MaxPendingProposals, limits.MaxBacklogBytes, limits.MaxPendingReads));
         Assert.Equal(
-            (65_536, 8, 1_024, 128),
+            (65_536, 256, 1_024, 128),
             (limits.SnapshotChunkBytes, limits.MaxInflightChunks, limits.MaxSessions, limits.MaxPromotionLag));
     }
 

@@ -45,6 +45,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
         return AddDeployments(new(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount))
+            .ChooseCatchUpLimits(seed)
             .ChooseStateChecks(seed);
     }
 
@@ -192,6 +193,21 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             Options = Options with { Settings = Options.Settings with { StateCheckInterval = interval } },
             SerializerLossProbability = random.NextBool(0.2) ? random.NextBetween(0.05, 0.5) : 0,
         };
+    }
+
+    /// <summary>Chooses whether leaders soon give up followers that are catching up. Uses its own random numbers.</summary>
+    private SwarmPlan ChooseCatchUpLimits(ulong seed)
+    {
+        var (random, policy) = (new SeededRandom(seed ^ 0xCA7C4), Options.Settings.Snapshots);
+        if (policy == SnapshotPolicy.Default || random.NextBool(0.3)) return this;
+
+        var limited = policy with
+        {
+            MaxCatchUpBytes = 1 + random.NextInt(4_000),
+            MinCatchUpBytesPerSecond = 1 + random.NextInt(4_000),
+            CatchUpGracePeriod = random.NextBetween(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(1)),
+        };
+        return this with { Options = Options with { Settings = Options.Settings with { Snapshots = limited } } };
     }
 
     private static SnapshotPolicy ChooseSnapshotPolicy(SeededRandom random) =>

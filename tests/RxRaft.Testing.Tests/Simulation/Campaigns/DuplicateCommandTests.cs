@@ -21,6 +21,7 @@ public sealed class DuplicateCommandTests
         store.Cluster.Events.OfType<SimulationEvent.Sent>()
             .Where(sent => sent.From == client && sent.Message is RaftMessage.Forward).Subscribe(sent => lastForward = sent.Message);
         store.WaitFor(store.Append(client, "k", "0"));
+        store.RunForMilliseconds(500);                                      // until the leader keeps no entries for the client
 
         store.Cluster.Network.CutLink(leader, client);
         var request = store.Append(client, "k", "1");
@@ -42,6 +43,6 @@ public sealed class DuplicateCommandTests
         MinElectionTimeout = TimeSpan.FromSeconds(2),
         MaxElectionTimeout = TimeSpan.FromSeconds(3),
         Limits = new() { MaxSessions = 1 },
-        Snapshots = new() { Entries = 1, TrailingEntries = 0 },
+        Snapshots = new() { Entries = 1, TrailingEntries = 0, CatchUpGracePeriod = Second / 10 },
     };
 }
