@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Net;
 using System.Net.Sockets;
 using System.Reactive.Linq;
@@ -28,10 +29,11 @@ internal sealed class Relay : IDisposable
 
     public int AcceptedConnections => Volatile.Read(ref accepted);
 
-    /// <summary>The delay of each read towards the target.</summary>
+    /// <summary>The delay of each write towards the target.</summary>
     public TimeSpan Delay { get; set; }
 
-    public int BytesPerRead { get; set; } = 64 << 10;
+    /// <summary>Limits the first connection only, so that a new one would be faster.</summary>
+    public int BytesPerWrite { get; set; } = 64 << 10;
 
     /// <summary>The existing connections never deliver anything again; new ones work.</summary>
     public void BreakOnlyExistingConnections() => lastBroken = AcceptedConnections;
@@ -60,10 +62,13 @@ internal sealed class Relay : IDisposable
         async Task Copy(TcpClient from, TcpClient to)
         {
             var buffer = new byte[64 << 10];
-            while (await from.GetStream().ReadAsync(buffer.AsMemory(0, BytesPerRead), cancellationToken) is > 0 and var count)
+            while (await from.GetStream().ReadAsync(buffer, cancellationToken) is > 0 and var count)
             {
-                if (to == far && Delay > TimeSpan.Zero) await Observable.Timer(Delay);
-                if (number > lastBroken) await to.GetStream().WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+                foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
+                {
+                    if (to == far && Delay > TimeSpan.Zero) await Observable.Timer(Delay);
+                    if (number > lastBroken) await to.GetStream().WriteAsync(part, cancellationToken);
+                }
             }
 
             if (number <= lastBroken) await new TaskCompletionSource().Task.WaitAsync(cancellationToken);

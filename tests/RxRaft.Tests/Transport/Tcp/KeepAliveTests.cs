@@ -142,8 +142,8 @@ public sealed class KeepAliveTests
     public async Task Connection_is_kept_while_one_TLS_record_arrives_slowly()
     {
         await using var link = await Link.Connect(useTls: true);
-        (link.Relay.BytesPerRead, link.Relay.Delay) = (200, TimeSpan.FromMilliseconds(20));
-        var large = new RaftMessage.Forward(new(1), Seq1(new Proposal(new Payload.Command(new(new(1), 1), 1, new byte[32_000]))));
+        (link.Relay.BytesPerWrite, link.Relay.Delay) = (200, TimeSpan.FromMilliseconds(20));
+        var large = new RaftMessage.Forward(new(1), Seq1(new Proposal(new Payload.Command(new(new(1), 1), 1, new byte[16_000]))));
 
         link.Sender.Send(S2, large);
 
