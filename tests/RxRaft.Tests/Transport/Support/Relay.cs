@@ -35,6 +35,9 @@ internal sealed class Relay : IDisposable
     /// <summary>Limits the first connection only, so that a new one would be faster.</summary>
     public int BytesPerWrite { get; set; } = 64 << 10;
 
+    /// <summary>Whether broken connections still deliver the bytes from the target.</summary>
+    public bool KeepsReturnPath { get; set; }
+
     /// <summary>The existing connections never deliver anything again; new ones work.</summary>
     public void BreakOnlyExistingConnections() => lastBroken = AcceptedConnections;
 
@@ -67,7 +70,7 @@ internal sealed class Relay : IDisposable
                 foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
                 {
                     if (to == far && Delay > TimeSpan.Zero) await Observable.Timer(Delay);
-                    if (number > lastBroken) await to.GetStream().WriteAsync(part, cancellationToken);
+                    if (number > lastBroken || (to == near && KeepsReturnPath)) await to.GetStream().WriteAsync(part, cancellationToken);
                 }
             }
 

@@ -16,11 +16,13 @@ public sealed class KeepAliveTests
     private static readonly TimeSpan Never = TimeSpan.FromHours(1);
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Idle_connection_through_a_dead_relay_is_replaced(bool useTls)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task Idle_connection_through_a_dead_relay_is_replaced(bool useTls, bool keepsReturnPath)
     {
         await using var link = await Link.Connect(useTls);
+        link.Relay.KeepsReturnPath = keepsReturnPath;
 
         link.Relay.BreakOnlyExistingConnections();
         await link.Sender.WaitForConnection(S2, times: 2);
