@@ -9,7 +9,7 @@ metadata:
   labels: { app: keyvalue }
 spec:
   clusterIP: None                     # headless: each pod has a name of its own
-  publishNotReadyAddresses: true      # a node is ready once it knows a leader, and to elect one it needs the others
+  publishNotReadyAddresses: true      # to be ready a node needs a leader, and to elect one it needs the others
   selector: { app: keyvalue }
   ports:
     - { name: redis, port: 6379 }
@@ -72,6 +72,8 @@ spec:
             - /tls/$(POD_NAME).key
             - --tls-ca
             - /tls/ca.pem
+            - --election-ms
+            - 1000-2000                           # a pod with half a core can pause for longer than the default
             - --log
             - information                         # leader changes, connections, and problems that need attention
           env:
@@ -89,12 +91,12 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 60
-          livenessProbe:              # PING: it answers
+          livenessProbe:              # it answers; a restart would not bring back a quorum
             exec: { command: ["dotnet", "/app/RxRaft.Samples.KeyValue.dll", "probe", "127.0.0.1:6379"] }
             periodSeconds: 20
             timeoutSeconds: 5
-          readinessProbe:             # INFO: it knows a leader
-            exec: { command: ["dotnet", "/app/RxRaft.Samples.KeyValue.dll", "probe", "127.0.0.1:6379", "--leader"] }
+          readinessProbe:             # it is a member, reaches the leader, and has applied the log
+            exec: { command: ["dotnet", "/app/RxRaft.Samples.KeyValue.dll", "probe", "127.0.0.1:6379", "--ready"] }
             periodSeconds: 10
             timeoutSeconds: 5
           resources:

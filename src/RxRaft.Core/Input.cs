@@ -44,6 +44,10 @@ public abstract record Input
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record TrustStorage(RequestId Request) : Input;
 
+    /// <summary>The node's process is about to stop, so the node must not become the leader any more.</summary>
+    /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
+    public sealed record BeginShutdown(RequestId Request) : Input;
+
     /// <summary>An operator requests a membership change. Only the leader accepts it.</summary>
     /// <param name="Request">
     /// Ends in an <see cref="Effect.Answer"/>. Other nodes do not forward it: they answer

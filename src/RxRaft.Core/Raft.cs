@@ -93,6 +93,7 @@ public static class Raft
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
+        Input.BeginShutdown(var request) => LeadershipTransfer.OnBeginShutdown(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),

@@ -21,15 +21,19 @@ internal sealed class LeaderServiceHost<T>(
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
     private readonly CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
+    private Task? stopped;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
         running = RunWhileLeaderAsync();
+        raft.StopBeforeTransfer(StopAsync);
         return Task.CompletedTask;
     }
 
-    /// <remarks>Hosts stop their services in reverse order, so that the node stays the leader until this method returns.</remarks>
-    public async Task StopAsync(CancellationToken cancellationToken)
+    /// <remarks>Called before the transfer of leadership, and again by the host. Only the first call has a timeout to wait for.</remarks>
+    public Task StopAsync(CancellationToken cancellationToken) => stopped ??= CancelAndWaitAsync(cancellationToken);
+
+    private async Task CancelAndWaitAsync(CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(options.Value.LeadershipTransferTimeout);

@@ -88,6 +88,7 @@ internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory log
                 Transport                     = transport,
                 Storage                       = instrumentedStorage,
                 Settings                      = resolved.Settings,
+                RequestTimeout                = resolved.RequestTimeout,
                 Journal                       = journal,
                 AllowSynchronousContinuations = resolved.AllowSynchronousContinuations,
                 Telemetry                     = telemetry,

@@ -6,40 +6,61 @@ using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
-/// <summary>
-/// Checks whether the node runs, has a leader and no alarm, applies entries fast enough, and has a storage that completes its writes.
-/// </summary>
+/// <summary>Checks readiness: whether the node takes part in its cluster. A ready node that needs attention is degraded.</summary>
 internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> options) : IHealthCheck
 {
-    public Task<HealthCheckResult> CheckHealthAsync(
-        HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(CheckNode(context.Registration.FailureStatus));
-
-    private HealthCheckResult CheckNode(HealthStatus failureStatus)
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        if (raft.Running is not { } running) return new(failureStatus, "The node has not started");
+        var failureStatus = context.Registration.FailureStatus;
+        if (raft.Running is not { Node: var node } running) return new(failureStatus, "The node has not started");
 
-        var (node, completion) = (running.Node, running.Node.Completion);
-        var data = GetData(node.State, running.Storage.CurrentWriteDuration);
-        if (completion.Exception?.InnerException is { } failure)
-            return new(failureStatus, $"{node.Id} has halted: {failure.Message}", failure, data);
-        if (completion.IsCompleted) return new(failureStatus, $"{node.Id} has stopped", data: data);
+        var canServe = !raft.IsStopping && MayServe(node.State) && await TryReadAsync(node, cancellationToken).ConfigureAwait(false);
+        var state = node.State;
+        var data = GetData(state, running.Storage.CurrentWriteDuration);
+        if (RaftLivenessCheck.DescribeEnd(node) is { } end) return new(failureStatus, end, node.Completion.Exception?.InnerException, data);
         if (raft.IsStopping) return new(failureStatus, $"{node.Id} is stopping", data: data);
+        if (!canServe) return new(failureStatus, $"{node.Id} cannot serve: {node.DescribeDelay()}", data: data);
 
-        return FindProblem(node.State, running.Storage.CurrentWriteDuration, options.Value.Health).Match(
+        return FindProblem(state, running.Storage.CurrentWriteDuration, options.Value.Health).Match(
             problem => HealthCheckResult.Degraded(problem, data: data),
-            () => HealthCheckResult.Healthy($"{new Leadership(node.State.LeaderId, node.State.CurrentTerm)}", data));
+            () => HealthCheckResult.Healthy($"{new Leadership(state.LeaderId, state.CurrentTerm)}", data));
     }
 
-    /// <summary>Finds the reason why a running node is degraded; none if it is healthy.</summary>
+    /// <summary>False if the state alone shows that the node does not take part.</summary>
+    /// <remarks>The alarm <see cref="AlarmKind.IdentityRejected"/> does not show that: a stray node can raise it at every member.</remarks>
+    internal static bool MayServe(NodeState state) =>
+        state.LeaderId.IsSome && DelayCauses.IsAcceptedMember(state)
+        && !state.HasAlarm(AlarmKind.ApplyStopped) && !state.HasAlarm(AlarmKind.StateMachineStalled);
+
+    /// <summary>
+    /// Heartbeats prove little: a leader also sends them to a node from which it receives nothing. A linearizable read completes only if
+    /// the leader answers this node and has a quorum, and this node has received and applied all that was committed.
+    /// </summary>
+    private async Task<bool> TryReadAsync(RaftNode node, CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(options.Value.Health.ReadTimeout);
+        var token = timeout.Token;
+        try
+        {
+            // On another thread, because the thread that submits a request may have to run a state machine that hangs.
+            return await Task.Run(() => node.TryReadAsync(token), token).WaitAsync(token).ConfigureAwait(false)
+                is RequestOutcome<bool>.Applied;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Finds the reason why a ready node is degraded; none if it is healthy.</summary>
     internal static Option<string> FindProblem(NodeState state, TimeSpan currentWrite, RaftHealthOptions options)
     {
         if (!state.Alarms.IsEmpty) return string.Join("; ", state.Alarms.Map(alarm => $"Alarm {alarm.Kind}: {alarm.Message}"));
 
         var unappliedEntries = NodeGauges.CountUnappliedEntries(state);
         var joinProblem = state.Identity?.Discovery.Problem is { Length: > 0 } problem ? $": {problem}" : "";
-        return state.LeaderId.IsNone ? $"{state.Self} has no leader in {state.CurrentTerm}{joinProblem}"
-            : joinProblem != "" ? $"{state.Self} is waiting to join{joinProblem}"
+        return !state.IsVoter ? $"{state.Self} is a learner, and counts in no quorum{joinProblem}"
             : unappliedEntries > options.MaxUnappliedEntries
                 ? TextFormat.Invariant(
                     $"{state.Self} has {unappliedEntries} unapplied entries, more than {options.MaxUnappliedEntries}")

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
@@ -8,28 +10,34 @@ using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Starts the node with the .NET host, and stops it with the host after transferring leadership.</summary>
+/// <summary>Starts the node with the .NET host, transfers leadership when the shutdown begins, and stops the node.</summary>
 /// <param name="startNode">Starts the node on its storage and transport.</param>
 /// <param name="nodeFactory">Opens the storage and the transport.</param>
 /// <param name="options">Already validated.</param>
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
-    ILoggerFactory loggerFactory) : IHostedService, IAsyncDisposable
+    ILoggerFactory loggerFactory) : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
+
+    /// <summary>The time in which the node can stop in order, if other services have used up the shutdown timeout of the host.</summary>
+    private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
 
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
     private readonly ReplaySubject<RaftNode> nodeStarted = new(bufferSize: 1);
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource shutdownTimeout = new();       // cancelled when the host no longer waits
+    private readonly ConcurrentQueue<Func<CancellationToken, Task>> leaderServiceStops = new();
+    private Task? handover;
     private int stopping;
 
     /// <summary>The node with its resources, also after it has stopped; null before the start.</summary>
     public RunningNode? Running { get; private set; }
 
-    /// <summary>Whether the node is stopping or has been stopped.</summary>
-    public bool IsStopping => Volatile.Read(ref stopping) == 1;
+    /// <summary>Whether the shutdown of the host or of the node has begun.</summary>
+    public bool IsStopping =>
+        lifetime.ApplicationStopping.IsCancellationRequested || Volatile.Read(ref handover) is not null || Volatile.Read(ref stopping) == 1;
 
     /// <summary>Completes when the node has stopped or halted. If it halted, the host has then been requested to stop.</summary>
     public Task Monitoring { get; private set; } = Task.CompletedTask;
@@ -51,6 +59,11 @@ internal sealed class RaftHost(
         + $"runs earlier, such as the constructor of a hosted service, can inject IObservable<{nameof(RaftNode)}> or "
         + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
 
+    /// <summary>Registers a leader service, which must return before the node transfers leadership.</summary>
+    public void StopBeforeTransfer(Func<CancellationToken, Task> stopService) => leaderServiceStops.Enqueue(stopService);
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask());
@@ -60,20 +73,35 @@ internal sealed class RaftHost(
         return Task.CompletedTask;
     }
 
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Gives up leadership. The node then serves the remaining requests as a follower.</summary>
+    /// <remarks>
+    /// <see cref="StopAsync"/> would be too late: a web server stops before the node, and waits for its open requests until the whole
+    /// shutdown timeout is over.
+    /// </remarks>
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        if (Running is not { Node: var node }) return;
+
+        // A host calls this twice if the application stops it while RunAsync waits.
+        lock (leaderServiceStops) handover ??= Task.Run(() => HandOverAsync(node, cancellationToken), CancellationToken.None);
+        await handover.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <param name="cancellationToken">Ends the wait, also that of a disposal that began before.</param>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await StopOnceAsync(async running =>
         {
-            var node = running.Node;
-            if (options.Value.TransferLeadershipOnShutdown)
-                await new ShutdownTransfer(node.Id, () => node.State, node.TransferLeadershipAsync, logger)
-                    .TransferAsync(options.Value.LeadershipTransferTimeout, cancellationToken).ConfigureAwait(false);
-            if (await running.StopAsync(cancellationToken).ConfigureAwait(false)) logger.NodeStopped(node.Id);
-            else logger.NodeStopTimedOut(node.Id);
+            using var extraTime = cancellationToken.IsCancellationRequested ? new CancellationTokenSource(MinStopTime) : null;
+            if (await running.StopAsync(extraTime?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
+            else logger.NodeStopTimedOut(running.Node.Id);
         }, cancellationToken).ConfigureAwait(false);
         if (cancellationToken.IsCancellationRequested) await shutdownTimeout.CancelAsync().ConfigureAwait(false);
     }
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>
     /// Stops a node that the application disposes, or whose host was disposed without being stopped. Does not transfer
@@ -89,6 +117,19 @@ internal sealed class RaftHost(
         }
 
         nodeStarted.OnCompleted();
+    }
+
+    /// <exception cref="ObjectDisposedException">The node has already ended, so there is nothing to hand over.</exception>
+    private async Task HandOverAsync(RaftNode node, CancellationToken cancellationToken)
+    {
+        if (!options.Value.TransferLeadershipOnShutdown) return;
+
+        await node.BeginShutdownAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(leaderServiceStops.Select(stop => stop(cancellationToken))).ConfigureAwait(false);
+
+        var transfer = new ShutdownTransfer(node.Id, () => node.State, node.TransferLeadershipAsync, logger);
+        await transfer.TransferAsync(options.Value.LeadershipTransferTimeout, cancellationToken).ConfigureAwait(false);
+        _ = transfer.RepeatWhileLeaderAsync(options.Value.LeadershipTransferTimeout, stopped.Task);
     }
 
     /// <summary>Stops the node if it has started. Only the first call stops it; later calls wait for the first.</summary>

@@ -73,12 +73,13 @@ public static class RaftServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a health check of the node. It is unhealthy if the node does not run. It is degraded if the node has no leader, or
-    /// exceeds the limits in <see cref="RaftHealthOptions"/> for unapplied entries or the duration of a write.
+    /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
+    /// is not stopping. Such a node is degraded if it is a learner, has an alarm, or exceeds a limit in <see cref="RaftHealthOptions"/>.
+    /// Do not restart a process because of this check: see <see cref="AddRaftLiveness"/>.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="name">Name of the health check.</param>
-    /// <param name="failureStatus">Status to report if the node does not run.</param>
+    /// <param name="failureStatus">Status to report if the node does not take part.</param>
     /// <param name="tags">Tags to filter health checks.</param>
     public static IHealthChecksBuilder AddRaft(
         this IHealthChecksBuilder builder, string name = "raft", HealthStatus failureStatus = HealthStatus.Unhealthy,
@@ -88,6 +89,22 @@ public static class RaftServiceCollectionExtensions
         return builder.Add(new HealthCheckRegistration(
             name, provider => ActivatorUtilities.CreateInstance<RaftHealthCheck>(provider), failureStatus, tags));
     }
+
+    /// <summary>
+    /// Adds the check for load balancers and rolling restarts, with the name <c>raft-ready</c> and the tag <c>ready</c>. It is the check of
+    /// <see cref="AddRaft(IHealthChecksBuilder, string, HealthStatus, string[])"/>.
+    /// </summary>
+    /// <param name="builder">The health checks of the application.</param>
+    public static IHealthChecksBuilder AddRaftReadiness(this IHealthChecksBuilder builder) =>
+        builder.AddRaft("raft-ready", HealthStatus.Unhealthy, "ready");
+
+    /// <summary>
+    /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is
+    /// unhealthy only after the node has halted or stopped, and never depends on other nodes.
+    /// </summary>
+    /// <param name="builder">The health checks of the application.</param>
+    public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder) =>
+        builder.AddCheck<RaftLivenessCheck>("raft-live", HealthStatus.Unhealthy, ["live"]);
 
     private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
     {

@@ -27,6 +27,20 @@ internal sealed class ShutdownTransfer(
             if (await TryTransferToAsync(target, timeout.Token).ConfigureAwait(false)) return;
     }
 
+    /// <summary>Tries again while the host waits for its other services, because a voter may have returned or caught up.</summary>
+    /// <param name="maxDuration">Of each attempt, and of the pause before it. Proposals wait during an attempt.</param>
+    /// <param name="nodeStopped">Ends the attempts.</param>
+    public async Task RepeatWhileLeaderAsync(TimeSpan maxDuration, Task nodeStopped)
+    {
+        while (getState().Role is Role.Leader)
+        {
+            await nodeStopped.WaitAsync(maxDuration).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (nodeStopped.IsCompleted) return;
+
+            await TransferAsync(maxDuration, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>
     /// Selects the voter whose log matches the leader's furthest; of equal ones, the voter that answered most recently.
     /// </summary>

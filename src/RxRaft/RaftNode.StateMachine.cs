@@ -56,7 +56,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <exception cref="RaftRequestException">
     /// The command was rejected, as every command is while the cluster is short of disk space, and after the node has been removed. Or it
     /// is unknown whether it was applied, because the cluster has dropped the node's session, removed the node, or run short of disk space
-    /// before a retry.
+    /// before a retry, or because <see cref="RaftNodeOptions.RequestTimeout"/> has passed.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The node stopped, or halted for the reason in the inner exception. The command may have been applied.
@@ -110,14 +110,14 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     /// <summary>
     /// Reads the state linearizably: the state includes all commands that completed before the call, at any node. Waits while there is
-    /// no leader.
+    /// no leader, at most for <see cref="RaftNodeOptions.RequestTimeout"/>.
     /// </summary>
     /// <param name="read">
     /// Computes the result from the state. Runs on the thread that applies commands, so it must be quick. The caller gets its exceptions.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
-    /// <exception cref="RaftRequestException">The node was removed from the cluster.</exception>
+    /// <exception cref="RaftRequestException">The read has timed out, or the node was removed or has stopped applying.</exception>
     /// <exception cref="ObjectDisposedException">The node has stopped.</exception>
     /// <remarks>
     /// §6.4. Adds no entry to the log. The leader confirms with a quorum that it still leads, once for all waiting reads. A follower
@@ -128,6 +128,22 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         ArgumentNullException.ThrowIfNull(read);
         return client.Read(read, cancellationToken);
     }
+
+    /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
+    /// <returns>The state, and the index of the entry applied last. Of two states from any nodes, the higher index is the newer.</returns>
+    /// <exception cref="ObjectDisposedException">The node has stopped.</exception>
+    /// <remarks>
+    /// The state contains only committed commands, and all that have completed at this node since its start. After a restart, it is the
+    /// initial state and then the last snapshot, until a leader confirms the later entries. Can be called from any thread.
+    /// </remarks>
+    public (LogIndex Index, TState State) ReadStale()
+    {
+        Runtime.ThrowIfStopped(CancellationToken.None);
+        return states.Latest;
+    }
+
+    internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
+        Runtime.SubmitRead(static (TState _) => true, RequestTimeouts.Never, cancellationToken);
 
     private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {

@@ -57,7 +57,7 @@ public class RaftNode : IAsyncDisposable
     internal static RaftNode Run(RaftNodeOptions options)
     {
         var node = new RaftNode(new NodeRuntime(options));
-        node.Runtime.Start(new NullStateMachineWorker(options.Storage));
+        node.Runtime.Start(new NullStateMachineWorker(options.Storage, node.Runtime.Requests));
         return node;
     }
 
@@ -240,6 +240,17 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Whether the calling code is part of the leader's work at this node. Stopping the node waits for that work.</summary>
     internal bool IsCalledByLeaderWork => Runtime.LeaderWork.IsCaller;
+
+    /// <inheritdoc cref="NodeRuntime.DescribeDelay"/>
+    internal string DescribeDelay() => Runtime.DescribeDelay();
+
+    /// <summary>Makes one attempt of a linearizable read, to see whether the node can serve.</summary>
+    internal virtual Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
+        Runtime.SubmitRead(static (object? _) => true, RequestTimeouts.Never, cancellationToken);
+
+    /// <summary>Keeps the node from becoming the leader, until it is restarted.</summary>
+    internal Task BeginShutdownAsync(CancellationToken cancellationToken) =>
+        Runtime.SubmitOperatorRequest(request => new Input.BeginShutdown(request), cancellationToken);
 
     /// <summary>Stops the node as <see cref="DisposeAsync"/> does, but leaves a host's transport and storage open.</summary>
     internal Task StopAsync() => Runtime.StopAsync();

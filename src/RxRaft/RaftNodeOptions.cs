@@ -27,6 +27,12 @@ public sealed record RaftNodeOptions
     public ProtocolSettings Settings { get; init; } = ProtocolSettings.Default;
 
     /// <summary>
+    /// The time after which a proposal or read, with all its retries, ends as <see cref="RequestOutcome.Unknown"/> with the cause. Above 0,
+    /// at most one day. It may end a little later: by 2 % or 20 ms, and one heartbeat interval. By default null: no limit.
+    /// </summary>
+    public TimeSpan? RequestTimeout { get; init; }
+
+    /// <summary>
     /// Runs the node's steps. By default the threads that deliver the inputs run them, one at a time. A virtual-time scheduler also
     /// runs the timers, the state machine and the leader's work.
     /// </summary>
@@ -115,6 +121,9 @@ public sealed record RaftNodeOptions
                 .Map(configuration => $"The configuration ({configuration}) contains {default(NodeId)}: {IdsStartAtOne}"))
             .Concat(Storage.Owner.Filter(owner => owner != Id).ToSeq()
                 .Map(owner => $"Id is {Id}, but the storage belongs to {owner}"))
+            .Concat(RequestTimeout <= TimeSpan.Zero || RequestTimeout > TimeSpan.FromDays(1)
+                ? Seq1($"RequestTimeout is {RequestTimeout}: it must be above 0 and at most one day, or null for no limit")
+                : [])
             .Concat(MessageSizeBounds.FindProblems(Settings.Limits, Transport.MaxMessageBytes))
             .Strict();
         if (!problems.IsEmpty) throw new ArgumentException(string.Join("; ", problems));

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
@@ -66,12 +67,36 @@ public sealed class HostingExamples
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task Web_application_without_a_leader_is_live_but_not_ready()
+    {
+        var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--Raft:Join=true", "--urls=http://127.0.0.1:0"]);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
+
+        // example
+        builder.Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness();
+        await using var app = builder.Build();
+        app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });       // 503: restart the process
+        app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });     // 503: send no requests
+        // end
+
+        await app.StartAsync();
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
+        Assert.Equal(200, (int)(await client.GetAsync("/live")).StatusCode);
+        Assert.Equal(503, (int)(await client.GetAsync("/ready")).StatusCode);
+    }
+
     /// <summary>A host for a cluster of one node, without an address that another test could have.</summary>
-    private static HostApplicationBuilder CreateBuilder()
+    private static HostApplicationBuilder CreateBuilder() => Host.CreateApplicationBuilder(CreateArguments());
+
+    private static string[] CreateArguments()
     {
         var address = FreeAddresses.Take(1)[0];
-        return Host.CreateApplicationBuilder(
-            ["--Raft:Cluster=bank", "--Raft:Id=1", $"--Raft:Listen={address}", $"--Raft:Peers:1={address}"]);
+        return
+        [
+            "--Raft:Cluster=bank", "--Raft:Id=1", $"--Raft:Listen={address}", $"--Raft:Peers:1={address}",
+            "--Raft:MinElectionTimeout=00:00:00.150",
+        ];
     }
 
     // example

@@ -30,14 +30,15 @@ public sealed class RaftHealthCheckTests
     }
 
     [Fact]
-    public async Task Node_without_a_leader_is_degraded()
+    public async Task Node_without_a_leader_is_unhealthy()
     {
         await using var hosts = TestHosts.Create(3, AddNodeWithHealthCheck);
         await hosts.First.StartAsync();                         // the other hosts never start
 
         var entry = await CheckHealth(hosts);
 
-        Assert.Equal((HealthStatus.Degraded, "S1 has no leader in T0"), GetStatus(entry));
+        Assert.Equal(HealthStatus.Unhealthy, entry.Status);
+        Assert.Matches(@"^S1 cannot serve: no leader for [\d.]+ s", entry.Description);
         Assert.DoesNotContain("leader", entry.Data.Keys);
     }
 
@@ -54,6 +55,8 @@ public sealed class RaftHealthCheckTests
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
         Assert.StartsWith("S1 has halted: ", entry.Description, StringComparison.Ordinal);
         Assert.Contains(ListStateMachine.HaltingCommand, entry.Exception?.Message, StringComparison.Ordinal);
+        var liveness = (await hosts.GetService<HealthCheckService>().CheckHealthAsync()).Entries["raft-live"];
+        Assert.Equal(GetStatus(entry), GetStatus(liveness));
     }
 
     [Fact]
@@ -128,6 +131,27 @@ public sealed class RaftHealthCheckTests
         Assert.Equal("SnapshotFailed,StateDiverged", RaftHealthCheck.GetData(state, TimeSpan.Zero)["alarms"]);
     }
 
+    [Theory]
+    [InlineData(AlarmKind.ApplyStopped, false)]
+    [InlineData(AlarmKind.StateMachineStalled, false)]
+    [InlineData(AlarmKind.SnapshotFailed, true)]
+    [InlineData(AlarmKind.IdentityRejected, true)]
+    public void Only_alarms_about_a_blocked_state_machine_end_readiness(AlarmKind kind, bool mayServe) =>
+        Assert.Equal(mayServe, RaftHealthCheck.MayServe(CreateFollower() with { Alarms = Seq1(new Alarm(kind, "a")) }));
+
+    [Fact]
+    public void Node_outside_its_configuration_is_not_ready() =>
+        Assert.False(RaftHealthCheck.MayServe(CreateFollower() with { Self = new NodeId(3) }));
+
+    [Fact]
+    public void Learner_is_degraded()
+    {
+        var members = new ClusterConfiguration.Simple(Set(new NodeId(2)), Set(new NodeId(1)));
+        var learner = Raft.Boot(new NodeId(1), members, ProtocolSettings.Default, PersistentState.Empty).State;
+
+        Assert.Equal("S1 is a learner, and counts in no quorum", RaftHealthCheck.FindProblem(learner, TimeSpan.Zero, new()));
+    }
+
     /// <summary>Creates the state of S1 with an empty log and S2 as its leader.</summary>
     private static NodeState CreateFollower() =>
         Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2), ProtocolSettings.Default, PersistentState.Empty).State with
@@ -144,7 +168,7 @@ public sealed class RaftHealthCheckTests
     private static void AddNodeWithHealthCheck(HostApplicationBuilder builder, IConfiguration raft)
     {
         builder.Services.AddRaft(raft, ListStateMachine.Instance);
-        builder.Services.AddHealthChecks().AddRaft();
+        builder.Services.AddHealthChecks().AddRaft().AddRaftLiveness();
     }
 
     private static async Task<HealthReportEntry> CheckHealth(TestHosts hosts) =>

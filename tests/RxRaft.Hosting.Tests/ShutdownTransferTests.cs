@@ -97,6 +97,20 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    public async Task Failed_transfer_is_repeated_until_the_node_stops()
+    {
+        var (targets, stopped) = (new List<ulong>(), new TaskCompletionSource());
+        await CreateTransfer((target, _) =>
+        {
+            targets.Add(target.Value);
+            if (targets.Count == 6) stopped.SetResult();
+            return Task.FromResult<RequestOutcome>(new RequestOutcome.Unknown());
+        }).RepeatWhileLeaderAsync(TimeSpan.FromMilliseconds(10), stopped.Task).WaitAsync(TestHosts.MaxWait);
+
+        Assert.Equal([2, 3, 4, 2, 3, 4], targets);
+    }
+
+    [Fact]
     public void Follower_has_no_target() => Assert.Empty(SelectTargets(CreateLeader() with { Role = new Role.Follower(None) }));
 
     [Fact]

@@ -11,7 +11,7 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>Builds the .NET host of one node with all its services.</summary>
 /// <remarks>
 /// Hosted services start in the order in which they are added and stop in the reverse order. So the node runs before clients
-/// can connect, and clients have their replies before the node transfers leadership and stops.
+/// can connect, and clients have their replies before the node stops.
 /// </remarks>
 internal static class NodeHost
 {
@@ -53,6 +53,7 @@ internal static class NodeHost
         raft.MinElectionTimeout = options.Settings.MinElectionTimeout;
         raft.MaxElectionTimeout = options.Settings.MaxElectionTimeout;
         raft.HeartbeatInterval  = options.Settings.HeartbeatInterval;
+        raft.RequestTimeout     = TimeSpan.Zero;        // StoreRequests has a timeout that also covers the wait for a leader
         raft.LeaseReads         = options.Settings.LeaseReads;
         raft.Limits             = options.Settings.Limits;
         raft.Snapshots          = options.Settings.Snapshots;

@@ -26,5 +26,5 @@ internal sealed record ClusterOptions(
     string DataDirectory, int FirstClientPort, int FirstRaftPort, Option<string> Password, Seq<string> SharedArguments);
 
 /// <summary>Options of a probe, which checks whether a node answers.</summary>
-/// <param name="RequiresLeader">Whether the probe fails if the node knows no leader.</param>
-internal sealed record ProbeOptions(EndPoint EndPoint, Option<string> Password, bool RequiresLeader);
+/// <param name="RequiresReadiness">Whether the probe fails if the node cannot serve requests.</param>
+internal sealed record ProbeOptions(EndPoint EndPoint, Option<string> Password, bool RequiresReadiness);

@@ -70,9 +70,9 @@ internal static class CommandLine
     private static Either<string, Command> ParseProbe(Seq<string> args, Option<string> environmentPassword) =>
         from text in args.HeadOrNone().Filter(arg => !arg.StartsWith('-')).ToEither("probe needs an address")
         from address in Address.Parse(text).ToEither($"'{text}' is not {Address.ExpectedFormat}")
-        from options in Arguments.Read(args.Tail, Seq1("--password"), flags: Seq1("--leader"))
+        from options in Arguments.Read(args.Tail, Seq1("--password"), flags: Seq1("--ready"))
         from password in GetPassword(options, environmentPassword)
-        select (Command)new Command.Probe(new ProbeOptions(address, password, options.Has("--leader")));
+        select (Command)new Command.Probe(new ProbeOptions(address, password, options.Has("--ready")));
 
     private static Either<string, int> ParsePort(string option, string text) =>
         Address.ParsePort(text).ToEither($"{option} must be a whole number from 1 to {IPEndPoint.MaxPort}, not '{text}'");

@@ -12,7 +12,7 @@ internal static class HelpText
           (none)   Starts a cluster of three nodes on this host, each in its own process. Prints their process ids,
                    and 'ready' when all have a leader. Ctrl-C stops all. With --id and --cluster: starts one node.
           probe <host>:<port>
-                   Checks whether a node answers, and prints its state. With --leader, the node must also know a leader.
+                   Checks whether a node answers, and prints its state. With --ready, the node must also be able to serve.
 
         Options:
           --data <dir>              Cluster: the nodes use its subdirectories 1, 2 and 3. Default: ./kv-data.

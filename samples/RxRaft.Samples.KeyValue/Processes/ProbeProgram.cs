@@ -18,7 +18,7 @@ internal static class ProbeProgram
             var info = Task.Run(() => RespProbe.GetInfoAsync(options.EndPoint, options.Password, timeout.Token))
                 .GetAwaiter().GetResult();
             var state = $"{info["raft_role"]} in T{info["raft_term"]}, leader {info["raft_leader"]}{FormatHealth(info)}";
-            if (options.RequiresLeader && info["raft_leader"].Length == 0) return Fail(errors, options, state);
+            if (options.RequiresReadiness && !IsReady(info)) return Fail(errors, options, state);
 
             output.WriteLine(state);
             return 0;
@@ -36,6 +36,9 @@ internal static class ProbeProgram
             return Fail(errors, options, $"no answer within {Timeout.TotalSeconds} s");
         }
     }
+
+    private static bool IsReady(Dictionary<string, string> info) =>
+        info["raft_leader"].Length > 0 && info.GetValueOrDefault("raft_health") != "unhealthy";
 
     /// <returns>Empty for a healthy node, and for older versions that do not report their health.</returns>
     private static string FormatHealth(Dictionary<string, string> info) =>

@@ -69,10 +69,16 @@ internal static class LeadershipTransfer
     /// have received such a round before the restart.
     /// </remarks>
     public static Transition OnTimeoutNow(NodeState state, NodeId leader, TimeoutNow request) =>
-        state.Role is Follower && state.LeaderId.Exists(current => current == leader)
+        state.IsShuttingDown ? state.WithReason(new Reason.MessageIgnored(leader, request, IgnoreCause.ShuttingDown))
+        : state.Role is Follower && state.LeaderId.Exists(current => current == leader)
         && state.IsVoter && request.Round >= state.LastLeaderRound && !state.HasJustStarted
             ? Election.StartTransferElection(state, leader, request.Round)
             : state.WithReason(new Reason.MessageIgnored(leader, request, IgnoreCause.EarlierRound));
+
+    /// <summary>Ends a campaign, and prevents later ones. A leader continues until it is told to transfer its leadership.</summary>
+    public static Transition OnBeginShutdown(NodeState state, RequestId request) =>
+        (state with { IsShuttingDown = true, Role = state.Role is PreCandidate or Candidate ? new Follower(None) : state.Role })
+            .Answer(request, new RequestOutcome.Done());
 
     /// <summary>Ends a pending transfer when the leader has stepped down.</summary>
     /// <param name="state">The node after it has stepped down.</param>

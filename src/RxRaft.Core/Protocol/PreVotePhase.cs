@@ -21,7 +21,8 @@ internal static class PreVotePhase
         Require(state.Role is not Leader);
 
         var waiting = state.ResetElectionDeadline();
-        if (!state.CanCampaign) return (waiting with { Role = new Follower(None) }).ToTransition();
+        var leavesLeadershipToOthers = state.IsShuttingDown && !state.IsQuorumAlone;
+        if (!state.CanCampaign || leavesLeadershipToOthers) return (waiting with { Role = new Follower(None) }).ToTransition();
 
         var round = state.Round.Next;
         var preCandidate = new PreCandidate(round, Map((state.Self, true)), state.Now);

@@ -20,4 +20,7 @@ public enum IgnoreCause
 
     /// <summary>The sender has lost entries that it had acknowledged.</summary>
     SenderExcluded,
+
+    /// <summary>The message asks the node to become the leader, but its process is about to stop.</summary>
+    ShuttingDown,
 }

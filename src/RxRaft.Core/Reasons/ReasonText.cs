@@ -123,6 +123,7 @@ internal static class ReasonText
         IgnoreCause.AlreadyCounted => "the vote is already counted",
         IgnoreCause.NotAMember => "the sender is not a member of the cluster, or not a voter",
         IgnoreCause.SenderExcluded => "the sender has lost entries that it had acknowledged",
+        IgnoreCause.ShuttingDown => "this node is shutting down",
         _ => throw Unreachable.Case(cause),
     };
 

@@ -102,6 +102,9 @@ public sealed record NodeState(
     /// <summary>The node's cluster, disk and peers; null if it was started at library level 1.</summary>
     public IdentityState? Identity { get; init; }
 
+    /// <summary>Whether the node's process is about to stop. The node still votes and replicates, but does not campaign.</summary>
+    public bool IsShuttingDown { get; init; }
+
     /// <summary>Whether the node has neither a log nor a leader, so that it can become part of any cluster.</summary>
     public bool IsBlank => LastLog == LogPosition.Zero && HasNeverJoined && LeaderId.IsNone;
 

@@ -32,7 +32,16 @@ public abstract record RequestOutcome
     /// This is also the outcome if a follower has forwarded the request and the leader was busy or no longer leader. The network
     /// may deliver a message twice, and the other copy may have succeeded.
     /// </remarks>
-    public sealed record Unknown : RequestOutcome;
+    public sealed record Unknown : RequestOutcome
+    {
+        /// <summary>
+        /// Why the request has timed out, in English: "no leader for 12 s; S2 and S3 are unreachable". Null if it has not timed out.
+        /// </summary>
+        public string? TimeoutCause { get; init; }
+
+        /// <inheritdoc/>
+        public override string ToString() => TimeoutCause is null ? "Unknown { }" : $"Unknown {{ TimeoutCause = {TimeoutCause} }}";
+    }
 
     /// <summary>The request is not possible. It had no effect.</summary>
     /// <param name="Reason">Why, with the values that are wrong.</param>
@@ -72,7 +81,14 @@ public abstract record RequestOutcome<TResult>
     public sealed record Busy(string Limit) : RequestOutcome<TResult>;
 
     /// <inheritdoc cref="RequestOutcome.Unknown"/>
-    public sealed record Unknown : RequestOutcome<TResult>;
+    public sealed record Unknown : RequestOutcome<TResult>
+    {
+        /// <inheritdoc cref="RequestOutcome.Unknown.TimeoutCause"/>
+        public string? TimeoutCause { get; init; }
+
+        /// <inheritdoc/>
+        public override string ToString() => new RequestOutcome.Unknown { TimeoutCause = TimeoutCause }.ToString();
+    }
 
     /// <inheritdoc cref="RequestOutcome.Rejected"/>
     public sealed record Rejected(string Reason) : RequestOutcome<TResult>;
@@ -91,7 +107,7 @@ public abstract record RequestOutcome<TResult>
         Failed failed => new RequestOutcome<TOther>.Failed(failed.ExceptionType, failed.Message) { Exception = failed.Exception },
         NotLeader(var leader) => new RequestOutcome<TOther>.NotLeader(leader),
         Busy(var limit) => new RequestOutcome<TOther>.Busy(limit),
-        Unknown => new RequestOutcome<TOther>.Unknown(),
+        Unknown unknown => new RequestOutcome<TOther>.Unknown { TimeoutCause = unknown.TimeoutCause },
         Rejected(var reason) => new RequestOutcome<TOther>.Rejected(reason),
         SessionExpired(var session) => new RequestOutcome<TOther>.SessionExpired(session),
         _ => throw Unreachable.Case(this),
@@ -102,7 +118,7 @@ public abstract record RequestOutcome<TResult>
     {
         RequestOutcome.NotLeader(var leader) => new NotLeader(leader),
         RequestOutcome.Busy(var limit) => new Busy(limit),
-        RequestOutcome.Unknown => new Unknown(),
+        RequestOutcome.Unknown unknown => new Unknown { TimeoutCause = unknown.TimeoutCause },
         RequestOutcome.Rejected(var reason) => new Rejected(reason),
         RequestOutcome.Done => throw Unreachable.Case(outcome),        // only for requests of operators
         _ => throw Unreachable.Case(outcome),

@@ -1,6 +1,6 @@
 namespace RxRaft.Hosting;
 
-/// <summary>Limits for the health check. A node that exceeds one of them is degraded.</summary>
+/// <summary>Limits for the health check. A node that exceeds one of them is degraded, or not ready.</summary>
 public sealed class RaftHealthOptions
 {
     /// <summary>Maximum number of entries in the log that are not applied yet. By default 10,000.</summary>
@@ -8,4 +8,7 @@ public sealed class RaftHealthOptions
 
     /// <summary>Maximum duration of one write to the storage. By default 1 s.</summary>
     public TimeSpan MaxWriteTime { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Maximum duration of the linearizable read with which a node proves that it is ready. By default 1 s.</summary>
+    public TimeSpan ReadTimeout { get; set; } = TimeSpan.FromSeconds(1);
 }

@@ -10,6 +10,8 @@ namespace RxRaft.Hosting;
 /// </remarks>
 public sealed class RaftOptions
 {
+    internal static readonly TimeSpan DefaultMinElectionTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>Name of the cluster, the same on every node; see <see cref="ClusterId"/>. Required.</summary>
     public string Cluster { get; set; } = "";
 
@@ -61,14 +63,23 @@ public sealed class RaftOptions
     /// <summary>Limits and timeouts of the connections between the nodes.</summary>
     public RaftTransportOptions Transport { get; set; } = new();
 
-    /// <summary>Minimum time without a leader before an election. By default 150 ms.</summary>
-    public TimeSpan MinElectionTimeout { get; set; } = ProtocolSettings.Default.MinElectionTimeout;
+    /// <summary>
+    /// Minimum time without a leader before an election. By default 1 s, which tolerates packet loss and busy computers. The next two
+    /// options follow it, so 150 ms here gives the fast timeouts of <see cref="ProtocolSettings.Default"/>.
+    /// </summary>
+    public TimeSpan MinElectionTimeout { get; set; } = DefaultMinElectionTimeout;
 
-    /// <summary>Maximum time without a leader before an election. By default 300 ms.</summary>
-    public TimeSpan MaxElectionTimeout { get; set; } = ProtocolSettings.Default.MaxElectionTimeout;
+    /// <summary>Maximum time without a leader before an election. By default twice <see cref="MinElectionTimeout"/>.</summary>
+    public TimeSpan? MaxElectionTimeout { get; set; }
 
-    /// <summary>Time between two heartbeats of the leader. By default 50 ms.</summary>
-    public TimeSpan HeartbeatInterval { get; set; } = ProtocolSettings.Default.HeartbeatInterval;
+    /// <summary>Time between two heartbeats. By default a third of <see cref="MinElectionTimeout"/>, and at most 100 ms.</summary>
+    public TimeSpan? HeartbeatInterval { get; set; }
+
+    /// <summary>
+    /// Time after which a proposal or read ends with an unknown outcome that names the cause; see
+    /// <see cref="RaftNodeOptions.RequestTimeout"/>. By default 10 s. 0 turns it off.
+    /// </summary>
+    public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Maximum difference between the rates of two clocks, as a fraction. By default 0.05.</summary>
     public double ClockDriftBound { get; set; } = ProtocolSettings.Default.ClockDriftBound;
@@ -97,6 +108,12 @@ public sealed class RaftOptions
     /// <inheritdoc cref="ProtocolSettings.StateCheckInterval"/>
     public TimeSpan StateCheckInterval { get; set; } = ProtocolSettings.Default.StateCheckInterval;
 
+    /// <inheritdoc cref="ProtocolSettings.FeatureLevelLimit"/>
+    public int? FeatureLevelLimit { get; set; }
+
+    /// <inheritdoc cref="ProtocolSettings.IdempotencyKeyLifetime"/>
+    public TimeSpan IdempotencyKeyLifetime { get; set; } = ProtocolSettings.Default.IdempotencyKeyLifetime;
+
     /// <summary>
     /// Whether a leader transfers leadership before it stops with its host. By default on. Turn it off if all nodes stop at the same
     /// time, because then no node can take over.
@@ -104,7 +121,7 @@ public sealed class RaftOptions
     public bool TransferLeadershipOnShutdown { get; set; } = true;
 
     /// <summary>
-    /// Maximum time for each leader service to return when the host stops, and then for the transfer of leadership. By default 5 s.
+    /// Maximum time for the leader services to return when the host stops, and then for the transfer of leadership. By default 5 s.
     /// The shutdown timeout of the host, 30 s by default, limits both.
     /// </summary>
     public TimeSpan LeadershipTransferTimeout { get; set; } = TimeSpan.FromSeconds(5);

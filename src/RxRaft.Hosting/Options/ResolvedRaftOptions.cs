@@ -9,8 +9,10 @@ namespace RxRaft.Hosting;
 /// <param name="InitialConfiguration">The listed members; none for a node that waits until an operator adds it.</param>
 internal sealed record ResolvedRaftOptions(
     TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
-    bool AllowSynchronousContinuations)
+    bool AllowSynchronousContinuations, TimeSpan? RequestTimeout)
 {
+    private static readonly TimeSpan MaxDefaultHeartbeatInterval = TimeSpan.FromMilliseconds(100);
+
     public NodeId NodeId => Transport.NodeId;
 
     public ClusterId Cluster => Transport.Cluster;
@@ -34,7 +36,8 @@ internal sealed record ResolvedRaftOptions(
                     Tls   = tls.Case as TlsOptions,
                 }),
                 options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(peers.Keys))),
-                settings, options.AllowSynchronousContinuations));
+                settings, options.AllowSynchronousContinuations,
+                options.RequestTimeout == TimeSpan.Zero ? null : options.RequestTimeout));
         var problems = resolved.Match(valid => valid.Problems, failures => failures + settings.FindProblems())
             + HostingOptionsValidation.FindProblems(options);
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
@@ -119,8 +122,10 @@ internal sealed record ResolvedRaftOptions(
     };
 
     private static ProtocolSettings CreateSettings(RaftOptions options) => new(
-        options.MinElectionTimeout, options.MaxElectionTimeout, options.HeartbeatInterval, options.ClockDriftBound,
-        Seed: null)
+        options.MinElectionTimeout,
+        options.MaxElectionTimeout ?? 2 * GetBaseTimeout(options),
+        options.HeartbeatInterval ?? TimeSpan.FromTicks(Math.Min(GetBaseTimeout(options).Ticks / 3, MaxDefaultHeartbeatInterval.Ticks)),
+        options.ClockDriftBound, Seed: null)
     {
         ForwardProposals             = options.ForwardProposals,
         LeaseReads                   = options.LeaseReads,
@@ -128,5 +133,11 @@ internal sealed record ResolvedRaftOptions(
         Limits                       = options.Limits,
         Snapshots                    = options.Snapshots,
         StateCheckInterval           = options.StateCheckInterval,
+        FeatureLevelLimit            = options.FeatureLevelLimit,
+        IdempotencyKeyLifetime       = options.IdempotencyKeyLifetime,
     };
+
+    /// <summary>Returns the timeout from which missing ones are derived. An invalid value must not make them invalid, too.</summary>
+    private static TimeSpan GetBaseTimeout(RaftOptions options) =>
+        options.MinElectionTimeout is { Ticks: > 0, Days: 0 } valid ? valid : RaftOptions.DefaultMinElectionTimeout;
 }

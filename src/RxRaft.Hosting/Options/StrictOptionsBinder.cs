@@ -36,7 +36,7 @@ internal static class StrictOptionsBinder
     {
         if (type.GetProperty(child.Key, PropertyLookup) is not { } option) return Seq1($"{path} is not a known option");
 
-        return option.PropertyType == typeof(TimeSpan) && IsNumberOnly(child.Value)
+        return (Nullable.GetUnderlyingType(option.PropertyType) ?? option.PropertyType) == typeof(TimeSpan) && IsNumberOnly(child.Value)
             ? Seq1($"{path} is '{child.Value}', which would mean days: write 150 ms as 00:00:00.150")
             : FindProblems(child, option.PropertyType, $"{path}:");
     }

@@ -37,6 +37,7 @@ public static class ReplayTranscript
         Input.ChangeMembership(var request, var change) => $"{self}  {request} requests a membership change: {Describe(change)}",
         Input.Bootstrap(var request) => $"{self}  {request} requests a bootstrap",
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
+        Input.BeginShutdown(var request) => $"{self}  {request} begins the shutdown",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
         Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",

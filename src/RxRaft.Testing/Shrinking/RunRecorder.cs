@@ -132,7 +132,8 @@ public sealed class RunRecorder
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
             Input.ApplyStopped or Input.CommandFailed => Add(new ScheduleEvent.ApplyFailure(NextEventNumber, at, id, input)),
-            Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage =>
+            Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage
+                or Input.BeginShutdown =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };

@@ -11,6 +11,8 @@ internal sealed class FirstAttempt<TResult>(SessionCommand command, IRetryingCli
 {
     public override RequestId Request => command.Request;
 
+    public override long Deadline => command.Deadline;
+
     protected override void CompleteTask(RequestOutcome<TResult> outcome)
     {
         if (outcome is not RequestOutcome<TResult>.Applied(var result))

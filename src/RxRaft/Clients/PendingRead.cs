@@ -8,8 +8,8 @@ internal interface IPendingRead<in TState>
 }
 
 /// <inheritdoc cref="IPendingRead{TState}"/>
-internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> read, PendingRequests requests)
-    : PendingRequest<T>(request, requests), IPendingRead<TState>
+internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> read, long deadline, PendingRequests requests)
+    : PendingRequest<T>(request, deadline, requests), IPendingRead<TState>
 {
     public override bool IsProposal => false;
 

@@ -15,6 +15,9 @@ internal interface IPendingRequest
     /// <summary>Whether the request is a proposal. Only proposals are batched into one append.</summary>
     bool IsProposal { get; }
 
+    /// <summary>The tick of <see cref="RequestTimeouts"/> at which the request ends without an answer.</summary>
+    long Deadline => RequestTimeouts.Never;
+
     /// <summary>Completes the request with an outcome from the node.</summary>
     void Answer(RequestOutcome outcome);
 }
@@ -44,6 +47,8 @@ internal abstract class PendingOutcome<T, TCompletion>(PendingRequests requests)
 
     public virtual bool IsProposal => true;
 
+    public abstract long Deadline { get; }
+
     public void Answer(RequestOutcome outcome) => Answer(RequestOutcome<T>.From(outcome));
 
     public void Answer(RequestOutcome<T> outcome) => SetOutcome(outcome);
@@ -68,9 +73,15 @@ internal abstract class PendingOutcome<T, TCompletion>(PendingRequests requests)
 }
 
 /// <summary>A pending request whose task completes with the outcome itself.</summary>
-internal class PendingRequest<T>(RequestId request, PendingRequests requests) : PendingOutcome<T, RequestOutcome<T>>(requests)
+internal class PendingRequest<T>(RequestId request, long deadline, PendingRequests requests)
+    : PendingOutcome<T, RequestOutcome<T>>(requests)
 {
     public override RequestId Request => request;
+
+    public override long Deadline => Volatile.Read(ref deadline);
+
+    /// <summary>Brings the deadline forward, for another caller that waits for this request. One thread at a time.</summary>
+    public void LimitDeadline(long latest) => Volatile.Write(ref deadline, Math.Min(deadline, latest));
 
     protected override void CompleteTask(RequestOutcome<T> outcome) => SetResult(outcome);
 }

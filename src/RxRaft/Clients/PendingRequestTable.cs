@@ -62,6 +62,23 @@ internal sealed class PendingRequestTable
         }
     }
 
+    /// <summary>Returns the requests whose deadline is at or before a tick. They stay in the table.</summary>
+    public List<RequestId> FindOverdue(long tick)
+    {
+        var overdue = new List<RequestId>();
+        foreach (ref var bucket in buckets.AsSpan())
+        {
+            if (Volatile.Read(ref bucket) is null) continue;
+
+            var first = LockBucket(ref bucket);
+            for (var pending = first; pending is not null; pending = pending.Next)
+                if (pending.Deadline <= tick) overdue.Add(pending.Request);
+            UnlockBucket(ref bucket, first);
+        }
+
+        return overdue;
+    }
+
     private static (IPendingRequest? Previous, IPendingRequest? Found) Find(RequestId request, IPendingRequest? first)
     {
         IPendingRequest? previous = null;

@@ -26,16 +26,17 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
 
     /// <summary>Adds a request that waits for any outcome.</summary>
     /// <exception cref="InvalidOperationException">A request with the same id is pending.</exception>
-    public PendingRequest<T> Add<T>(RequestId request) => Add(new PendingRequest<T>(request, this));
+    public PendingRequest<T> Add<T>(RequestId request, long deadline = RequestTimeouts.Never) =>
+        Add(new PendingRequest<T>(request, deadline, this));
 
     /// <summary>Adds a read of the state machine's state.</summary>
-    public PendingRequest<T> AddRead<TState, T>(RequestId request, Func<TState, T> read) =>
-        Add(new PendingRead<TState, T>(request, read, this));
+    public PendingRequest<T> AddRead<TState, T>(RequestId request, Func<TState, T> read, long deadline = RequestTimeouts.Never) =>
+        Add(new PendingRead<TState, T>(request, read, deadline, this));
 
     /// <summary>Adds a request of an operator.</summary>
     public PendingOperatorRequest AddOperatorRequest(RequestId request) => Add(new PendingOperatorRequest(request, this));
 
-    /// <inheritdoc cref="Add{T}(RequestId)"/>
+    /// <inheritdoc cref="Add{T}(RequestId, long)"/>
     public TPending Add<TPending>(TPending pending) where TPending : IPendingRequest
     {
         Interlocked.Increment(ref GetCounter(pending));     // first, because nothing is answered while the count is 0
@@ -68,6 +69,15 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// </remarks>
     public void Answer<T>(RequestId request, RequestOutcome<T> outcome) =>
         table.Remove<IOutcomeReceiver<T>>(request)?.Answer(outcome);
+
+    /// <summary>Answers the requests whose deadline is at or before a tick.</summary>
+    public void AnswerOverdue(long tick, Func<RequestOutcome> createOutcome)
+    {
+        if (Count == 0) return;
+
+        RequestOutcome? outcome = null;
+        foreach (var request in table.FindOverdue(tick)) Answer(request, outcome ??= createOutcome());
+    }
 
     /// <summary>Completes a read with the current state.</summary>
     public void CompleteRead<TState>(RequestId request, TState state) =>

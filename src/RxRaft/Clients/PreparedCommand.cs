@@ -10,6 +10,9 @@ namespace RxRaft;
 /// <param name="Key">Null if the caller gave none.</param>
 internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel, IdempotencyKey? Key)
 {
+    /// <summary>The tick of <see cref="RequestTimeouts"/> at which all attempts end.</summary>
+    public long Deadline { get; init; }
+
     /// <remarks>Also deserializes the command, so that the caller gets the exception. In the log, it would stop every node.</remarks>
     public static PreparedCommand Create<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key)

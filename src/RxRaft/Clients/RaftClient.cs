@@ -11,14 +11,18 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
 {
     private readonly Lock gate = new();
     private Task<RequestOutcome<ClientSession>>? sessionTask;
+    private PendingRequest<SessionId>? sessionRequest;
 
     /// <summary>Proposes a command once.</summary>
     public async Task<RequestOutcome<TResult>> TryPropose(TCommand command, CancellationToken cancellationToken)
     {
         runtime.ThrowIfStopped(cancellationToken);
-        var prepared = PreparedCommand.Create(stateMachine, command, key: null);
+        var prepared = Prepare(command, key: null);
         var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
-        if (sessionOutcome is not RequestOutcome<ClientSession>.Applied(var session)) return OutcomeWithoutSession(sessionOutcome);
+        if (sessionOutcome is not RequestOutcome<ClientSession>.Applied(var session))
+            return sessionOutcome is RequestOutcome<ClientSession>.Unknown && runtime.RequestTimeouts.HasPassed(prepared.Deadline)
+                ? RequestOutcome<TResult>.From(runtime.RequestTimeouts.CreateOutcome())
+                : OutcomeWithoutSession(sessionOutcome);
 
         var sessionCommand = SessionCommand.Create(session, prepared);
         try
@@ -44,7 +48,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     {
         try
         {
-            var prepared = PreparedCommand.Create(stateMachine, command, key);
+            var prepared = Prepare(command, key);
             if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(prepared, null, CancellationToken.None);
 
             var sessionCommand = SessionCommand.Create(session, prepared);
@@ -63,13 +67,14 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     {
         var lastOutcome = await ProposeInSession(command, outcome, CancellationToken.None).ConfigureAwait(false);
         var prepared = new PreparedCommand(command.Command.Bytes, FeatureLevel: 1, command.Command.Key);    // its level has been checked
-        return await ProposeWithRetries(prepared, lastOutcome, CancellationToken.None).ContinueInline();
+        return await ProposeWithRetries(prepared with { Deadline = command.Deadline }, lastOutcome, CancellationToken.None)
+            .ContinueInline();
     }
 
     private async Task<TResult> ProposeWithRetries(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {
         runtime.ThrowIfStopped(cancellationToken);
-        return await ProposeWithRetries(PreparedCommand.Create(stateMachine, command, key), null, cancellationToken).ContinueInline();
+        return await ProposeWithRetries(Prepare(command, key), null, cancellationToken).ContinueInline();
     }
 
     /// <summary>Retries a command, in a new session only if no earlier attempt can have been applied.</summary>
@@ -101,7 +106,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                     throw new RaftRequestException(new RequestOutcome.Unknown());
                 default:        // no session could be opened, or it expired before the command had any effect
                     ThrowIfRemoved();
-                    await runtime.WaitBeforeRetry(cancellationToken).ContinueInline();
+                    await runtime.WaitBeforeRetry(prepared.Deadline, cancellationToken).ContinueInline();
                     break;
             }
         }
@@ -110,15 +115,16 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     /// <summary>Reads the state, and retries until that succeeds: reading twice does no harm.</summary>
     public async Task<T> Read<T>(Func<TState, T> read, CancellationToken cancellationToken)
     {
+        var deadline = runtime.RequestTimeouts.CreateDeadline();
         while (true)
         {
             runtime.ThrowIfStopped(cancellationToken);
-            var outcome = await SubmitRead(read, cancellationToken).ContinueInline();
+            var outcome = await runtime.SubmitRead(read, deadline, cancellationToken).ContinueInline();
             if (outcome is RequestOutcome<T>.Applied(var result)) return result;
             if (outcome is RequestOutcome<T>.Rejected(var reason)) throw new RaftRequestException(new RequestOutcome.Rejected(reason));
 
             ThrowIfRemoved();
-            await runtime.WaitBeforeRetry(cancellationToken).ContinueInline();
+            await runtime.WaitBeforeRetry(deadline, cancellationToken).ContinueInline();
         }
     }
 
@@ -145,7 +151,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                     case RequestOutcome<TResult>.NotLeader or RequestOutcome<TResult>.Busy or RequestOutcome<TResult>.Unknown:
                         mayBeApplied |= lastOutcome is RequestOutcome<TResult>.Unknown;
                         ThrowIfRemoved(mayBeApplied);
-                        await runtime.WaitBeforeRetry(cancellationToken).ContinueInline();
+                        await runtime.WaitBeforeRetry(command.Deadline, cancellationToken).ContinueInline();
                         break;
                     case RequestOutcome<TResult>.SessionExpired:
                         ForgetSession(command.Session);
@@ -176,27 +182,27 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                 : new RequestOutcome.Rejected($"{state.Self} is no longer a member of the cluster ({state.Configuration})"));
     }
 
-    private Task<RequestOutcome<T>> SubmitRead<T>(Func<TState, T> read, CancellationToken cancellationToken)
-    {
-        var request = runtime.RequestIds.Next();
-        return runtime.SubmitRequest(request, runtime.Requests.AddRead(request, read), new Input.Read(Seq1(request)), cancellationToken);
-    }
+    private PreparedCommand Prepare(TCommand command, IdempotencyKey? key) =>
+        PreparedCommand.Create(stateMachine, command, key) with { Deadline = runtime.RequestTimeouts.CreateDeadline() };
 
     /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>
     private Task<RequestOutcome<ClientSession>> GetSessionFor(PreparedCommand command, CancellationToken cancellationToken) =>
-        command.FindMissingLevel(runtime.State) is null ? GetOrOpenSession(cancellationToken) : RecheckLevel(command, cancellationToken);
+        command.FindMissingLevel(runtime.State) is null
+            ? GetOrOpenSession(command.Deadline, cancellationToken)
+            : RecheckLevel(command, cancellationToken);
 
     /// <summary>This node may only be behind. After a read, it knows every level that was active before.</summary>
     private async Task<RequestOutcome<ClientSession>> RecheckLevel(PreparedCommand command, CancellationToken cancellationToken)
     {
-        var read = await SubmitRead(static _ => true, cancellationToken).ContinueInline();
+        var read = await runtime.SubmitRead(static (TState _) => true, command.Deadline, cancellationToken).ContinueInline();
         return read is not RequestOutcome<bool>.Applied ? read.Map<ClientSession>(_ => throw Unreachable.Case(read))
             : command.FindMissingLevel(runtime.State) is { } reason ? new RequestOutcome<ClientSession>.Rejected(reason)
-            : await GetOrOpenSession(cancellationToken).ContinueInline();
+            : await GetOrOpenSession(command.Deadline, cancellationToken).ContinueInline();
     }
 
     private Task<RequestOutcome<TResult>> SubmitAttempt(SessionCommand command, CancellationToken cancellationToken) =>
-        runtime.Propose(command.Request, runtime.Requests.Add<TResult>(command.Request), command.Command, cancellationToken);
+        runtime.Propose(
+            command.Request, runtime.Requests.Add<TResult>(command.Request, command.Deadline), command.Command, cancellationToken);
 
     /// <summary>The node's session if it is open, or null.</summary>
     private ClientSession? CurrentSession =>
@@ -206,7 +212,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
             : null;
 
     /// <summary>Returns the node's session. Opens one for the first command, and again after the cluster has dropped it.</summary>
-    private Task<RequestOutcome<ClientSession>> GetOrOpenSession(CancellationToken cancellationToken)
+    private Task<RequestOutcome<ClientSession>> GetOrOpenSession(long deadline, CancellationToken cancellationToken)
     {
         if (Volatile.Read(ref sessionTask) is { IsCompleted: true, Result: RequestOutcome<ClientSession>.Applied } openSession)
             return openSession;
@@ -215,6 +221,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
         {
             if (sessionTask is null or { IsCompleted: true, Result: not RequestOutcome<ClientSession>.Applied })
                 sessionTask = OpenSession();
+            sessionRequest!.LimitDeadline(deadline);        // callers with more time then try again
             return sessionTask.WaitAsync(cancellationToken);
         }
     }
@@ -223,7 +230,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     {
         var request = runtime.RequestIds.Next();
         var payload = new Payload.OpenSession(request, runtime.State.Settings.Limits.MaxSessions);
-        var pending = runtime.Requests.Add<SessionId>(request);
+        var pending = sessionRequest = runtime.Requests.Add<SessionId>(request);
 
         // Not cancellable, because all current proposals of this node wait for the session.
         var outcome = await runtime.Propose(request, pending, payload, CancellationToken.None).ContinueInline();

@@ -30,6 +30,7 @@ internal sealed class StepReader
             Kind.Read => new Input.Read(ReadRequests(step)),
             Kind.Bootstrap => new Input.Bootstrap(ReadSingleRequest(step)),
             Kind.TrustStorage => new Input.TrustStorage(ReadSingleRequest(step)),
+            Kind.BeginShutdown => new Input.BeginShutdown(ReadSingleRequest(step)),
             Kind.ChangeMembership => new Input.ChangeMembership(
                 ReadSingleRequest(step), TreeCodec.Read<MembershipChange>(step.Value ?? new())),
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),

@@ -22,6 +22,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly CancellationTokenSource stoppedSource = new();
     private long rejectedMessageCount;
     private ClusterIdentity? announcedIdentity;
+    private MonotonicTime lastStepAsLeader;
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
@@ -36,6 +37,7 @@ internal sealed class NodeRuntime : IDisposable
         RequestIds = new RequestIdGenerator(startId);
         Threads = options.CreateThreads(() => Requests!);
         Requests = new PendingRequests(Threads.RunContinuation);
+        RequestTimeouts = new RequestTimeouts(options.RequestTimeout, Requests, DescribeDelay);
 
         var stopwatch = NodeClock.Start(Threads.Node);
         now = () => bootTransition.State.Now + stopwatch.Elapsed;
@@ -50,6 +52,8 @@ internal sealed class NodeRuntime : IDisposable
     public PendingRequests Requests { get; }
 
     public RequestIdGenerator RequestIds { get; }
+
+    public RequestTimeouts RequestTimeouts { get; }
 
     public LeaderWorkRunner LeaderWork { get; }
 
@@ -74,11 +78,12 @@ internal sealed class NodeRuntime : IDisposable
 
     public long RejectedMessageCount => Interlocked.Read(ref rejectedMessageCount);
 
-    /// <summary>Submits a request of a client at this node, other than a proposal, and waits for its outcome.</summary>
-    public Task<RequestOutcome<T>> SubmitRequest<T>(
-        RequestId request, PendingRequest<T> pending, Input input, CancellationToken cancellationToken)
+    /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
+    public Task<RequestOutcome<T>> SubmitRead<TState, T>(Func<TState, T> read, long deadline, CancellationToken cancellationToken)
     {
-        clientRequests.OnNext(input);
+        var request = RequestIds.Next();
+        var pending = Requests.AddRead(request, read, deadline);
+        clientRequests.OnNext(new Input.Read(Seq1(request)));
         return WaitForOutcome(request, pending, cancellationToken);
     }
 
@@ -142,12 +147,22 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>
     /// Waits for a heartbeat interval, in which the cluster may elect a leader. Returns earlier if the node stops.
     /// </summary>
-    public async Task WaitBeforeRetry(CancellationToken cancellationToken)
+    /// <exception cref="RaftRequestException">The deadline of the request has passed.</exception>
+    public async Task WaitBeforeRetry(long deadline, CancellationToken cancellationToken)
     {
+        RequestTimeouts.ThrowIfPassed(deadline);
         var over = new TaskCompletionSource(Threads.PauseTaskOptions);
         using var timer = Threads.Timers.Schedule(options.Settings.HeartbeatInterval, () => over.TrySetResult());
         using var stop = stoppedSource.Token.Register(() => over.TrySetResult());       // thousands of clients may wait at the same time
         await over.Task.WaitAsync(cancellationToken).ContinueInline();
+        RequestTimeouts.ThrowIfPassed(deadline);
+    }
+
+    /// <summary>Says why requests do not complete at the moment.</summary>
+    public string DescribeDelay()
+    {
+        var state = State;
+        return DelayCauses.Describe(state, now() - MonotonicTime.Max(state.LastLeaderContact, lastStepAsLeader));
     }
 
     /// <summary>Throws if a request would be useless, because the node has stopped or the caller no longer waits.</summary>
@@ -184,6 +199,7 @@ internal sealed class NodeRuntime : IDisposable
         pipeline.Disposable = new CompositeDisposable(
             RaftPipeline.Run(bootTransition, inputSources, perform, inputQueue, Threads.Node, now, step)
                 .Subscribe(OnTransition, StopImmediately),
+            RequestTimeouts.Start(Threads.Timers),
             inputQueue.BatchCompleted.Subscribe(_ => options.Transport.Flush()));
     }
 
@@ -247,6 +263,7 @@ internal sealed class NodeRuntime : IDisposable
     private void OnTransition(Transition transition)
     {
         State = transition.State;
+        if (State.Role is Role.Leader) lastStepAsLeader = State.Now;
         try
         {
             AnnounceClusterIdentity(transition.State);

@@ -17,6 +17,13 @@ internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublish
     private readonly Lock gate = new();
     private readonly ReplaySubject<T> subject = CreateSubject(initialValue);
     private int observerCount;
+    private T latest = initialValue;
+
+    /// <summary>The latest value. Does not wait for observers.</summary>
+    public T Latest
+    {
+        get { lock (gate) return latest; }
+    }
 
     /// <inheritdoc/>
     public IDisposable Subscribe(IObserver<T> observer)
@@ -40,6 +47,7 @@ internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublish
     {
         lock (gate)
         {
+            latest = values[^1];
             if (Volatile.Read(ref observerCount) == 0)
             {
                 subject.OnNext(values[^1]);     // kept for the next observer

@@ -5,7 +5,7 @@ namespace RxRaft;
 /// <summary>
 /// The worker of a node without a state machine, which only elects leaders. It applies nothing, and its snapshots are empty.
 /// </summary>
-internal sealed class NullStateMachineWorker(IStorage storage) : IStateMachineWorker
+internal sealed class NullStateMachineWorker(IStorage storage, PendingRequests requests) : IStateMachineWorker
 {
     public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => work.SelectMany(Process);
 
@@ -15,7 +15,14 @@ internal sealed class NullStateMachineWorker(IStorage storage) : IStateMachineWo
         StateMachineWorkItem.Restore(var snapshot, _) => Observable.Return(new Input.Applied(snapshot.LastIncluded.Index)),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) =>
             Observable.Defer(() => storage.SaveSnapshot(last, configuration, _ => { })).ToInput(),
-        StateMachineWorkItem.Read => Observable.Empty<Input>(),         // a node without a state machine offers no reads
+        StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         _ => throw Unreachable.Case(workItem),
     };
+
+    /// <summary>There is no state, but a health check reads to see whether the node takes part in the cluster.</summary>
+    private IObservable<Input> CompleteReads(Seq<RequestId> reads)
+    {
+        foreach (var request in reads) requests.CompleteRead<object?>(request, null);
+        return Observable.Empty<Input>();
+    }
 }

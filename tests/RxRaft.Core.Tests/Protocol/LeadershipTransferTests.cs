@@ -249,4 +249,38 @@ public class LeadershipTransferTests
         Assert.Equal((leader, Samples.Request(80), new RequestOutcome.Done()), Assert.Single(cluster.Answers));
         Assert.Equal(At(term.Next.Value, 5), cluster[target].LastLog);
     }
+
+    [Fact]
+    public void Node_that_shuts_down_does_not_accept_leadership()
+    {
+        var step = BeginShutdown(Given.FollowerOf(S2)).Receive(S2, new TimeoutNow(T(3), R(2)));
+
+        Assert.Empty(step.Sends());
+        Assert.Equal(IgnoreCause.ShuttingDown, step.GetReason<Reason.MessageIgnored>().Cause);
+    }
+
+    [Fact]
+    public void Node_that_shuts_down_votes_but_does_not_campaign()
+    {
+        var step = BeginShutdown(Given.FollowerOf(S2)).TickAtDeadline();
+
+        Assert.Empty(step.Sends());
+        Assert.True(step.State.Receive(S3, Messages.RequestVote(4, At(3, 9))).Reply<RequestVoteReply>().VoteGranted);
+    }
+
+    [Fact]
+    public void Candidate_that_shuts_down_gives_up_its_election()
+    {
+        var node = BeginShutdown(Given.Candidate());
+        var vote = new RequestVoteReply(node.CurrentTerm, VoteGranted: true);
+
+        Assert.IsType<Role.Follower>(node.Receive(S2, vote).State.Receive(S3, vote).State.Role);
+    }
+
+    [Fact]
+    public void Only_voter_campaigns_although_it_shuts_down() =>
+        Assert.IsType<Role.Candidate>(BeginShutdown(Given.Started(cluster: ClusterConfiguration.Of(1))).TickAtDeadline().State.Role);
+
+    private static NodeState BeginShutdown(NodeState node) =>
+        Raft.Step(node, new Input.BeginShutdown(Samples.Request(1)) { At = node.Now }).State;
 }

@@ -49,6 +49,7 @@ internal static class Samples
         new Input.Propose(Seq1(Proposal(1))) { At = node.Now },
         new Input.Bootstrap(Request(5)) { At = node.Now },
         new Input.TrustStorage(Request(5)) { At = node.Now },
+        new Input.BeginShutdown(Request(5)) { At = node.Now },
         new Input.Read(Seq1(Request(2))) { At = node.Now },
         new Input.ChangeMembership(Request(3), new MembershipChange.Add(S4)) { At = node.Now },
         new Input.TransferLeadership(Request(4), S2) { At = node.Now },

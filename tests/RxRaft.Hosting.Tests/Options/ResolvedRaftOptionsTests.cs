@@ -50,6 +50,7 @@ public sealed class ResolvedRaftOptionsTests
             ("Snapshots:TrailingEntries", "5"),
             ("Snapshots:MaxVerifiedBytes", "9"),
             ("StateCheckInterval", "00:00:10"),
+            ("FeatureLevelLimit", "3"), ("IdempotencyKeyLifetime", "01:00:00"),
             ("AllowPlaintext", "true"),
             ("Transport:MaxFrameBytes", "5000"),
             ("Transport:MaxQueuedBytes", "6000"),
@@ -75,6 +76,8 @@ public sealed class ResolvedRaftOptionsTests
                 Limits = new() { MaxSessions = 7 },
                 Snapshots = new() { TrailingEntries = 5, MaxVerifiedBytes = 9 },
                 StateCheckInterval = TimeSpan.FromSeconds(10),
+                FeatureLevelLimit = 3,
+                IdempotencyKeyLifetime = TimeSpan.FromHours(1),
             },
             resolved.Settings);
         Assert.Equal(
@@ -97,9 +100,22 @@ public sealed class ResolvedRaftOptionsTests
     }
 
     [Fact]
-    public void Missing_values_have_the_defaults_of_the_library()
+    public void Default_timeouts_tolerate_busy_computers_and_limit_requests()
     {
         var resolved = Resolve("");
+        var (min, max, heartbeat, _, _) = resolved.Settings;
+
+        Assert.Equal((1, 2, 0.1), (min.TotalSeconds, max.TotalSeconds, heartbeat.TotalSeconds));
+        Assert.Equal(TimeSpan.FromSeconds(10), resolved.RequestTimeout);
+    }
+
+    [Fact]
+    public void Request_timeout_of_zero_means_no_limit() => Assert.Null(Resolve("", ("RequestTimeout", "0")).RequestTimeout);
+
+    [Fact]
+    public void One_setting_gives_the_fast_defaults_of_the_library()
+    {
+        var resolved = Resolve("", ("MinElectionTimeout", "00:00:00.150"));
         Assert.Equal((ProtocolSettings.Default, CreateDefaultTransportOptions(resolved)), (resolved.Settings, resolved.Transport));
     }
 

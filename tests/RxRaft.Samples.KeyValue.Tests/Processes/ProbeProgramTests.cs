@@ -21,9 +21,9 @@ public sealed class ProbeProgramTests
 
         await cluster.StartAsync(1);
         using (var probe = new NodeProcess("probe", address)) Assert.Equal(0, await probe.WaitForExit());
-        using (var probe = new NodeProcess("probe", address, "--leader"))
+        using (var probe = new NodeProcess("probe", address, "--ready"))
         {
-            await probe.WaitForLine("waiting in T0, leader ; degraded: S1 has no leader in T0");
+            await probe.WaitForLine("waiting in T0, leader ; unhealthy: S1 cannot serve: no leader for");
             Assert.Equal(1, await probe.WaitForExit());
         }
 
@@ -31,7 +31,7 @@ public sealed class ProbeProgramTests
         for (var attempt = 1; ; attempt++)                      // on a busy computer the leader may be lost again at any time
         {
             await cluster.WaitForLeaderAsync(reportingNode: 1);
-            using var probe = new NodeProcess("probe", address, "--leader");
+            using var probe = new NodeProcess("probe", address, "--ready");
             if (await probe.WaitForExit() != 0 && attempt < 20) continue;
 
             await probe.WaitForLine(@"(leader|follower) in T\d+, leader [123]");

@@ -92,7 +92,7 @@ public sealed class StateMachineWorkerTests
             ? new StateMachineWorker<Arr<string>, string, int>(
                 ListStateMachine.Instance, new FullStorage(), requests, new(default),
                 ImmediateScheduler.Instance, ImmediateScheduler.Instance)
-            : new NullStateMachineWorker(new FullStorage());
+            : new NullStateMachineWorker(new FullStorage(), new PendingRequests(_ => { }));
         var inputs = new List<Input>();
         using var subscription = worker.Run(workItems).Subscribe(inputs.Add);
 

@@ -34,6 +34,7 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Request, Change, (request, change) => (Input)new Input.ChangeMembership(request, change)),
         GeneratedMessages.Request.Select(request => (Input)new Input.Bootstrap(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.TrustStorage(request)),
+        GeneratedMessages.Request.Select(request => (Input)new Input.BeginShutdown(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
             (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),

@@ -16,19 +16,22 @@ internal sealed class ThreeNodeCluster
     private readonly System.Collections.Generic.HashSet<NodeId> nodesWithHungStorage = [];
     private readonly ClusterConfiguration initialConfiguration = ClusterConfiguration.Of(1, 2, 3);
     private readonly ProtocolSettings settings;
+    private readonly TimeSpan? requestTimeout;
 
     /// <summary>Starts the nodes, but waits for no leader.</summary>
-    public ThreeNodeCluster(Func<ProtocolSettings, ProtocolSettings>? configure = null)
+    public ThreeNodeCluster(Func<ProtocolSettings, ProtocolSettings>? configure = null, TimeSpan? requestTimeout = null)
     {
+        this.requestTimeout = requestTimeout;
         settings = (configure ?? (unchanged => unchanged))(NodeHarness.SeededSettings);
         Network = new(initialConfiguration);
         foreach (var id in initialConfiguration.Members) Start(id);
     }
 
     /// <summary>Starts a cluster, and waits until all nodes have a leader.</summary>
-    public static ThreeNodeCluster StartWithLeader(Func<ProtocolSettings, ProtocolSettings>? configure = null)
+    public static ThreeNodeCluster StartWithLeader(
+        Func<ProtocolSettings, ProtocolSettings>? configure = null, TimeSpan? requestTimeout = null)
     {
-        var cluster = new ThreeNodeCluster(configure);
+        var cluster = new ThreeNodeCluster(configure, requestTimeout);
         cluster.RunUntil(() => cluster.nodes.Values.ForAll(node => node.State.LeaderId.IsSome), "all nodes have a leader");
         return cluster;
     }
@@ -63,6 +66,7 @@ internal sealed class ThreeNodeCluster
         {
             Id = id,
             InitialConfiguration = initialConfiguration,
+            RequestTimeout = requestTimeout,
             Transport = Connect(id),
             Storage = new HangingStorage(GetStorage(id), () => nodesWithHungStorage.Contains(id)),
             Settings = (configure ?? (unchanged => unchanged))(settings),

@@ -60,6 +60,7 @@ internal static class JournalNames
         [(typeof(FollowerProgress), nameof(FollowerProgress.Applied))] = default(ApplyProgress),
         [(typeof(LeaderRequests), nameof(LeaderRequests.TransferRetryTimes))] = Map<NodeId, MonotonicTime>(),
         [(typeof(LeaderRequests), nameof(LeaderRequests.LevelCheck))] = null,
+        [(typeof(NodeState), nameof(NodeState.IsShuttingDown))] = false,
         [(typeof(NodeState), nameof(NodeState.Space))] = SpaceState.Initial,
         [(typeof(Role.Leader), nameof(Role.Leader.FollowersShortOfSpace))] = Set<NodeId>(),
     };

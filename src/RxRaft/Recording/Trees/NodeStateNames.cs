@@ -28,6 +28,7 @@ internal static class NodeStateNames
             (nameof(NodeState.Randomness), "Randomness"),
             (nameof(NodeState.Settings), "Settings"),
             (nameof(NodeState.Identity), "Identity"),
+            (nameof(NodeState.IsShuttingDown), "IsShuttingDown"),
             (nameof(NodeState.StateCheck), "StateCheck"),
             (nameof(NodeState.Alarms), "Alarms"),
             (nameof(NodeState.Space), "Space"),

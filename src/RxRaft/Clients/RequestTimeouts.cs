@@ -1,0 +1,48 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>Ends proposals and reads that take longer than <see cref="RaftNodeOptions.RequestTimeout"/>.</summary>
+/// <remarks>
+/// Thread-safe. One timer counts ticks, and a deadline is the number of a tick. So a request needs no timer, and does not even read a
+/// clock. A request never ends early, and a pause of the whole process does not count.
+/// </remarks>
+/// <param name="timeout">Null if requests wait without a limit.</param>
+/// <param name="requests">The node's pending requests.</param>
+/// <param name="describeCause">Says why requests do not complete at the moment.</param>
+internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests requests, Func<string> describeCause)
+{
+    /// <summary>The deadline of a request without a time-out.</summary>
+    public const long Never = long.MaxValue;
+
+    private const int MaxTicksPerTimeout = 50;
+    private static readonly TimeSpan MinTickInterval = TimeSpan.FromMilliseconds(10);
+
+    private readonly int ticksPerTimeout = (int)Math.Clamp(timeout.GetValueOrDefault() / MinTickInterval, 1, MaxTicksPerTimeout);
+    private long tick;
+
+    /// <summary>Returns the deadline of a request that begins now. The current tick is partly over, so it does not count.</summary>
+    public long CreateDeadline() => Volatile.Read(ref tick) + ticksPerTimeout + 1;
+
+    public bool HasPassed(long deadline) => Volatile.Read(ref tick) >= deadline;
+
+    /// <exception cref="RaftRequestException">The deadline has passed.</exception>
+    public void ThrowIfPassed(long deadline)
+    {
+        if (HasPassed(deadline)) throw new RaftRequestException(CreateOutcome());
+    }
+
+    /// <summary>Creates the outcome of a request that times out now.</summary>
+    public RequestOutcome CreateOutcome() => new RequestOutcome.Unknown { TimeoutCause = describeCause() };
+
+    /// <summary>Runs the timer until the result is disposed.</summary>
+    public IDisposable Start(IScheduler scheduler) => timeout / ticksPerTimeout is not { } interval
+        ? Disposable.Empty
+        : scheduler.Schedule(interval, scheduleNext =>
+        {
+            requests.AnswerOverdue(Interlocked.Increment(ref tick), CreateOutcome);
+            scheduleNext(interval);
+        });
+}

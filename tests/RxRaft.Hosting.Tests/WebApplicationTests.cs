@@ -1,0 +1,105 @@
+using System.Linq;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What load balancers and clients see of nodes behind a real web server.</summary>
+public sealed class WebApplicationTests
+{
+    [Fact]
+    public async Task Leader_hands_over_while_an_open_stream_delays_the_shutdown()
+    {
+        await using var hosts = CreateHosts();
+        var old = await hosts.StartAll();
+        using var stream = await hosts.Get(old, "/events");
+        using var shutdownTimeout = new CancellationTokenSource();
+
+        var stopping = hosts[old].StopAsync(shutdownTimeout.Token);
+
+        var readiness = await hosts.CheckReadiness(old);
+        Assert.Equal((HealthStatus.Unhealthy, $"{old} is stopping"), (readiness.Status, readiness.Description));
+        await WebHosts.WaitUntil(() => stopping.IsCompleted || hosts.GetNode(old).State.LeaderId.Exists(leader => leader != old));
+        Assert.Equal(1, await GetNode(hosts, old).ProposeAsync("a request that was still open"));
+        Assert.IsNotType<RequestOutcome.Done>(await hosts.GetNode(hosts.Ids.First(hosts.IsLeader)).TransferLeadershipAsync(old));
+        Assert.False(hosts.IsLeader(old));
+        Assert.False(stopping.IsCompleted);
+
+        await shutdownTimeout.CancelAsync();
+        await stopping.WaitAsync(TestHosts.MaxWait);
+        Assert.Contains(hosts[old].Services.GetFakeLogCollector().GetSnapshot(), record => record.Message == $"{old} has stopped");
+    }
+
+    [Fact]
+    public async Task Node_without_a_quorum_is_live_but_not_ready()
+    {
+        await using var hosts = new WebHosts((services, raft) => services.AddRaft(raft));
+        await hosts.StartAll();
+
+        foreach (var id in hosts.Ids.Skip(1)) await hosts.GetNode(id).DisposeAsync();
+
+        Assert.Equal((200, 503), await hosts.Probe(new(1)));
+        await WebHosts.WaitUntil(() => hosts.GetNode(new(1)).State.Role is Role.PreCandidate);
+        Assert.Matches(
+            @"^S1 cannot serve: no leader for [\d.]+ s; S2 and S3 are unreachable$", (await hosts.CheckReadiness(new(1))).Description);
+    }
+
+    [Fact]
+    public async Task Wiped_voter_is_not_ready_until_it_is_removed_and_added_again()
+    {
+        await using var hosts = CreateHosts();
+        var leader = await hosts.StartAll();
+        var wiped = hosts.Ids.First(id => id != leader);
+
+        await hosts.Start(wiped, "Join=true");
+        await WebHosts.WaitUntil(() => hosts.GetNode(wiped).State is { LeaderId.IsSome: true, Alarms.IsEmpty: false });
+
+        Assert.Equal((200, 503), await hosts.Probe(wiped));
+        Assert.Matches($"has not accepted {wiped} .*IdentityRejected", (await hosts.CheckReadiness(wiped)).Description);
+
+        await ChangeAtLeader(node => node.RemoveMemberAsync(wiped));
+        await ChangeAtLeader(node => node.AddMemberAsync(wiped));
+        await hosts.WaitUntilReady(wiped);
+
+        Task ChangeAtLeader(Func<RaftNode, Task<RequestOutcome>> change) => WebHosts.WaitUntil(
+            async () => await change(hosts.GetNode(hosts.Ids.FirstOrDefault(hosts.IsLeader, leader))) is RequestOutcome.Done);
+    }
+
+    [Fact]
+    public async Task Node_with_a_blocked_state_machine_is_not_ready_and_its_requests_time_out()
+    {
+        using var work = new BlockingWork();
+        await using var hosts = CreateHosts();
+        var leader = await hosts.StartAll("RequestTimeout=00:00:00.3", "Health:ReadTimeout=00:00:00.2");
+        var node = GetNode(hosts, hosts.Ids.First(id => id != leader));
+        using var observer = node.AppliedStates.Skip(1).Subscribe(_ => work.Run());
+        try
+        {
+            _ = GetNode(hosts, leader).ProposeAsync("a");
+            await Task.Run(work.WaitUntilStarted);
+
+            Assert.Equal((200, 503), await hosts.Probe(node.Id));
+            foreach (var request in new[] { node.ProposeAsync("b"), node.ReadAsync(state => state.Count) })
+            {
+                var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(TestHosts.MaxWait));
+                Assert.Matches($@"the state machine of {node.Id} has applied #\d+, but #\d+ is committed", failure.Message);
+            }
+
+            Assert.DoesNotContain("b", node.ReadStale().State);
+        }
+        finally
+        {
+            work.Release();
+        }
+
+        await hosts.WaitUntilReady(node.Id);
+    }
+
+    private static WebHosts CreateHosts() => new((services, raft) => services.AddRaft(raft, ListStateMachine.Instance));
+
+    private static RaftNode<Arr<string>, string, int> GetNode(WebHosts hosts, NodeId id) =>
+        (RaftNode<Arr<string>, string, int>)hosts.GetNode(id);
+}

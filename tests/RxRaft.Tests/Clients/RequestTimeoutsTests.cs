@@ -1,0 +1,125 @@
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+/// <summary>Requests at a node that cannot complete them.</summary>
+public sealed class RequestTimeoutsTests
+{
+    private readonly ThreeNodeCluster cluster = ThreeNodeCluster.StartWithLeader(requestTimeout: TimeSpan.FromSeconds(10));
+
+    [Theory]
+    [InlineData("first proposal")]
+    [InlineData("proposal")]
+    [InlineData("proposal with a token")]
+    [InlineData("read")]
+    public void Request_without_a_quorum_times_out_and_names_the_unreachable_nodes(string kind)
+    {
+        using var cancellation = new CancellationTokenSource();
+        var node = cluster[1];
+        if (kind != "first proposal") cluster.GetResult(node.ProposeAsync("a"));
+        cluster.AdvanceBy(5_000);
+        cluster.Isolate(node);
+        cluster.AdvanceBy(2_400);
+
+        var request = kind == "read"
+            ? node.ReadAsync(state => state.Count)
+            : node.ProposeAsync("b", kind == "proposal with a token" ? cancellation.Token : default);
+
+        Assert.Matches(@"^no leader for 12\.\d s; S2 and S3 are unreachable$", WaitForTimeout(request));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Proposal_times_out_although_its_attempt_never_ends(bool hasSession)
+    {
+        if (hasSession) cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        var node = MakeOnlyVoterWithHungStorage();
+
+        Assert.StartsWith($"the storage of {node.Id} has not written", WaitForTimeout(node.ProposeAsync("b")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Proposals_that_wait_for_the_same_session_have_their_own_deadlines()
+    {
+        var node = MakeOnlyVoterWithHungStorage();
+        _ = node.ProposeAsync("opens the first session");
+        cluster.AdvanceBy(3_000);
+        using var subscription = cluster.Scheduler.Schedule(TimeSpan.FromSeconds(6), repeat =>
+        {
+            _ = node.ProposeAsync("opens the second session, with a later deadline");
+            repeat(TimeSpan.FromMilliseconds(20));
+        });
+
+        WaitForTimeout(node.ProposeAsync("b"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void TryProposeAsync_returns_Unknown_with_the_cause(bool hasSession)
+    {
+        if (hasSession) cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+
+        var outcome = cluster.GetResult(MakeOnlyVoterWithHungStorage().TryProposeAsync("b"), seconds: 10.3);
+
+        Assert.Contains("storage", Assert.IsType<RequestOutcome<int>.Unknown>(outcome).TimeoutCause, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Timed_out_proposal_is_not_retried_and_later_ones_succeed()
+    {
+        var node = cluster.Follower;
+        cluster.GetResult(node.ProposeAsync("a"));
+        cluster.Isolate(node);
+        WaitForTimeout(node.ProposeAsync("b"));
+
+        var later = node.ProposeAsync("c");
+        cluster.AdvanceBy(9_000);
+        cluster.Reconnect(node);
+
+        Assert.Equal(2, cluster.GetResult(later));
+        cluster.AdvanceBy(1_000);
+        Assert.Equal(["a", "c"], ThreeNodeCluster.GetAppliedCommands(node));
+    }
+
+    [Fact]
+    public void Stale_read_returns_the_last_applied_state_without_a_quorum()
+    {
+        var node = cluster.Follower;
+        cluster.GetResult(node.ProposeAsync("a"));
+        cluster.Isolate(node);
+        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
+        cluster.AdvanceBy(1_000);
+
+        Assert.Equal((node.State.LastApplied, Array("a")), node.ReadStale());
+    }
+
+    [Fact]
+    public void Timeout_of_zero_is_rejected() => Assert.StartsWith(
+        "RequestTimeout is 00:00:00: it must be above 0",
+        Assert.Throws<ArgumentException>(() => new ThreeNodeCluster(requestTimeout: TimeSpan.Zero)).Message, StringComparison.Ordinal);
+
+    /// <summary>Such a leader never steps down, so nothing but the time-out ends its requests.</summary>
+    private RaftNode<Arr<string>, string, int> MakeOnlyVoterWithHungStorage()
+    {
+        var leader = cluster.Leader;
+        foreach (var follower in cluster.Followers)
+            Assert.IsType<RequestOutcome.Done>(cluster.GetResult(leader.RemoveMemberAsync(follower.Id)));
+        cluster.HangStorage(leader);
+        return leader;
+    }
+
+    /// <summary>Checks that a new request ends neither early nor late, and returns the cause.</summary>
+    private string WaitForTimeout(Task request)
+    {
+        cluster.AdvanceBy(9_999);
+        Assert.False(request.IsCompleted);
+        var failure = cluster.GetException<RaftRequestException>(request, seconds: 0.26);
+        var cause = Assert.IsType<RequestOutcome.Unknown>(failure.Outcome).TimeoutCause;
+        Assert.Equal($"The request timed out, and its outcome is unknown: {cause}", failure.Message);
+        return cause!;
+    }
+}
