@@ -10,6 +10,7 @@ internal static class Program
     [
         new("check", "explores every state of a small cluster within bounds (model checker)", CheckCommand.Run),
         new("swarm", "simulates whole clusters with random faults, one run for each seed", SwarmCommand.Run),
+        new("deploy", "upgrades three processes of a web service under load, and injects faults", DeployCommand.Run),
         new("fuzz", "reads damaged frames (fuzz transport) or damaged log files (fuzz storage)", FuzzCommand.Run),
         new("defects", "plants defects in a copy of the sources and reports which tests detect them", DefectsCommand.Run),
         new("write-storage", "writes log entries until the process is killed, for tests of the storage", WriteStorageCommand.Run),

@@ -57,7 +57,7 @@ internal static class DefectsCommand
     }
 
     /// <summary>Returns the root of the sources that this program was built from.</summary>
-    private static string FindRepository()
+    public static string FindRepository()
     {
         var directory = new DirectoryInfo(AppContext.BaseDirectory);
         while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "RxRaft.sln"))) directory = directory.Parent;

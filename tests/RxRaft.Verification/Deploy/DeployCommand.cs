@@ -1,0 +1,95 @@
+using System.IO;
+using System.Linq;
+using System.Net.NetworkInformation;
+using System.Threading.Tasks;
+
+namespace RxRaft.Verification;
+
+/// <summary>The subcommand <c>deploy</c>: runs the <see cref="DeployScenario"/> with real processes, disks and connections.</summary>
+internal static class DeployCommand
+{
+    private const string ServiceName = "RxRaft.Verification.Service";
+    private const string Usage = """
+        deploy [--no-build]
+          Starts three processes of a web service, and replaces them one by one by version 2 under load. Then sends a command
+          that throws, freezes the leader's state machine, and silently blocks a connection. Fails if a write is lost or applied
+          twice, the nodes differ, an answer takes more than 10 s, or the logs do not name a problem. Takes about half a minute.
+          --no-build   uses the service as it was last built in the configuration Release
+        """;
+
+    private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromSeconds(10);
+
+    public static int Run(string[] args)
+    {
+        if (args is ["--help" or "-h"])
+        {
+            Console.WriteLine(Usage);
+            return ExitCode.Success;
+        }
+
+        if (args is not ([] or ["--no-build"]))
+        {
+            Console.Error.WriteLine($"Unknown options '{string.Join(' ', args)}'\n{Usage}");
+            return ExitCode.InvalidArguments;
+        }
+
+        try
+        {
+            return RunScenarioAsync(PrepareService(build: args is [])).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
+        }
+        catch (DeployException failure)
+        {
+            Console.WriteLine($"FAILED: {failure.Message}");
+            return ExitCode.Failure;
+        }
+    }
+
+    /// <summary>Returns the service's assembly. With a project reference, each planted defect would have to build it, too.</summary>
+    private static string PrepareService(bool build)
+    {
+        var project = Path.Combine(DefectsCommand.FindRepository(), "tests", ServiceName);
+        if (build)
+        {
+            Console.WriteLine($"Building {ServiceName}");
+            var result = ChildProcess.Run(
+                project, TimeSpan.FromMinutes(10), "dotnet", "build", "-c", "Release", "-v", "quiet", "--disable-build-servers");
+            if (result.ExitCode != 0) throw new DeployException($"The service cannot be built:\n{result.Output}");
+        }
+
+        var program = Path.Combine(project, "bin", "Release", "net10.0", $"{ServiceName}.dll");
+        return File.Exists(program) ? program : throw new DeployException($"{program} does not exist: run without --no-build");
+    }
+
+    private static async Task<bool> RunScenarioAsync(string program)
+    {
+        var directory = Directory.CreateTempSubdirectory("rxraft-deploy-").FullName;
+        var nodes = FindFreePorts(6).Chunk(2)
+            .Select((ports, i) => new ServiceNode(i + 1, (ports[0], ports[1]), program, directory)).ToList();
+        var (clients, hasPassed) = (new LedgerClients(nodes), false);
+        LedgerAudit audit;
+        try
+        {
+            audit = await new DeployScenario(nodes, clients).RunAsync();
+            hasPassed = audit.IsClean && clients.SlowestAnswer <= MaxAnswerTime;
+        }
+        finally
+        {
+            foreach (var node in nodes) node.Dispose();
+            if (hasPassed) Directory.Delete(directory, recursive: true);
+            else Console.WriteLine($"The logs and the data of the nodes are in {directory}");
+        }
+
+        Console.WriteLine(
+            $"{clients.Acknowledged.Count} writes acknowledged, {audit.Duplicated} duplicated, {audit.Unexpected} unexpected, "
+            + (audit.AreReplicasEqual ? "all replicas equal" : "the replicas differ"));
+        Console.WriteLine($"{(hasPassed ? "" : "FAILED: ")}{audit.Lost} lost, slowest answer {clients.SlowestAnswer.TotalSeconds:0.0} s");
+        return hasPassed;
+    }
+
+    /// <summary>Returns ports below 32,768. An outgoing connection could take a higher one while its node restarts.</summary>
+    private static int[] FindFreePorts(int count) =>
+    [
+        .. Enumerable.Range(Random.Shared.Next(10_000, 30_000), 2_000)
+            .Except(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)).Take(count),
+    ];
+}
