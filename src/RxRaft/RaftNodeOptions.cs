@@ -84,7 +84,9 @@ public sealed record RaftNodeOptions
     /// <summary>Creates the threads that these options describe.</summary>
     internal RaftNodeThreads CreateThreads(Func<PendingRequests> requests) =>
         (Threads?.Invoke(requests)
-            ?? (Scheduler is null ? RaftNodeThreads.CreateDedicated(Id, requests) : RaftNodeThreads.ForScheduler(Scheduler)))
+            ?? (Scheduler is null
+                ? RaftNodeThreads.CreateDedicated(Id, requests, hasRequestTimeout: RequestTimeout is not null)
+                : RaftNodeThreads.ForScheduler(Scheduler)))
         .WithSynchronousContinuations(AllowSynchronousContinuations);
 
     /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>

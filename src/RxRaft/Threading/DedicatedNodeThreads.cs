@@ -60,6 +60,9 @@ internal sealed class DedicatedNodeThreads : IAsyncDisposable
         InputQueue = new InputQueue(HasSingleClient, InputQueue.DefaultTimeSlice, QueueDrain, Node, OnDrainEnded, batchingPolicy);
     }
 
+    /// <summary>Whether requests time out. A client then never runs the state machine: if that hung, its call would not return.</summary>
+    public bool HasRequestTimeout { get; init; }
+
     /// <summary>Runs the steps, on the threads that deliver the inputs.</summary>
     public InputQueue InputQueue { get; }
 
@@ -94,13 +97,13 @@ internal sealed class DedicatedNodeThreads : IAsyncDisposable
     private bool HasSingleClient() => requests().Count <= 1;
 
     /// <summary>Runs the state machine on a thread that has just run steps, or leaves that to the state machine's own thread.</summary>
-    /// <remarks>A client can wait for the state machine. The storage, the timer and messages from other nodes must not.</remarks>
+    /// <remarks>A client without a time-out can wait for the state machine. The storage, the timer and messages must not.</remarks>
     private void OnDrainEnded(bool canRunStateMachine)
     {
         if (!StateMachine.HasUnclaimedWork) return;
 
         var reader = ReaderThread.Current is { IsReading: true } current ? current : null;
-        if (!canRunStateMachine || Node.IsCurrentThread || (reader is not null && !stateMachineWatch.TryWatch(reader)))
+        if (!canRunStateMachine || Node.IsCurrentThread || (reader is null ? HasRequestTimeout : !stateMachineWatch.TryWatch(reader)))
             StateMachine.ScheduleOnOwnThread();
         else if (reader is null) runStateMachine();
         else

@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <summary>The schedulers and threads that run the parts of a node.</summary>
 /// <param name="InputQueue">Runs the node's steps, one at a time.</param>
 /// <param name="Node">The node's clock, and the timer that wakes it at its next deadline.</param>
-/// <param name="Timers">Runs the timers for the end of the lease, and for the pauses between a client's attempts.</param>
+/// <param name="Timers">Runs the timers for the end of the lease, request time-outs, and the pauses between attempts.</param>
 /// <param name="StateMachine">Applies commands.</param>
 /// <param name="LeaderWork">Runs the leader's work, and other code of the application that may never return.</param>
 /// <param name="Snapshots">Writes and verifies snapshots, and computes state digests.</param>
@@ -29,9 +29,11 @@ internal sealed record RaftNodeThreads(
     /// <param name="nodeId">The node's id, for the names of its threads.</param>
     /// <param name="requests">Returns the node's pending requests. Called only while the node runs.</param>
     /// <param name="clock">Measures how fast the state machine is; by default the system's clock.</param>
-    public static RaftNodeThreads CreateDedicated(NodeId nodeId, Func<PendingRequests> requests, TimeProvider? clock = null)
+    /// <param name="hasRequestTimeout">See <see cref="DedicatedNodeThreads.HasRequestTimeout"/>.</param>
+    public static RaftNodeThreads CreateDedicated(
+        NodeId nodeId, Func<PendingRequests> requests, TimeProvider? clock = null, bool hasRequestTimeout = false)
     {
-        var threads = new DedicatedNodeThreads(nodeId, requests, clock ?? TimeProvider.System);
+        var threads = new DedicatedNodeThreads(nodeId, requests, clock ?? TimeProvider.System) { HasRequestTimeout = hasRequestTimeout };
         return CreateWithRealTime(
             $"raft {nodeId}", threads.InputQueue, threads.Node, threads.StateMachine, Seq(threads.Node, threads.StateMachineThread),
             threads.RunContinuation, () => threads.DisposeAsync().AsTask());

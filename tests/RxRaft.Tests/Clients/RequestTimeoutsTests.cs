@@ -98,6 +98,23 @@ public sealed class RequestTimeoutsTests
     }
 
     [Fact]
+    public async Task Caller_with_a_timeout_never_runs_the_state_machine_which_could_hang()
+    {
+        var (id, members) = (new NodeId(1), ClusterConfiguration.Of(1));
+        await using var node = RaftNode.Start(new()
+        {
+            Id = id,
+            InitialConfiguration = members,
+            Transport = new InMemoryNetwork(members).Connect(id),
+            Storage = new InMemoryStorage(),
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        }, ListStateMachine.Instance);
+
+        for (var i = 0; i < 300; i++)       // long enough for the state machine to count as fast
+            Assert.Equal("raft S1 state machine", await node.ReadAsync(_ => Thread.CurrentThread.Name));
+    }
+
+    [Fact]
     public void Timeout_of_zero_is_rejected() => Assert.StartsWith(
         "RequestTimeout is 00:00:00: it must be above 0",
         Assert.Throws<ArgumentException>(() => new ThreeNodeCluster(requestTimeout: TimeSpan.Zero)).Message, StringComparison.Ordinal);

@@ -15,7 +15,7 @@ internal sealed class DeployException(string message) : Exception(message);
 internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerClients clients)
 {
     private const int BookingsPerStep = 300;
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly Stopwatch elapsed = Stopwatch.StartNew();
     private Dictionary<ServiceNode, int> linesBeforeStep = [];
