@@ -43,6 +43,7 @@ internal sealed class ShutdownTransfer(
 
     /// <summary>
     /// Selects the voter whose log matches the leader's furthest; of equal ones, the voter that answered most recently.
+    /// Voters with a blocked state machine come last.
     /// </summary>
     /// <returns>
     /// None if this node is not the leader, if all voters were tried, or if the leader has no contact to a quorum, which could
@@ -53,7 +54,8 @@ internal sealed class ShutdownTransfer(
             ? toSeq(leader.Followers.AsEnumerable()
                 .Where(follower => follower.Value is not FollowerProgress.Excluded
                     && state.Configuration.IsVoter(follower.Key) && !tried.Contains(follower.Key))
-                .OrderByDescending(follower => follower.Value.MatchIndex)
+                .OrderBy(follower => follower.Value.Applied.Load == StateMachineLoad.Blocked)
+                .ThenByDescending(follower => follower.Value.MatchIndex)
                 .ThenByDescending(follower => follower.Value.LastAnsweredRound)
                 .Select(follower => follower.Key)).HeadOrNone()
             : None;

@@ -65,6 +65,15 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    public void Voter_with_a_blocked_state_machine_is_the_last_target()
+    {
+        var progress = new FollowerProgress.Replicate(new Round(9), new LogIndex(5), new LogIndex(6));
+        var blocked = progress with { MatchIndex = new(6), Applied = new(new(1), StateMachineLoad.Blocked) };
+
+        Assert.Equal([3, 2], SelectTargets(CreateLeader((2, blocked), (3, progress))));
+    }
+
+    [Fact]
     public async Task Next_target_is_tried_until_a_transfer_succeeds()
     {
         var targets = new List<NodeId>();
