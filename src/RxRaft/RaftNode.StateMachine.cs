@@ -54,9 +54,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
     /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
     /// <exception cref="RaftRequestException">
-    /// The command was rejected, as every command is while the cluster is short of disk space, and after the node has been removed. Or it
-    /// is unknown whether it was applied, because the cluster has dropped the node's session, removed the node, or run short of disk space
-    /// before a retry, or because <see cref="RaftNodeOptions.RequestTimeout"/> has passed.
+    /// The command was rejected: its feature level is not active, the cluster is short of disk space, or the node has stopped applying or
+    /// was removed. Or it is unknown whether it was applied, because <see cref="RaftNodeOptions.RequestTimeout"/> has passed, a retry was
+    /// rejected, or the cluster has dropped the node's session.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The node stopped, or halted for the reason in the inner exception. The command may have been applied.

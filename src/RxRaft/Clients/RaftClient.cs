@@ -39,16 +39,16 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
 
     /// <summary>Proposes a command, and retries until its outcome is final.</summary>
     public Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken) =>
-        !cancellationToken.CanBeCanceled && runtime.IsRunning && CurrentSession is { } session
-            ? ProposeFirstAttempt(command, key, session)
+        key is null && !cancellationToken.CanBeCanceled && runtime.IsRunning && CurrentSession is { } session
+            ? ProposeFirstAttempt(command, session)
             : ProposeWithRetries(command, key, cancellationToken);
 
     /// <summary>The fast path: the session is open and the caller cannot cancel, so the first attempt needs no async method.</summary>
-    private Task<TResult> ProposeFirstAttempt(TCommand command, IdempotencyKey? key, ClientSession session)
+    private Task<TResult> ProposeFirstAttempt(TCommand command, ClientSession session)
     {
         try
         {
-            var prepared = Prepare(command, key);
+            var prepared = Prepare(command, key: null);
             if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(prepared, null, CancellationToken.None);
 
             var sessionCommand = SessionCommand.Create(session, prepared);
@@ -65,8 +65,8 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     /// <inheritdoc/>
     public async Task<TResult> Retry(SessionCommand command, RequestOutcome<TResult> outcome)
     {
-        var lastOutcome = await ProposeInSession(command, outcome, CancellationToken.None).ConfigureAwait(false);
-        var prepared = new PreparedCommand(command.Command.Bytes, FeatureLevel: 1, command.Command.Key);    // its level has been checked
+        var lastOutcome = await ProposeInSession(command, outcome, retryEnd: null, CancellationToken.None).ConfigureAwait(false);
+        var prepared = new PreparedCommand(command.Command.Bytes, FeatureLevel: 1, Key: null);    // its level has been checked
         return await ProposeWithRetries(prepared with { Deadline = command.Deadline }, lastOutcome, CancellationToken.None)
             .ContinueInline();
     }
@@ -91,7 +91,8 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                 runtime.ThrowIfStopped(cancellationToken);
                 var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
                 lastOutcome = sessionOutcome is RequestOutcome<ClientSession>.Applied(var session)
-                    ? await ProposeInSession(SessionCommand.Create(session, prepared), null, cancellationToken).ConfigureAwait(false)
+                    ? await ProposeInSession(SessionCommand.Create(session, prepared), null, prepared.RetryEnd, cancellationToken)
+                        .ConfigureAwait(false)
                     : OutcomeWithoutSession(sessionOutcome);
             }
 
@@ -131,10 +132,11 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     /// <summary>Proposes a command, and repeats it with the same sequence number until its outcome in this session is final.</summary>
     /// <param name="command">The command.</param>
     /// <param name="lastOutcome">The outcome of the last attempt; null if there was none.</param>
+    /// <param name="retryEnd">See <see cref="PreparedCommand.RetryEnd"/>.</param>
     /// <param name="cancellationToken">Ends the wait and the retries.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]      // every command with a cancellable token runs this method
     private async ValueTask<RequestOutcome<TResult>> ProposeInSession(
-        SessionCommand command, RequestOutcome<TResult>? lastOutcome, CancellationToken cancellationToken)
+        SessionCommand command, RequestOutcome<TResult>? lastOutcome, MonotonicTime? retryEnd, CancellationToken cancellationToken)
     {
         try
         {
@@ -143,6 +145,8 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                 if (lastOutcome is null)
                 {
                     runtime.ThrowIfStopped(cancellationToken);
+                    if (retryEnd is { } end && runtime.Now > end) throw new RaftRequestException(runtime.RequestTimeouts.CreateOutcome());
+
                     lastOutcome = await SubmitAttempt(command, cancellationToken).ContinueInline();
                 }
 
@@ -156,9 +160,10 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                     case RequestOutcome<TResult>.SessionExpired:
                         ForgetSession(command.Session);
                         return mayBeApplied ? new RequestOutcome<TResult>.Unknown() : lastOutcome;
-                    case RequestOutcome<TResult>.Rejected when mayBeApplied:
+                    case RequestOutcome<TResult>.Rejected(var reason) when mayBeApplied:
                         // The node that rejected this attempt may not have received the earlier one.
-                        return new RequestOutcome<TResult>.Unknown();
+                        throw new RaftRequestException(
+                            new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {reason}");
                     default:
                         return lastOutcome;
                 }
@@ -183,7 +188,11 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     }
 
     private PreparedCommand Prepare(TCommand command, IdempotencyKey? key) =>
-        PreparedCommand.Create(stateMachine, command, key) with { Deadline = runtime.RequestTimeouts.CreateDeadline() };
+        PreparedCommand.Create(stateMachine, command, key) with
+        {
+            Deadline = runtime.RequestTimeouts.CreateDeadline(),
+            RetryEnd = key is null ? null : runtime.Now + key.Lifetime / 2,
+        };
 
     /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>
     private Task<RequestOutcome<ClientSession>> GetSessionFor(PreparedCommand command, CancellationToken cancellationToken) =>

@@ -74,6 +74,8 @@ internal sealed class NodeRuntime : IDisposable
 
     public Task Completion => completion.Task;
 
+    public MonotonicTime Now => now();
+
     public bool IsRunning => !completion.Task.IsCompleted;
 
     public long RejectedMessageCount => Interlocked.Read(ref rejectedMessageCount);

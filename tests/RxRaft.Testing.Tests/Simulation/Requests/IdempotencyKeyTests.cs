@@ -35,6 +35,22 @@ public sealed class IdempotencyKeyTests
     }
 
     [Fact]
+    public void Isolated_node_does_not_retry_after_the_cluster_may_have_forgotten_the_key()
+    {
+        using var cluster = Accounts.Start(new OldAccount(), ShortLived);
+        cluster.Await(Deposit(cluster, S1, "first"));
+        cluster.Network.IsolateNode(S1);
+        var isolated = Deposit(cluster, S1, "key");
+        cluster.Await(Deposit(cluster, S2, "key"));
+        cluster.RunFor(TimeSpan.FromSeconds(11));
+
+        cluster.Network.HealAll();
+
+        Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Await(isolated)).Outcome);
+        Assert.Equal(2, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
+    }
+
+    [Fact]
     public void Full_table_rejects_new_keys_instead_of_dropping_old_ones()
     {
         using var cluster = Accounts.Start(new OldAccount(), ShortLived with { Limits = new() { MaxIdempotencyKeys = 1 } });
