@@ -61,6 +61,7 @@ internal sealed record Store(HashMap<Key, StoredValue> Values, Set<Key> SortedKe
         };
     }
 
+    // The check is needed: in LanguageExt.Core 4.4.9, removing an absent key can remove another one with the same hash code.
     public Store Remove(Key key) =>
         Values.ContainsKey(key)
             ? this with
