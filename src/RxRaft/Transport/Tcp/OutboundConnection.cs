@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.IO;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Threading;
 using System.Threading.Tasks;
@@ -25,6 +26,9 @@ internal sealed class OutboundConnection(
 
     /// <summary>The address of the peer.</summary>
     public EndPoint RemoteEndPoint { get; private set; } = address;
+
+    /// <summary>Whether TLS has verified the peer. With TLS 1.3, the peer checks this node's certificate only after that.</summary>
+    public bool IsPeerAuthenticated => Stream is SslStream;
 
     /// <summary>The protocol version, after the handshake.</summary>
     public int Version => (int)welcome.Version;

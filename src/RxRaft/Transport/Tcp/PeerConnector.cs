@@ -26,6 +26,7 @@ internal sealed class PeerConnector(
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private TimeSpan nextAttempt;
     private int failures;
+    private long handshakes;                                            // begun since the last connection
     private bool mustRetryNow;
 
     // Known from the previous connection. Other peers close a connection as soon as the Hello of the next one arrives.
@@ -62,6 +63,7 @@ internal sealed class PeerConnector(
 
         Abandon(_ => true);
         reportedFailures.Clear();
+        handshakes = 0;
         return connected;
     }
 
@@ -86,7 +88,7 @@ internal sealed class PeerConnector(
         }
         catch (Exception failure)
         {
-            OnFailure(failure);
+            OnFailure(failure, hasReachedPeer: false);
         }
     }
 
@@ -100,7 +102,7 @@ internal sealed class PeerConnector(
             {
                 attempts.Remove(attempt);
                 attempt.Connection.Dispose();
-                if (!cancellationToken.IsCancellationRequested) OnFailure(failure);
+                if (!cancellationToken.IsCancellationRequested) OnFailure(failure, attempt.Connection.IsPeerAuthenticated);
             }
             else if (attempt.IsOpen)
             {
@@ -113,6 +115,10 @@ internal sealed class PeerConnector(
                 attempt.IsOpen = true;
                 Abandon(other => !other.IsOpen);
                 attempt.Run(attempt.Connection.HandshakeAsync(isTentative: canOverlapHandshakes, cancellationToken), wakeUp);
+
+                // Unlike a lost request to connect, a handshake costs the peer a thread and processor time. A peer that is slower than
+                // these attempts would only ever get to those that have already timed out.
+                if (++handshakes > options.UnresponsivePeerTimeout / options.KeepAliveInterval) BackOff();
             }
         }
 
@@ -129,13 +135,13 @@ internal sealed class PeerConnector(
         ++failures, options.MinReconnectDelay, options.MaxReconnectDelay, Random.Shared.NextDouble());
 
     /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
-    private void OnFailure(Exception failure)
+    private void OnFailure(Exception failure, bool hasReachedPeer)
     {
         // The network may heal at any moment. A relay shows such a failure by closing the connection to a peer that worked before.
         // Other failures last, and each attempt costs the peer a log message, or the name server a query.
         var isNetworkFailure = failure is OperationCanceledException
             or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
-            || (failure is IOException && canOverlapHandshakes);
+            || (failure is IOException && canOverlapHandshakes && !hasReachedPeer);
         if (!isNetworkFailure) BackOff();
 
         monitor.CountFailedAttempt();

@@ -1,0 +1,75 @@
+using System.Net;
+using System.Threading;
+using System.Threading.Tasks;
+using static RxRaft.Tests.TestTransport;
+
+namespace RxRaft.Tests;
+
+/// <summary>Frequent attempts to connect must not overload the other side.</summary>
+public sealed class PeerConnectorTests
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Never = TimeSpan.FromHours(1);
+
+    private static readonly TcpTransportOptions Options = CreateOptions(S1) with
+    {
+        KeepAliveInterval = Interval,
+        HandshakeTimeout = Never,
+        MinReconnectDelay = Never,
+        MaxReconnectDelay = Never,
+    };
+
+    private readonly TransportMonitor monitor = new();
+
+    [Fact]
+    public async Task Attempts_back_off_if_the_peer_accepts_them_but_completes_no_handshake()
+    {
+        await using var peer = StartPeer();
+        using var relay = new Relay(peer.Transport.LocalEndPoint);
+        await using var connector = new PeerConnector(
+            Options with { UnresponsivePeerTimeout = 3 * Interval }, S2, relay.Address, null, monitor);
+        await Connect(connector);
+
+        relay.BreakAllConnections();
+        await FailToConnect(connector);
+
+        Assert.InRange(relay.AcceptedConnections, 1, 20);
+    }
+
+    [Fact]
+    public async Task Attempts_back_off_at_once_if_the_peer_no_longer_trusts_the_certificate()
+    {
+        var (address, peerTls) = (FreePorts.GetEndPoint(), TestCertificates.CreateTlsOptions(S2));
+        await using var connector = new PeerConnector(
+            Options, S2, address, new(TestCertificates.CreateTlsOptions(S1), TestCluster), monitor);
+        await using (StartPeer(address.Port, peerTls)) await Connect(connector);
+
+        await using var peer = StartPeer(address.Port, new(peerTls.Certificate, [TestCertificates.OtherAuthority]));
+        using var firstFailure = new CancellationTokenSource(MaxWait);
+        using (monitor.Events.Subscribe(_ => firstFailure.Cancel())) await connector.ConnectAsync(() => true, firstFailure.Token);
+        var failures = monitor.Counters.FailedConnectionAttempts;
+        await FailToConnect(connector);
+
+        Assert.Equal(failures, monitor.Counters.FailedConnectionAttempts);
+    }
+
+    private static TestTransport StartPeer(int port = 0, TlsOptions? tls = null)
+    {
+        var peer = Start(CreateOptions(S2, port) with { Tls = tls, HandshakeTimeout = Never });
+        peer.Transport.AddPeer(S1, FreePorts.GetEndPoint());
+        return peer;
+    }
+
+    private static async Task Connect(PeerConnector connector)
+    {
+        using var timeout = new CancellationTokenSource(MaxWait);
+        using var connection = await connector.ConnectAsync(() => true, timeout.Token);
+        Assert.NotNull(connection);
+    }
+
+    private static async Task FailToConnect(PeerConnector connector)
+    {
+        using var timeout = new CancellationTokenSource(60 * Interval);
+        Assert.Null(await connector.ConnectAsync(() => true, timeout.Token));
+    }
+}
