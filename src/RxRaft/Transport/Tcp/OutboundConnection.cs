@@ -59,10 +59,13 @@ internal sealed class OutboundConnection(
 
     /// <summary>Connects the socket.</summary>
     /// <exception cref="OperationCanceledException">As for <see cref="HandshakeAsync"/>: both steps share the timeout.</exception>
-    public async Task OpenAsync(CancellationToken cancellationToken)
+    public async Task OpenAsync(Func<DnsEndPoint, Task<IPAddress[]>> resolve, CancellationToken cancellationToken)
     {
         using var timeout = StartTimeout(cancellationToken);
-        await socket.ConnectAsync(address, timeout.Token).ConfigureAwait(false);
+        var connecting = address is DnsEndPoint name
+            ? socket.ConnectAsync(await resolve(name).WaitAsync(timeout.Token).ConfigureAwait(false), name.Port, timeout.Token)
+            : socket.ConnectAsync(address, timeout.Token);
+        await connecting.ConfigureAwait(false);
         RemoteEndPoint = socket.RemoteEndPoint ?? address;
     }
 

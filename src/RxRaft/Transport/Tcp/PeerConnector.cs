@@ -25,6 +25,8 @@ internal sealed class PeerConnector(
     private readonly List<string> reportedFailures = [];                // since the last connection
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private TimeSpan nextAttempt;
+    private Task<IPAddress[]>? lookup;
+    private TimeSpan lookupExpiry;
     private int failures;
     private long handshakes;                                            // begun since the last connection
     private bool mustRetryNow;
@@ -55,7 +57,7 @@ internal sealed class PeerConnector(
             connected = await AdvanceAttemptsAsync(cancellationToken).ConfigureAwait(false);
             if (connected is not null) break;
 
-            if (Interlocked.Exchange(ref mustRetryNow, false)) (failures, nextAttempt) = (0, TimeSpan.Zero);
+            if (Interlocked.Exchange(ref mustRetryNow, false)) (failures, nextAttempt, lookupExpiry) = (0, TimeSpan.Zero, TimeSpan.Zero);
             if (clock.Elapsed >= nextAttempt) StartAttempt(cancellationToken);
             var milliseconds = (int)Math.Max(1, (nextAttempt - clock.Elapsed).TotalMilliseconds);
             await ((Task)wakeUp.WaitAsync(milliseconds, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -84,12 +86,24 @@ internal sealed class PeerConnector(
             var connection = new OutboundConnection(options, peer, address, tls);       // throws if there is no free socket
             var attempt = new Attempt(connection);
             attempts.Add(attempt);
-            attempt.Run(connection.OpenAsync(cancellationToken), wakeUp);
+            attempt.Run(connection.OpenAsync(ResolveAsync, cancellationToken), wakeUp);
         }
         catch (Exception failure)
         {
             OnFailure(failure, hasReachedPeer: false);
         }
+    }
+
+    /// <summary>Shares a running or recent lookup between the attempts.</summary>
+    /// <remarks>
+    /// .NET runs lookups of the same name one after the other. If each attempt had its own, and the name server were slower than the
+    /// attempts, all of them would time out in that queue.
+    /// </remarks>
+    private Task<IPAddress[]> ResolveAsync(DnsEndPoint name)
+    {
+        if (lookup is null || lookup.Exception is not null || (lookup.IsCompleted && clock.Elapsed >= lookupExpiry))
+            (lookup, lookupExpiry) = (options.Platform.Resolve(name), clock.Elapsed + options.MaxReconnectDelay);
+        return lookup;
     }
 
     /// <summary>Starts the handshake of an attempt whose socket has connected, and returns the first complete connection.</summary>

@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>The operating system functions that the transport uses and that may fail: sockets and threads.</summary>
+/// <summary>The operating system functions that the transport uses and that may fail: sockets, name lookups and threads.</summary>
 /// <remarks>Tests replace them to simulate failures.</remarks>
 internal sealed record TransportPlatform
 {
@@ -14,6 +14,10 @@ internal sealed record TransportPlatform
 
     /// <summary>Creates a socket that can connect to an address.</summary>
     public Func<EndPoint, Socket> CreateSocket { get; init; } = SocketExtensions.CreateFor;
+
+    /// <summary>Looks up the addresses of a host.</summary>
+    public Func<DnsEndPoint, Task<IPAddress[]>> Resolve { get; init; } =
+        static name => Dns.GetHostAddressesAsync(name.Host, name.AddressFamily);
 
     /// <summary>Waits for the next inbound connection of a listening socket.</summary>
     public Func<Socket, CancellationToken, ValueTask<Socket>> AcceptSocket { get; init; } =

@@ -53,6 +53,40 @@ public sealed class PeerConnectorTests
         Assert.Equal(failures, monitor.Counters.FailedConnectionAttempts);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Attempts_share_a_running_or_recent_lookup(bool isAnswered)
+    {
+        var (answer, lookups) = (new TaskCompletionSource<IPAddress[]>(), 0);
+        if (isAnswered) answer.SetResult([IPAddress.Loopback]);
+        var options = Options with { MaxReconnectDelay = isAnswered ? Never : Interval, Platform = new() { Resolve = Resolve } };
+        await using var connector = new PeerConnector(options, S2, new DnsEndPoint("peer", FreePorts.GetEndPoint().Port), null, monitor);
+
+        await FailToConnect(connector);
+
+        Assert.Equal(1, lookups);
+
+        Task<IPAddress[]> Resolve(DnsEndPoint name)
+        {
+            lookups++;
+            return answer.Task;
+        }
+    }
+
+    [Fact]
+    public async Task Address_that_is_added_to_a_name_is_found()
+    {
+        await using var peer = StartPeer();
+        IPAddress[] addresses = [IPAddress.IPv6Loopback];       // the peer does not listen there
+        using var subscription = monitor.Events.Subscribe(_ => addresses = [IPAddress.IPv6Loopback, IPAddress.Loopback]);
+        var options = CreateOptions(S1) with { HandshakeTimeout = Never, Platform = new() { Resolve = _ => Task.FromResult(addresses) } };
+        await using var connector = new PeerConnector(
+            options, S2, new DnsEndPoint("peer", peer.Transport.LocalEndPoint.Port), null, monitor);
+
+        await Connect(connector);
+    }
+
     private static TestTransport StartPeer(int port = 0, TlsOptions? tls = null)
     {
         var peer = Start(CreateOptions(S2, port) with { Tls = tls, HandshakeTimeout = Never });
