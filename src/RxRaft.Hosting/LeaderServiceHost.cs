@@ -30,7 +30,7 @@ internal sealed class LeaderServiceHost<T>(
         return Task.CompletedTask;
     }
 
-    /// <remarks>Called before the transfer of leadership, and again by the host. Only the first call has a timeout to wait for.</remarks>
+    /// <remarks>Called before the transfer of leadership, and again by the host. Both calls share one task and one timeout.</remarks>
     public Task StopAsync(CancellationToken cancellationToken) => stopped ??= CancelAndWaitAsync(cancellationToken);
 
     private async Task CancelAndWaitAsync(CancellationToken cancellationToken)

@@ -27,14 +27,15 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     }
 
     /// <summary>False if the state alone shows that the node does not take part.</summary>
-    /// <remarks>The alarm <see cref="AlarmKind.IdentityRejected"/> does not show that: a stray node can raise it at every member.</remarks>
+    /// <remarks>The alarm <see cref="AlarmKind.IdentityRejected"/> does not show that: a foreign node can raise it everywhere.</remarks>
     internal static bool MayServe(NodeState state) =>
         state.LeaderId.IsSome && DelayCauses.IsAcceptedMember(state)
         && !state.HasAlarm(AlarmKind.ApplyStopped) && !state.HasAlarm(AlarmKind.StateMachineStalled);
 
     /// <summary>
-    /// Heartbeats prove little: a leader also sends them to a node from which it receives nothing. A linearizable read completes only if
-    /// the leader answers this node and has a quorum, and this node has received and applied all that was committed.
+    /// Tries a linearizable read. Heartbeats are not enough: a leader also sends them to a node from which it receives nothing. A
+    /// linearizable read completes only if the leader answers this node and has a quorum, and this node has received and applied all that
+    /// was committed.
     /// </summary>
     private async Task<bool> TryReadAsync(RaftNode node, CancellationToken cancellationToken)
     {

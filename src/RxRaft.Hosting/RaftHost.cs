@@ -21,7 +21,7 @@ internal sealed class RaftHost(
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
 
-    /// <summary>The time in which the node can stop in order, if other services have used up the shutdown timeout of the host.</summary>
+    /// <summary>The time for a graceful stop of the node, if other services have used up the shutdown timeout of the host.</summary>
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
 
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
@@ -119,7 +119,7 @@ internal sealed class RaftHost(
         nodeStarted.OnCompleted();
     }
 
-    /// <exception cref="ObjectDisposedException">The node has already ended, so there is nothing to hand over.</exception>
+    /// <exception cref="ObjectDisposedException">The node has already ended, so there is no leadership to transfer.</exception>
     private async Task HandOverAsync(RaftNode node, CancellationToken cancellationToken)
     {
         if (!options.Value.TransferLeadershipOnShutdown) return;

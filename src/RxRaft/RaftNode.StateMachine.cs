@@ -33,8 +33,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <remarks>
     /// <para>
     /// Until an entry is applied, the value is the initial state, at index 0. Entries that are not commands repeat the state with their own
-    /// index. A restored snapshot replaces the states that it covers. Completes when the node stops or halts; fails with the reason if the
-    /// state machine caused the halt.
+    /// index. A restored snapshot replaces the states that it covers. Completes when the node stops or halts; fails with the reason if an
+    /// internal error or a storage error in the state machine's work caused the halt. An exception in <c>Apply</c> halts nothing.
     /// </para>
     /// <para>
     /// Observers run one at a time on the thread that applies commands, before the client of the command gets its result. A slow observer

@@ -28,7 +28,7 @@ public sealed record RaftNodeOptions
 
     /// <summary>
     /// The time after which a proposal or read, with all its retries, ends as <see cref="RequestOutcome.Unknown"/> with the cause. Above 0,
-    /// at most one day. It may end a little later: by 2 % or 20 ms, and one heartbeat interval. By default null: no limit.
+    /// at most one day. It may end a little later: by 2 % or 20 ms, plus one heartbeat interval. By default null: no limit.
     /// </summary>
     public TimeSpan? RequestTimeout { get; init; }
 

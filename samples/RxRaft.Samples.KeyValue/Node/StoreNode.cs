@@ -33,7 +33,7 @@ internal sealed class StoreNode : IDisposable
     /// <summary>The latest store that this node has applied. Other nodes may have a newer one.</summary>
     public Store LatestStore => Volatile.Read(ref latest).Store;
 
-    /// <summary>Returns about what the store's clock would show after a write now.</summary>
+    /// <summary>Estimates what the store's clock would show after a write now.</summary>
     public long EstimateStoreTime()
     {
         var (store, appliedAt) = Volatile.Read(ref latest);

@@ -1,7 +1,7 @@
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>A command of the log: changes that are applied together.</summary>
-/// <param name="Time">Clock of the node that proposed the batch, in milliseconds since 1970. It gives dates their meaning.</param>
+/// <param name="Time">Clock of the proposing node, in milliseconds since 1970. Used to convert dates to durations.</param>
 /// <param name="Changes">In the order of their application. An empty batch only advances the store's clock.</param>
 internal sealed record ChangeBatch(long Time, Seq<Change> Changes)
 {

@@ -9,7 +9,7 @@ internal sealed class StoreSerializer : ISerializer<Store>
 
     public void Serialize(Store value, IBufferWriter<byte> writer)
     {
-        writer.WriteByte(value.ClockOffset.IsSome ? VersionWithClockOffset : Version);      // older nodes read it until level 2
+        writer.WriteByte(value.ClockOffset.IsSome ? VersionWithClockOffset : Version);      // older nodes read only version 1
         if (value.ClockOffset.Case is long offset) writer.WriteSigned(offset);
         writer.WriteSigned(value.Now);
         writer.WriteUnsigned((ulong)value.Count);

@@ -1,6 +1,6 @@
 namespace RxRaft.Protocol;
 
-/// <summary>Keeps a node in the cluster whose state machine cannot continue.</summary>
+/// <summary>Keeps a node in the cluster when its state machine cannot continue.</summary>
 /// <remarks>
 /// §2.1: consensus does not depend on the state machine. A node that is too old for an entry must not skip it. Nor may it halt, because
 /// during an upgrade most nodes are old, and the quorum would be gone.
@@ -10,7 +10,7 @@ internal static class ApplyFailures
     /// <summary>Raises the alarm, which lasts until the state machine reports progress.</summary>
     public static Transition OnApplyStopped(NodeState state, Input.ApplyStopped stopped)
     {
-        // The state machine drops the work behind the entry, so a later snapshot never ends.
+        // The state machine drops the work after the entry, so a snapshot at a later index would never complete.
         var snapshot = state.Compaction.SnapshotInProgress.Filter(position => position.Index <= stopped.LastApplied);
         var applied = Compaction.RecordApplied(state, stopped.LastApplied);
         return (applied with { Compaction = state.Compaction with { SnapshotInProgress = snapshot } })

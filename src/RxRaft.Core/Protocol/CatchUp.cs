@@ -10,7 +10,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class CatchUp
 {
-    /// <summary>Starts to keep data for a follower with the first bytes that it acknowledges. A dead one never gets that far.</summary>
+    /// <summary>Starts to keep data for a follower when it acknowledges its first bytes, which shows that it runs.</summary>
     public static Leader RecordReply(NodeState state, Leader leader, NodeId follower, RaftMessage.InstallSnapshotReply reply)
     {
         if (reply.ReceivedBytes == 0 || leader.CatchUps.ContainsKey(follower)) return leader;

@@ -7,7 +7,7 @@ namespace RxRaft.Protocol;
 internal static class FeatureLevels
 {
     /// <summary>Returns the first entry of a term: a no-op, unless a new cluster can begin above level 1.</summary>
-    /// <remarks>The level must come before the first command, which would otherwise get rules that no member has asked for.</remarks>
+    /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
     public static Payload CreateFirstPayload(NodeState state) =>
         state.LastLog == LogPosition.Zero && state.Configuration.Metadata is { LibraryLevel: >= ClusterMetadata.ApplyContextLevel } metadata
         && GetLowest(state, GetAllowedLevel) is > 1 and var level
@@ -17,7 +17,7 @@ internal static class FeatureLevels
     /// <summary>Raises the library level or the feature level, if all members allow that and work with their current programs.</summary>
     /// <param name="state">Any node; a leader has just started a round.</param>
     /// <remarks>
-    /// There is no way back. A member that is down, or cannot apply the log, may be the sign of a bad release.
+    /// A level is never lowered. A member that is down, or cannot apply the log, may be the sign of a bad release.
     /// </remarks>
     public static Transition RaiseIfPossible(NodeState state)
     {

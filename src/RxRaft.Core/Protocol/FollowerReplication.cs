@@ -86,7 +86,7 @@ internal static class FollowerReplication
     /// <summary>Whether too many bytes of entries wait for the state machine.</summary>
     /// <remarks>
     /// Rejecting entries helps only while the state machine has committed entries to apply. Otherwise the whole backlog is
-    /// uncommitted, and does not shrink by waiting. Nor does that of a state machine that has stopped, and the quorum may need this node.
+    /// uncommitted, and does not shrink by waiting. A node that has stopped applying also accepts entries, because the quorum may need it.
     /// </remarks>
     private static bool IsOverloaded(NodeState state) =>
         state.Backlog > state.Settings.Limits.MaxBacklogBytes && state.LastApplied < state.CommitIndex

@@ -6,7 +6,7 @@ namespace RxRaft.Protocol;
 /// <param name="TimedChunk">The chunk whose round trip is being measured: the offset after its last byte, and when it was sent.</param>
 /// <param name="MinRoundTrip">The shortest round trip since the window was at its minimum.</param>
 /// <remarks>
-/// What a round trip takes beyond the shortest one is time spent in queues, where heartbeats wait as well. The window grows until
+/// The difference between a round trip and the shortest one is time spent in queues, where heartbeats wait as well. The window grows until
 /// that time reaches a heartbeat interval, similar to TCP Vegas.
 /// </remarks>
 public sealed record ChunkWindow(
@@ -27,7 +27,7 @@ public sealed record ChunkWindow(
     {
         if (TimedChunk.Case is not (long end, MonotonicTime sentAt) || receivedBytes < end) return this;
 
-        // Measuring afresh at the minimum lets the window recover if the route has become longer.
+        // Measuring again at the minimum lets the window recover if the route has become longer.
         var roundTrip = now - sentAt;
         var shortest = Chunks == MinChunks || roundTrip < MinRoundTrip ? roundTrip : MinRoundTrip;
         var (queued, allowed, limits) = (roundTrip - shortest, settings.HeartbeatInterval, settings.Limits);

@@ -21,7 +21,7 @@ public sealed record LeaderRequests(
     /// <summary>For each target of a transfer that the leader has started by itself, when it may try that target again.</summary>
     public Map<NodeId, MonotonicTime> TransferRetryTimes { get; init; } = [];
 
-    /// <summary>What the members have to show before a level rises; null if none can rise.</summary>
+    /// <summary>The conditions that the members must meet before a level rises; null if none can rise.</summary>
     public LevelCheck? LevelCheck { get; init; }
 }
 
@@ -86,7 +86,7 @@ public sealed record PendingTransfer(
     RequestId Request, NodeId Target, MonotonicTime Deadline, bool IsTargetNotified,
     Seq<(Option<NodeId> From, Proposal Proposal)> HeldProposals, long HeldSize);
 
-/// <summary>The proof that all members work, which a leader needs to raise the library level or the feature level.</summary>
+/// <summary>The conditions that all members must meet before a leader raises the library level or the feature level.</summary>
 /// <param name="Round">Each member must answer this round or a later one.</param>
 /// <param name="Index">Inclusive: each member must have applied this entry.</param>
 /// <param name="Deadline">After this time the answers are too old, and a later round is needed.</param>

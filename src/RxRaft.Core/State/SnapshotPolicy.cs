@@ -35,11 +35,12 @@ public sealed record SnapshotPolicy
     /// </summary>
     public long MaxCatchUpBytes { get; init; } = 256 << 20;
 
-    /// <summary>The lowest rate of such a follower at which the leader keeps snapshot and log for it. Above 0; default: 64 KiB.</summary>
+    /// <summary>The rate at which a follower must catch up, so that the leader keeps its entries. Above 0; default: 64 KiB.</summary>
     public long MinCatchUpBytesPerSecond { get; init; } = 64 << 10;
 
     /// <summary>
-    /// How far such a follower may fall behind that rate, for example while it restores its state machine. Above 0; default: 30 s.
+    /// The maximum delay of a follower compared with <see cref="MinCatchUpBytesPerSecond"/>, for example while it restores its state
+    /// machine. Above 0; default: 30 s.
     /// </summary>
     public TimeSpan CatchUpGracePeriod { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -32,6 +32,6 @@ public enum StateMachineLoad
     /// <summary>It had more work than that, or was saturated within the last minute.</summary>
     Busy = 1,
 
-    /// <summary>It has stopped, or has made no progress for 1 s. After such a pause this lasts as long again, at most 10 s.</summary>
+    /// <summary>It has stopped, or has made no progress for 1 s. Stays set after a pause for the same time, at most 10 s.</summary>
     Blocked = 2,
 }

@@ -1,6 +1,6 @@
 namespace RxRaft;
 
-/// <summary>What the log says about a command. It is the same at every node, and every time the command is replayed.</summary>
+/// <summary>The feature level, time and index of a command. They are the same at every node, and in every replay.</summary>
 /// <param name="FeatureLevel">
 /// The version of the rules that apply to the command, from 1. It never decreases.
 /// See <see cref="IStateMachine{TState, TCommand, TResult}.MaxFeatureLevel"/>.
@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <param name="ElapsedTime">
 /// The replicated clock when the leader appended the command. Only differences have a meaning. Leaders measure it with their monotonic
 /// clocks, so it never goes back and never runs faster than those. It falls behind when leaders change or restart. A lock that ends at
-/// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early. It stands still below library level 3.
+/// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early. It does not advance below library level 3.
 /// </param>
 /// <param name="Index">The index of the command's entry. It grows with each command, so it can serve as a fencing token.</param>
 public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index);

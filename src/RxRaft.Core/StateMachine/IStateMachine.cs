@@ -13,7 +13,7 @@ namespace RxRaft;
 /// </para>
 /// <para>
 /// If <see cref="Apply"/> throws, the state stays as it was, and the client gets a <c>CommandFailedException</c>. So exceptions must be
-/// deterministic, too, and a correction needs a new feature level. A lack of memory or stack, a time-out of a regular expression and
+/// deterministic, too, and a correction needs a new feature level. A lack of memory or stack, a timeout of a regular expression and
 /// code that cannot be loaded depend on the machine: then the node stops applying, see <see cref="AlarmKind.ApplyStopped"/>.
 /// </para>
 /// </remarks>

@@ -124,7 +124,7 @@ public static class ReplicatedState
         if (command.Key is not { } key) return ApplyCommand(stateMachine, builder, command);
         if (builder.KeyedResults.ByKey.Find(key.Hash).Case is RequestOutcome<TResult> first) return first;
 
-        // To make room, an old key would have to go before its time, and its command could then be applied twice.
+        // To make room, an old key would have to be removed early, and its command could then be applied twice.
         if (builder.KeyedResults.ByKey.Count >= key.MaxKeys)
             return new RequestOutcome<TResult>.Rejected(TextFormat.Invariant(
                 $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));

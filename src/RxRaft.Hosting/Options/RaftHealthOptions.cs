@@ -1,6 +1,6 @@
 namespace RxRaft.Hosting;
 
-/// <summary>Limits for the health check. A node that exceeds one of them is degraded, or not ready.</summary>
+/// <summary>Limits for the readiness check. Exceeding the read timeout makes a node unhealthy; the others make it degraded.</summary>
 public sealed class RaftHealthOptions
 {
     /// <summary>Maximum number of entries in the log that are not applied yet. By default 10,000.</summary>

@@ -64,8 +64,9 @@ public sealed class RaftOptions
     public RaftTransportOptions Transport { get; set; } = new();
 
     /// <summary>
-    /// Minimum time without a leader before an election. By default 1 s, which tolerates packet loss and busy computers. The next two
-    /// options follow it, so 150 ms here gives the fast timeouts of <see cref="ProtocolSettings.Default"/>.
+    /// Minimum time without a leader before an election. By default 1 s, which tolerates packet loss and busy computers. The defaults of
+    /// <see cref="MaxElectionTimeout"/> and <see cref="HeartbeatInterval"/> are derived from it, so 150 ms here gives the fast timeouts of
+    /// <see cref="ProtocolSettings.Default"/>.
     /// </summary>
     public TimeSpan MinElectionTimeout { get; set; } = DefaultMinElectionTimeout;
 

@@ -1,6 +1,6 @@
 namespace RxRaft;
 
-/// <summary>Says why a node does not complete requests, as far as its own state shows. For time-outs and health checks.</summary>
+/// <summary>Says why a node does not complete requests, as far as its own state shows. For timeouts and health checks.</summary>
 internal static class DelayCauses
 {
     /// <summary>Returns the most likely cause, followed by the node's alarms.</summary>

@@ -16,7 +16,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>After this time no attempt may start: the cluster may have forgotten the key of a request at another node.</summary>
     public MonotonicTime? RetryEnd { get; init; }
 
-    /// <remarks>Also deserializes the command, so that the caller gets the exception. In the log, it would stop every node.</remarks>
+    /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     public static PreparedCommand Create<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key)
     {

@@ -200,7 +200,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
             ? GetOrOpenSession(command.Deadline, cancellationToken)
             : RecheckLevel(command, cancellationToken);
 
-    /// <summary>This node may only be behind. After a read, it knows every level that was active before.</summary>
+    /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
     private async Task<RequestOutcome<ClientSession>> RecheckLevel(PreparedCommand command, CancellationToken cancellationToken)
     {
         var read = await runtime.SubmitRead(static (TState _) => true, command.Deadline, cancellationToken).ContinueInline();

@@ -10,7 +10,7 @@ public sealed class RaftRequestException : Exception
 
     /// <summary>
     /// The outcome. <see cref="RequestOutcome.Rejected"/>: nothing happened. <see cref="RequestOutcome.Unknown"/>: the request may have
-    /// been executed; after a time-out, <see cref="RequestOutcome.Unknown.TimeoutCause"/> says why there was no answer.
+    /// been executed; after a timeout, <see cref="RequestOutcome.Unknown.TimeoutCause"/> says why there was no answer.
     /// </summary>
     public RequestOutcome Outcome { get; }
 

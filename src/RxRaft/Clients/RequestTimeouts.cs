@@ -14,7 +14,7 @@ namespace RxRaft;
 /// <param name="describeCause">Says why requests do not complete at the moment.</param>
 internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests requests, Func<string> describeCause)
 {
-    /// <summary>The deadline of a request without a time-out.</summary>
+    /// <summary>The deadline of a request without a timeout.</summary>
     public const long Never = long.MaxValue;
 
     private const int MaxTicksPerTimeout = 50;

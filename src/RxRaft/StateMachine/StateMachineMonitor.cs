@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <summary>Measures the <see cref="StateMachineStatus"/> by sampling what the state machine is doing.</summary>
 /// <remarks>Durations are numbers of samples, so a pause of the whole process is not taken for a stall.</remarks>
 /// <param name="progress">Updated by the state machine's worker.</param>
-/// <param name="formatCommand">Returns a command as text. It may run the very code that hangs, so nothing waits for it.</param>
+/// <param name="formatCommand">Returns a command as text. It may run the same code that hangs, so nothing waits for it.</param>
 /// <param name="background">Runs <paramref name="formatCommand"/>.</param>
 internal sealed class StateMachineMonitor(
     StateMachineProgress progress, Func<ReadOnlyMemory<byte>, string> formatCommand, IScheduler background)
@@ -23,7 +23,7 @@ internal sealed class StateMachineMonitor(
     /// <summary>A load that only the leader has, such as reads, would otherwise move the leadership every few seconds.</summary>
     private const int SaturationMemorySamples = 60 * SamplesPerSecond;
 
-    /// <summary>No divisor of a usual heartbeat interval: followers get their work in that rhythm.</summary>
+    /// <summary>The time between samples. It divides no usual heartbeat interval, because followers get work with heartbeats.</summary>
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(61);
 
     private readonly long[] recentQueuedCounts = new long[SamplesPerSecond / 4];

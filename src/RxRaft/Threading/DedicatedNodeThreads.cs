@@ -17,8 +17,8 @@ namespace RxRaft;
 /// the node's own thread processes them after 5 ms.
 /// </description></item>
 /// <item><term>State machine</term><description>
-/// Its own thread. After it has proved to be fast, the thread of a connection or client that has just run a step. After 5 ms another thread
-/// reads the connection, and the remaining commands go to the state machine's own thread.
+/// Its own thread. After it has proved to be fast, the thread that has just run a step: of a connection or, without a request timeout, of a
+/// client. After 5 ms another thread reads the connection, and the remaining commands go to the state machine's own thread.
 /// </description></item>
 /// <item><term>Code of many clients after their <c>await</c></term><description>
 /// The continuation thread. After 5 ms the waiting clients continue on the thread pool.
@@ -27,8 +27,8 @@ namespace RxRaft;
 /// The thread of the connection that received the message which led to the answer. After 5 ms another thread reads the connection.
 /// </description></item>
 /// <item><term>Timers, snapshots, leader's work</term><description>
-/// A thread for the timers of leases and retries, a thread for snapshots, and the thread pool for the leader's work. None of them delays
-/// the others. <see cref="RaftNodeThreads"/> creates them.
+/// A thread for the timers of leases, retries and request timeouts, a thread for snapshots, and the thread pool for the leader's work. None
+/// of them delays the others. <see cref="RaftNodeThreads"/> creates them.
 /// </description></item>
 /// </list>
 /// </remarks>
@@ -97,7 +97,7 @@ internal sealed class DedicatedNodeThreads : IAsyncDisposable
     private bool HasSingleClient() => requests().Count <= 1;
 
     /// <summary>Runs the state machine on a thread that has just run steps, or leaves that to the state machine's own thread.</summary>
-    /// <remarks>A client without a time-out can wait for the state machine. The storage, the timer and messages must not.</remarks>
+    /// <remarks>A client without a timeout can wait for the state machine. The storage, the timer and messages must not.</remarks>
     private void OnDrainEnded(bool canRunStateMachine)
     {
         if (!StateMachine.HasUnclaimedWork) return;

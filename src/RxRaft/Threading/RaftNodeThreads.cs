@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <summary>The schedulers and threads that run the parts of a node.</summary>
 /// <param name="InputQueue">Runs the node's steps, one at a time.</param>
 /// <param name="Node">The node's clock, and the timer that wakes it at its next deadline.</param>
-/// <param name="Timers">Runs the timers for the end of the lease, request time-outs, and the pauses between attempts.</param>
+/// <param name="Timers">Runs the timers for the end of the lease, request timeouts, and the pauses between attempts.</param>
 /// <param name="StateMachine">Applies commands.</param>
 /// <param name="LeaderWork">Runs the leader's work, and other code of the application that may never return.</param>
 /// <param name="Snapshots">Writes and verifies snapshots, and computes state digests.</param>

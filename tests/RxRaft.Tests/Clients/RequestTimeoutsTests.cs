@@ -119,7 +119,7 @@ public sealed class RequestTimeoutsTests
         "RequestTimeout is 00:00:00: it must be above 0",
         Assert.Throws<ArgumentException>(() => new ThreeNodeCluster(requestTimeout: TimeSpan.Zero)).Message, StringComparison.Ordinal);
 
-    /// <summary>Such a leader never steps down, so nothing but the time-out ends its requests.</summary>
+    /// <summary>Such a leader never steps down, so nothing but the timeout ends its requests.</summary>
     private RaftNode<Arr<string>, string, int> MakeOnlyVoterWithHungStorage()
     {
         var leader = cluster.Leader;

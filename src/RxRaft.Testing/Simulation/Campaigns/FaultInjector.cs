@@ -101,7 +101,7 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
 
         cluster.FreezeStateMachine(node, random.NextBetween(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)));
 
-        // A stall is noticed after 2 s. The next faults then meet the transfer, instead of ending the leadership before it.
+        // A stall is noticed after 2 s. The next faults then occur during the transfer, instead of ending the leadership before it.
         if (cluster.Leader == node && random.NextBool(0.5)) cluster.RunFor(TimeSpan.FromSeconds(1.9));
     }
 

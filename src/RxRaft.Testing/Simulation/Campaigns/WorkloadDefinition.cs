@@ -21,7 +21,8 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
 
     /// <summary>
     /// Defines the correct results, as if all commands ran one after another. By default the state machine itself: then the
-    /// test finds defects of the cluster, but not of the state machine.
+    /// test finds defects of the cluster, but not of the state machine. That default passes zero as <see cref="ApplyContext.ElapsedTime"/>
+    /// and <see cref="ApplyContext.Index"/>, so it does not suit results that depend on them.
     /// </summary>
     /// <remarks>
     /// The check is much faster for a model with <see cref="ISequentialModel{TState, TCommand, TResult}.GetPartitionKey"/>.

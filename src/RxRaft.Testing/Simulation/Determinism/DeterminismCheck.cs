@@ -11,7 +11,7 @@ namespace RxRaft.Testing;
 internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, ClusterProperties properties)
 {
-    /// <summary>A check reads the whole state. For each time that it has this many values, the check skips one entry.</summary>
+    /// <summary>A check reads the whole state. So one entry is skipped per this number of values in the state.</summary>
     private const int ValuesPerEntry = 1_000;
 
     private const string ClockAdvice = "Take times from ApplyContext.ElapsedTime, and put random values and new ids into the command";

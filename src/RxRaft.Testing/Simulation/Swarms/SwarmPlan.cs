@@ -195,7 +195,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
         };
     }
 
-    /// <summary>Chooses whether leaders soon give up followers that are catching up. Uses its own random numbers.</summary>
+    /// <summary>Chooses whether leaders soon stop keeping entries for followers that catch up. Uses its own random numbers.</summary>
     private SwarmPlan ChooseCatchUpLimits(ulong seed)
     {
         var (random, policy) = (new SeededRandom(seed ^ 0xCA7C4), Options.Settings.Snapshots);

@@ -31,7 +31,7 @@ internal sealed class PeerConnector(
     private long handshakes;                                            // begun since the last connection
     private bool mustRetryNow;
 
-    // Known from the previous connection. Other peers close a connection as soon as the Hello of the next one arrives.
+    // Known from the previous connection. Peers without keep-alive close a connection when the Hello of the next one arrives.
     private bool canOverlapHandshakes;
 
     /// <summary>Ends the current delay between two attempts, because the peer is known to be running.</summary>
@@ -151,8 +151,8 @@ internal sealed class PeerConnector(
     /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
     private void OnFailure(Exception failure, bool hasReachedPeer)
     {
-        // The network may heal at any moment. A relay shows such a failure by closing the connection to a peer that worked before.
-        // Other failures last, and each attempt costs the peer a log message, or the name server a query.
+        // The network may recover at any moment. A relay shows such a failure by closing the connection to a peer that worked before.
+        // Other failures persist, and each attempt costs the peer a log message, or the name server a query.
         var isNetworkFailure = failure is OperationCanceledException
             or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
             || (failure is IOException && canOverlapHandshakes && !hasReachedPeer);

@@ -95,7 +95,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     public TimeSpan MinReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Maximum to which that delay grows. <see cref="MinReconnectDelay"/> to one hour; default: 1 s.
+    /// Maximum delay before the next attempt to connect. <see cref="MinReconnectDelay"/> to one hour; default: 1 s.
     /// </summary>
     public TimeSpan MaxReconnectDelay { get; init; } = TimeSpan.FromSeconds(1);
 
