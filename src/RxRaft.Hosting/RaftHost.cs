@@ -29,7 +29,7 @@ internal sealed class RaftHost(
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource shutdownTimeout = new();       // cancelled when the host no longer waits
     private readonly ConcurrentQueue<Func<CancellationToken, Task>> leaderServiceStops = new();
-    private Task? handover;
+    private Task? transferTask;
     private int stopping;
 
     /// <summary>The node with its resources, also after it has stopped; null before the start.</summary>
@@ -37,7 +37,8 @@ internal sealed class RaftHost(
 
     /// <summary>Whether the shutdown of the host or of the node has begun.</summary>
     public bool IsStopping =>
-        lifetime.ApplicationStopping.IsCancellationRequested || Volatile.Read(ref handover) is not null || Volatile.Read(ref stopping) == 1;
+        lifetime.ApplicationStopping.IsCancellationRequested || Volatile.Read(ref transferTask) is not null
+        || Volatile.Read(ref stopping) == 1;
 
     /// <summary>Completes when the node has stopped or halted. If it halted, the host has then been requested to stop.</summary>
     public Task Monitoring { get; private set; } = Task.CompletedTask;
@@ -85,8 +86,9 @@ internal sealed class RaftHost(
         if (Running is not { Node: var node }) return;
 
         // A host calls this twice if the application stops it while RunAsync waits.
-        lock (leaderServiceStops) handover ??= Task.Run(() => HandOverAsync(node, cancellationToken), CancellationToken.None);
-        await handover.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (leaderServiceStops)
+            transferTask ??= Task.Run(() => GiveUpLeadershipAsync(node, cancellationToken), CancellationToken.None);
+        await transferTask.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <param name="cancellationToken">Ends the wait, also that of a disposal that began before.</param>
@@ -120,7 +122,7 @@ internal sealed class RaftHost(
     }
 
     /// <exception cref="ObjectDisposedException">The node has already ended, so there is no leadership to transfer.</exception>
-    private async Task HandOverAsync(RaftNode node, CancellationToken cancellationToken)
+    private async Task GiveUpLeadershipAsync(RaftNode node, CancellationToken cancellationToken)
     {
         if (!options.Value.TransferLeadershipOnShutdown) return;
 

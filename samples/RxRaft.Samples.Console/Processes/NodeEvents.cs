@@ -28,7 +28,7 @@ internal static class NodeEvents
             TransportEvent.MessagesDropped e =>
                 CreateLine(Invariant($"Messages to {e.Peer} are being dropped: {e.Count} so far"), Severity.Warning),
             TransportEvent.DroppingEnded e => CreateLine(
-                Invariant($"Messages to {e.Peer} are sent again: {e.Count} were dropped in {e.Duration.TotalSeconds:0.0} s"),
+                Invariant($"Messages to {e.Peer} get through again: {e.Count} were dropped in {e.Duration.TotalSeconds:0.0} s"),
                 Severity.Information),
             TransportEvent.UnknownMessageSkipped e =>
                 CreateLine(Invariant($"Message from {e.Peer} skipped: unknown kind {e.MessageKind}"), Severity.Failure),

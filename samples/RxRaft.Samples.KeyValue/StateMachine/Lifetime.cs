@@ -16,6 +16,6 @@ internal abstract record Lifetime
     /// <param name="Time">In milliseconds since 1970.</param>
     public sealed record Until(long Time) : Lifetime
     {
-        public For From(long now) => new(Time > now ? Time - now : 0);
+        public For ToDuration(long now) => new(Time > now ? Time - now : 0);
     }
 }

@@ -62,8 +62,8 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     /// <summary>Converts a date to a duration, by the clock of the node that received it. A wrong clock affects only this key.</summary>
     private static Change WithDuration(Change change, long receivedAt) =>
-        change is Change.Set { Lifetime: Lifetime.Until end } set ? set with { Lifetime = end.From(receivedAt) }
-        : change is Change.SetLifetime { Lifetime: Lifetime.Until newEnd } update ? update with { Lifetime = newEnd.From(receivedAt) }
+        change is Change.Set { Lifetime: Lifetime.Until end } set ? set with { Lifetime = end.ToDuration(receivedAt) }
+        : change is Change.SetLifetime { Lifetime: Lifetime.Until newEnd } update ? update with { Lifetime = newEnd.ToDuration(receivedAt) }
         : change;
 
     private static (Store, ChangeResult) Apply(Store store, Change change) => change switch

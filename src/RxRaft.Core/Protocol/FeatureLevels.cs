@@ -29,9 +29,9 @@ internal static class FeatureLevels
             return WithCheck(new(state.Round, check?.Index ?? state.CommitIndex, state.Now + 2 * state.Settings.MaxElectionTimeout))
                 .ToTransition();
 
-        var allWork = HasApplied(StateMachineStalls.CreateReport(state), check) && leader.Followers.Values.ForAll(follower =>
+        var areAllReady = HasApplied(StateMachineStalls.CreateReport(state), check) && leader.Followers.Values.ForAll(follower =>
             follower.LastAnsweredRound >= check.Round && HasApplied(follower.Applied, check));
-        return !allWork ? state.ToTransition()
+        return !areAllReady ? state.ToTransition()
             : Membership.AppendConfiguration(WithCheck(null), state.Configuration, raised).WithReason(
                 raised.LibraryLevel > state.Configuration.Metadata.LibraryLevel
                     ? new Reason.LibraryLevelRaised(raised.LibraryLevel, raised.Identity)

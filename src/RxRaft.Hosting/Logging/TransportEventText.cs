@@ -14,7 +14,7 @@ internal readonly record struct TransportEventText(TransportEvent Event)
             $"Connection to {e.Peer} at {e.RemoteEndPoint} failed{FormatReason(e.Reason)}: {e.Detail}",
         TransportEvent.MessagesDropped e => TextFormat.Invariant($"Messages to {e.Peer} are being dropped: {e.Count} so far"),
         TransportEvent.DroppingEnded e => TextFormat.Invariant(
-            $"Messages to {e.Peer} are sent again: {e.Count} were dropped in {e.Duration.TotalSeconds:0.0} s"),
+            $"Messages to {e.Peer} get through again: {e.Count} were dropped in {e.Duration.TotalSeconds:0.0} s"),
         TransportEvent.UnknownMessageSkipped e => TextFormat.Invariant(
             $"Message from {e.Peer} skipped: this version does not support kind {e.MessageKind}"),
         TransportEvent.OperationFailed e => $"Failed to {e.Operation}: {e.Detail}",

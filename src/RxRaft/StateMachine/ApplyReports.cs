@@ -14,7 +14,7 @@ internal static class ApplyReports
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
 
     private static string GetAdvice(Exception failure) =>
-        LocalFailures.IsLocal(failure) ? "Remove the cause and restart it" : "Start a version that can";
+        LocalFailures.IsLocal(failure) ? "Remove the cause and restart it" : "Restart it with a matching version of the program";
 
     private static string Describe(Exception failure) => $"{failure.GetType().Name}: {CommandText.ToOneLine(failure.Message)}";
 

@@ -23,6 +23,16 @@ public class FollowerReplicationOverloadTests
     }
 
     [Fact]
+    public void Follower_that_has_stopped_applying_accepts_entries_beyond_its_backlog()
+    {
+        var follower = CreateOverloadedFollower(commit: 3).Process(new Input.ApplyStopped(LogIndex.Zero, "too old")).State;
+
+        var append = follower.Receive(S2, Messages.Append(4, At(4, 4), [4], commit: 5, round: 3));
+
+        Assert.Equal(new AppendResult.Success(Index(5)), append.Reply<AppendEntriesReply>().Result);
+    }
+
+    [Fact]
     public void Overloaded_follower_commits_nothing_after_the_previous_entry()
     {
         var follower = Given.Follower(term: 4, log: Logs.Of(3, 3, 3, 3), settings: SmallBacklog)

@@ -63,6 +63,26 @@ public class IdentityTests
     }
 
     [Fact]
+    public void Follower_counts_time_from_the_arrival_of_its_last_command()
+    {
+        var entry = new LogEntry(At(1, 1), TextStateMachine.CreateCommand(SessionId.None, 1, "a"));
+
+        var follower = Member().Receive(S2, Messages.Heartbeat(1) with { Entries = Seq1(entry), Sender = InfoOf(S2) }, 50).State;
+
+        Assert.Equal(follower.Now, follower.LastCommandTime);
+    }
+
+    [Fact]
+    public void Follower_counts_time_from_the_arrival_of_a_snapshot()
+    {
+        var snapshot = new InstallSnapshot(T(1), R(1), new(At(1, 7), Member().Configuration, Size: 1), 0, new byte[1]);
+
+        var follower = Member().Receive(S2, snapshot with { Sender = InfoOf(S2) }, 50).State;
+
+        Assert.Equal(follower.Now, follower.LastCommandTime);
+    }
+
+    [Fact]
     public void Leader_adds_the_time_since_its_previous_command()
     {
         var first = Leader().Propose(1).State;
