@@ -57,7 +57,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     /// <summary>Finds the reason why a ready node is degraded; none if it is healthy.</summary>
     internal static Option<string> FindProblem(NodeState state, TimeSpan currentWrite, RaftHealthOptions options)
     {
-        if (!state.Alarms.IsEmpty) return string.Join("; ", state.Alarms.Map(alarm => $"Alarm {alarm.Kind}: {alarm.Message}"));
+        if (!state.Alarms.IsEmpty) return string.Join("; ", state.Alarms.Map(alarm => alarm.DescribeForClients()));
 
         var unappliedEntries = NodeGauges.CountUnappliedEntries(state);
         var joinProblem = state.Identity?.Discovery.Problem is { Length: > 0 } problem ? $": {problem}" : "";

@@ -21,7 +21,7 @@ internal sealed class RaftHost(
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
 
-    /// <summary>The time for a graceful stop of the node, if other services have used up the shutdown timeout of the host.</summary>
+    /// <summary>The time for the node to stop if its state machine hangs, or other services have used up the shutdown timeout.</summary>
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
 
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
@@ -96,8 +96,9 @@ internal sealed class RaftHost(
     {
         await StopOnceAsync(async running =>
         {
-            using var extraTime = cancellationToken.IsCancellationRequested ? new CancellationTokenSource(MinStopTime) : null;
-            if (await running.StopAsync(extraTime?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
+            var isShortWait = cancellationToken.IsCancellationRequested || running.Node.State.HasAlarm(AlarmKind.StateMachineStalled);
+            using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime) : null;
+            if (await running.StopAsync(shortWait?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
             else logger.NodeStopTimedOut(running.Node.Id);
         }, cancellationToken).ConfigureAwait(false);
         if (cancellationToken.IsCancellationRequested) await shutdownTimeout.CancelAsync().ConfigureAwait(false);

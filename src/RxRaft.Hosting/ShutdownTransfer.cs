@@ -43,7 +43,7 @@ internal sealed class ShutdownTransfer(
 
     /// <summary>
     /// Selects the voter whose log matches the leader's furthest; of equal ones, the voter that answered most recently.
-    /// Voters with a blocked state machine come last.
+    /// Voters that are shutting down too, or have a blocked state machine, come last.
     /// </summary>
     /// <returns>
     /// None if this node is not the leader, if all voters were tried, or if the leader has no contact to a quorum, which could
@@ -68,7 +68,7 @@ internal sealed class ShutdownTransfer(
         {
             var outcome = await transferLeadership(target, cancellationToken).ConfigureAwait(false);
             if (outcome is RequestOutcome.Done) logger.LeadershipTransferCompleted(self, target);
-            else logger.LeadershipTransferFailed(self, target, outcome.ToString());
+            else logger.LeadershipTransferFailed(self, target, outcome is RequestOutcome.Unknown ? "not elected in time" : $"{outcome}");
             return outcome is RequestOutcome.Done;
         }
         catch (OperationCanceledException)

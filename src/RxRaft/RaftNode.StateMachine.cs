@@ -83,6 +83,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>
+    /// <exception cref="ArgumentException">The key is null or empty.</exception>
     /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
@@ -131,15 +132,18 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
     /// <returns>The state, and the index of the entry applied last. Of two states from any nodes, the higher index is the newer.</returns>
+    /// <exception cref="RaftRequestException">The node has applied nothing yet. Its initial state would look like lost data.</exception>
     /// <exception cref="ObjectDisposedException">The node has stopped.</exception>
     /// <remarks>
     /// The state contains only committed commands, and all that have completed at this node since its start. After a restart, it is the
-    /// initial state and then the last snapshot, until a leader confirms the later entries. Can be called from any thread.
+    /// last snapshot, until a leader confirms the later entries. Can be called from any thread.
     /// </remarks>
     public (LogIndex Index, TState State) ReadStale()
     {
         Runtime.ThrowIfStopped(CancellationToken.None);
-        return states.Latest;
+        return states.Latest is { Index.Value: > 0 } latest
+            ? latest
+            : throw new RaftRequestException(new RequestOutcome.Rejected($"{Id} has applied nothing since its start; use another node"));
     }
 
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -37,6 +38,16 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
 
         stateMachine.Operation.Release();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => proposal.WaitAsync(TestHosts.MaxWait));
+    }
+
+    [Fact]
+    public async Task Host_does_not_use_its_whole_timeout_for_a_known_stall()
+    {
+        await using var hosts = await StartHost();
+        _ = hosts.GetNode().ProposeAsync(HangingStateMachine.HangingCommand);
+        await hosts.GetNode().Alarms.FirstAsync(alarms => !alarms.IsEmpty).Timeout(TestHosts.MaxWait);
+
+        await Task.Run(() => hosts.First.StopAsync()).WaitAsync(TimeSpan.FromSeconds(15));      // the host would wait for 30 s
     }
 
     [Fact]

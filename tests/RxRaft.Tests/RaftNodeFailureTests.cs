@@ -112,6 +112,28 @@ public sealed class RaftNodeFailureTests
     }
 
     [Fact]
+    public void Cause_of_a_delay_does_not_quote_the_command_of_another_client()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        _ = cluster.Leader.ProposeAsync(ListStateMachine.InapplicableCommand);
+
+        Assert.Matches(ListStateMachine.InapplicableCommand, WaitForAlarm(cluster, cluster[1]));
+        Assert.DoesNotMatch(ListStateMachine.InapplicableCommand, cluster[1].DescribeDelay());
+    }
+
+    [Fact]
+    public void Stale_read_does_not_return_the_initial_state_after_a_restart()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        cluster.GetResult(cluster[1].ProposeAsync("a"));
+        cluster[1].StopImmediately();
+
+        var restarted = cluster.Start(new(1), ListStateMachine.Instance);
+
+        Assert.Throws<RaftRequestException>(() => restarted.ReadStale());
+    }
+
+    [Fact]
     public void Exception_in_a_read_function_fails_only_that_read()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();

@@ -3,7 +3,12 @@ namespace RxRaft.Protocol;
 /// <summary>A problem that does not halt the node, but needs an operator. A node has at most one alarm of each kind.</summary>
 /// <param name="Kind">The kind of the problem.</param>
 /// <param name="Message">What is wrong and what to do, in English.</param>
-public sealed record Alarm(AlarmKind Kind, string Message);
+public sealed record Alarm(AlarmKind Kind, string Message)
+{
+    /// <summary>Returns a text for clients and health checks. It leaves out messages that may quote the data of other clients.</summary>
+    internal string DescribeForClients() => $"Alarm {Kind}: "
+        + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled ? "the node's log names the cause" : Message);
+}
 
 /// <summary>The kinds of <see cref="Alarm"/>.</summary>
 /// <remarks>The numbers are part of the journal format and must not change.</remarks>

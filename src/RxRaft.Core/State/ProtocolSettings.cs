@@ -140,7 +140,11 @@ public sealed record ProtocolSettings(
             .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>
-    public Seq<string> Warnings =>
+    public Seq<string> Warnings => FeatureLevelLimit is { } limit
+        ? HeartbeatWarnings.Add(TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {limit}: remove it when no rollback is needed"))
+        : HeartbeatWarnings;
+
+    private Seq<string> HeartbeatWarnings =>
         HeartbeatInterval > MinElectionTimeout / 2
             ? Seq1(
                 $"{Describe(nameof(HeartbeatInterval), HeartbeatInterval)}, more than half of "

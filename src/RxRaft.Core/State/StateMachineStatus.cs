@@ -32,6 +32,9 @@ public enum StateMachineLoad
     /// <summary>It had more work than that, or was saturated within the last minute.</summary>
     Busy = 1,
 
-    /// <summary>It has stopped, or has made no progress for 1 s. Stays set after a pause for the same time, at most 10 s.</summary>
+    /// <summary>
+    /// The node should not become leader: it is shutting down, or its state machine has stopped or has made no progress for 1 s. After
+    /// such a pause, this value stays for as long as the pause took, at most 10 s.
+    /// </summary>
     Blocked = 2,
 }

@@ -8,7 +8,7 @@ internal static class DelayCauses
     /// <param name="timeWithoutLeader">The time since the node last was the leader, or received a message from one.</param>
     public static string Describe(NodeState state, TimeSpan timeWithoutLeader) => string.Join("; ",
         (state.LeaderId.Case is NodeId leader ? DescribeWithLeader(state, leader) : DescribeWithoutLeader(state, timeWithoutLeader))
-            .Cons(state.Alarms.Map(alarm => $"Alarm {alarm.Kind}: {alarm.Message}")));
+            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients())));
 
     /// <summary>Whether the configuration contains the node, and, if it is a voter there, the disk that it has now.</summary>
     public static bool IsAcceptedMember(NodeState state) =>

@@ -3,8 +3,12 @@ namespace RxRaft;
 /// <summary>Creates the inputs that tell a node about failures of its state machine.</summary>
 internal static class ApplyReports
 {
-    public static Input.CommandFailed ForFailedCommand<TCommand>(ISerializer<TCommand> serializer, LogEntry entry, Exception failure) =>
-        new(entry.Index, Describe(failure) + DescribeCommand(serializer, entry));
+    /// <param name="omittedCount">The number of failed commands since the last report.</param>
+    public static Input.CommandFailed ForFailedCommand<TCommand>(
+        ISerializer<TCommand> serializer, LogEntry entry, Exception failure, long omittedCount) => new(
+        entry.Index,
+        Describe(failure) + DescribeCommand(serializer, entry)
+            + (omittedCount > 0 ? TextFormat.Invariant($"; {omittedCount} earlier failures were not logged") : ""));
 
     public static Input.ApplyStopped ForEntry<TCommand>(ISerializer<TCommand> serializer, LogEntry entry, Exception failure) => new(
         entry.Index.Previous,

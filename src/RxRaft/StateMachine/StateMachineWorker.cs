@@ -28,6 +28,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
     private readonly List<(LogIndex Index, TState State)> appliedStates = new(MaxBatchSize);
     private readonly List<Option<RequestOutcome<TResult>>> outcomes = new(MaxBatchSize);
+    private readonly ReportLimit failureLimit = new();
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
     /// <summary>The state at the last <see cref="Payload.CheckState"/> entry of the current work item.</summary>
@@ -139,8 +140,10 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         try
         {
             var outcome = stateMachine.Apply(replicatedState, entry);
-            if (outcome.Case is RequestOutcome<TResult>.Failed { Exception: { } exception })
-                failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception));
+            if (outcome.Case is RequestOutcome<TResult>.Failed { Exception: { } exception }
+                && failureLimit.Count(scheduler.Now) is { } omittedCount)
+                failedCommands = failedCommands.Add(
+                    ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)

@@ -83,6 +83,14 @@ public class IdentityTests
     }
 
     [Fact]
+    public void Follower_that_shuts_down_tells_the_leader_not_to_choose_it()
+    {
+        var step = (Member() with { IsShuttingDown = true }).Receive(S2, Messages.Heartbeat(1) with { Sender = InfoOf(S2) });
+
+        Assert.Equal(StateMachineLoad.Blocked, step.Reply<AppendEntriesReply>().Applied.Load);
+    }
+
+    [Fact]
     public void Leader_adds_the_time_since_its_previous_command()
     {
         var first = Leader().Propose(1).State;

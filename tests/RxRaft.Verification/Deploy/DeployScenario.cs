@@ -98,7 +98,7 @@ internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerCli
         Expect(await frozen.SendAsync("/live"), 200, "Healthy", "liveness");
         Expect(await frozen.SendAsync("/ready"), 503, "Unhealthy", "readiness");
         Expect(await frozen.SendAsync("/stale-count"), 200, @"^\d+$", "stale read");
-        Expect(await frozen.SendAsync("/count"), 503, "timed out.*state machine is stalled", "read");
+        Expect(await frozen.SendAsync("/count"), 503, "timed out.*StateMachineStalled", "read");
         await WaitForBookingsAsync();
 
         await frozen.SendAsync("/thaw", body: "");

@@ -49,8 +49,8 @@ internal static class UnknownMembers
         private void RequireNull(string key, JsonElement value)
         {
             if (value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined))
-                throw new JsonException($"{owner.Name} has no member {key}. If another version has written it and its value "
-                    + "may be dropped, declare the member with [JsonIgnore]");
+                throw new JsonException($"{owner.Name} has no member {key}. A new member needs a new feature level, see "
+                    + "GetFeatureLevel; a removed one must stay declared, with [JsonIgnore]");
         }
     }
 }

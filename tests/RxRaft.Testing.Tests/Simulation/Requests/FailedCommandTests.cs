@@ -34,4 +34,21 @@ public sealed class FailedCommandTests
         const string expected = """ArgumentException: nothing to deposit (command: {"$type":"deposit","Amount":0})""";
         Assert.Equal([expected, expected, expected], problems.ToArray());
     }
+
+    [Fact]
+    public void Flood_of_failed_commands_is_counted_instead_of_logged()
+    {
+        using var cluster = Accounts.Start(new OldAccount());
+        var problems = Seq<string>();
+        cluster[S1].Transitions.SelectMany(step => step.Reasons).OfType<Reason.CommandFailed>()
+            .Subscribe(reason => problems = problems.Add(reason.Problem));
+
+        for (var i = 0; i < 50; i++) _ = cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(0));
+        cluster.RunFor(TimeSpan.FromSeconds(12));
+        _ = cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(0));
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(11, problems.Count);
+        Assert.Matches("40 earlier failures were not logged", problems.Last);
+    }
 }

@@ -113,10 +113,10 @@ public sealed class FeatureLevelTests
 
         cluster.Deploy(new OldAccount(), S2);
 
-        var alarm = cluster.AwaitAlarm(S2);
-        Assert.Matches($"the {place} at .* supports feature level 2; this one supports 1 to 1", alarm);
-        Assert.Equal(alarm, cluster.AwaitRejection(cluster.Old(S2).ProposeAsync(new OldAccount.Deposit(1))));
-        Assert.Equal(alarm, cluster.AwaitRejection(cluster.Old(S2).ReadAsync(state => state.Balance)));
+        const string reason = "S2 has stopped applying, and its log says why; use another node";
+        Assert.Matches($"the {place} at .* supports feature level 2; this one supports 1 to 1", cluster.AwaitAlarm(S2));
+        Assert.Equal(reason, cluster.AwaitRejection(cluster.Old(S2).ProposeAsync(new OldAccount.Deposit(1))));
+        Assert.Equal(reason, cluster.AwaitRejection(cluster.Old(S2).ReadAsync(state => state.Balance)));
     }
 
     [Fact]
