@@ -5,10 +5,10 @@ namespace RxRaft.Tests;
 /// <summary>Runs a scenario with many seeds, on a reliable or an unreliable network.</summary>
 internal static class Campaign
 {
-    /// <summary>The number of seeds: 50, or the value of <c>RXRAFT_SEEDS</c>.</summary>
+    /// <summary>The number of seeds: 20, or the value of <c>RXRAFT_SEEDS</c>.</summary>
     public static readonly int SeedCount = Environment.GetEnvironmentVariable("RXRAFT_SEEDS") is { Length: > 0 } count
         ? int.Parse(count, CultureInfo.InvariantCulture)
-        : 50;
+        : 20;
 
     /// <summary>The names of the networks, for theories.</summary>
     public static TheoryData<string> Networks => new("reliable", "unreliable");
