@@ -41,7 +41,7 @@ public abstract record Effect
     /// <remarks>§3.8. <see cref="Raft.Step"/> derives this effect from the change of state.</remarks>
     public sealed record Persist(
         Term CurrentTerm, Option<NodeId> VotedFor, Option<Snapshot> Snapshot, LogPosition Base, LogIndex LastKeptIndex,
-        Seq<LogEntry> Entries, LogPosition LastLog) : Effect
+        LogEntries Entries, LogPosition LastLog) : Effect
     {
         /// <summary>Replaces the stored <see cref="PersistentState.Metadata"/>; null if that stays as it is.</summary>
         public NodeMetadata? Metadata { get; init; }
@@ -65,7 +65,7 @@ public abstract record Effect
                 LastKeptIndex = LogIndex.Min(LastKeptIndex, next.LastKeptIndex),
                 Entries = keptCount <= 0
                     ? next.Entries
-                    : Entries.CopyFirst((int)keptCount).ConcatStrict(next.Entries),
+                    : Entries.Slice(0, (int)keptCount).Concat(next.Entries),
             };
         }
     }
@@ -114,7 +114,7 @@ public abstract record Effect
     /// </summary>
     /// <param name="Entries">Consecutive entries, directly after those applied or restored before.</param>
     /// <remarks>§3.5. <see cref="Raft.Step"/> derives this effect from the commit index.</remarks>
-    public sealed record Apply(Seq<LogEntry> Entries) : Effect;
+    public sealed record Apply(LogEntries Entries) : Effect;
 
     /// <summary>
     /// Serves linearizable reads from the state machine. By then it has applied everything that was committed when the

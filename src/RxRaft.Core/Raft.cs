@@ -87,7 +87,7 @@ public static class Raft
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
         Input.Propose(var proposals) when state.HasAlarm(AlarmKind.ApplyStopped) =>
-            ApplyFailures.Reject(state, proposals.Map(proposal => proposal.Request)),
+            ApplyFailures.Reject(state, Proposal.Unpack(proposals).Map(proposal => proposal.Request)),
         Input.Read(var requests) when state.HasAlarm(AlarmKind.ApplyStopped) => ApplyFailures.Reject(state, requests),
         Input.Propose(var proposals) => Proposals.OnPropose(state, proposals),
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),

@@ -108,7 +108,7 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     /// <summary>
     /// Passes newly committed entries to the state machine, after a snapshot if that replaces entries not yet committed.
     /// </summary>
-    private Seq<Effect> CreateApplyEffects(NodeState before, Seq<LogEntry> committed)
+    private Seq<Effect> CreateApplyEffects(NodeState before, LogEntries committed)
     {
         var restore = State.Snapshot.LastIncluded.Index > before.CommitIndex
             ? Seq1<Effect>(new Effect.RestoreSnapshot(State.Snapshot))
@@ -116,7 +116,7 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         return committed.IsEmpty ? restore : restore.AddCompact(new Effect.Apply(committed));
     }
 
-    private Seq<LogEntry> GetCommittedEntries(NodeState before) => State.Log.EntriesBetween(
+    private LogEntries GetCommittedEntries(NodeState before) => State.Log.EntriesBetween(
         LogIndex.Max(before.CommitIndex, State.Snapshot.LastIncluded.Index), State.CommitIndex);
 
     private enum EffectStage { BeforePersist, AfterPersist, AfterApply }

@@ -87,7 +87,7 @@ public abstract record RaftMessage
     /// </param>
     /// <remarks>§3.5.</remarks>
     public sealed record AppendEntries(
-        Term Term, Round Round, LogPosition PrevLog, Seq<LogEntry> Entries, LogIndex LeaderCommit) : RaftMessage(Term)
+        Term Term, Round Round, LogPosition PrevLog, LogEntries Entries, LogIndex LeaderCommit) : RaftMessage(Term)
     {
         /// <summary>Whether the leader rejects commands for lack of disk space. Followers then do not forward them.</summary>
         public bool RejectsCommands { get; init; }

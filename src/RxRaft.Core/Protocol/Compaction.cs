@@ -119,8 +119,6 @@ internal static class Compaction
         if (state.LastApplied < state.Log.Base.Index)
             return state.Log.GetSizeUpTo(LogIndex.Max(index, state.Log.Base.Index));
 
-        var size = state.AppliedSize;
-        for (var i = state.LastApplied.Next; i <= index; i = i.Next) size += state.Log[i].Size;
-        return size;
+        return state.AppliedSize + state.Log.EntriesBetween(state.LastApplied, index).Size;
     }
 }

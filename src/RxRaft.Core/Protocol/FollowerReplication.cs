@@ -96,13 +96,13 @@ internal static class FollowerReplication
     /// Appends the entries that the log does not contain yet. Deletes existing entries only if they conflict, because
     /// requests may be duplicated or reordered.
     /// </summary>
-    private static Transition AppendNewEntries(NodeState state, NodeId leader, Seq<LogEntry> entries)
+    private static Transition AppendNewEntries(NodeState state, NodeId leader, LogEntries entries)
     {
         var knownCount = 0;
         while (knownCount < entries.Count && state.Log.Contains(entries[knownCount].Position)) knownCount++;
         if (knownCount == entries.Count) return state.ToTransition();
 
-        var newEntries = entries.CopyLast(entries.Count - knownCount);
+        var newEntries = entries.Slice(knownCount, entries.Count - knownCount);
         var lastKeptIndex = newEntries[0].Index.Previous;                   // all later entries conflict with the leader's
         var log = state.Log.TruncateAfter(lastKeptIndex).Append(newEntries);
         var deletedCount = state.Log.LastIndex.Value - lastKeptIndex.Value;

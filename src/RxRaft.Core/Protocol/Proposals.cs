@@ -21,7 +21,7 @@ internal static class Proposals
         Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderRejectsCommands =>
             AnswerAll(state, None, proposals, SpaceShortage.CreateRejection($"the leader {leader} or its quorum")),
         Follower { LeaderId.Case: NodeId leader } when state.Settings.ForwardProposals =>
-            ForwardOrAnswerNotLeader(state, leader, proposals),
+            ForwardOrAnswerNotLeader(state, leader, Proposal.Unpack(proposals)),
         Follower or PreCandidate or Candidate =>
             AnswerAll(state, None, proposals, new RequestOutcome.NotLeader(state.LeaderId)),
         _ => throw Unreachable.Case(state.Role),
@@ -56,13 +56,10 @@ internal static class Proposals
     /// <inheritdoc cref="AppendAndReplicate"/>
     public static Transition AppendToLog(NodeState state, Option<NodeId> from, Seq<Proposal> proposals)
     {
-        var (accepted, rejected) = SplitByLimits(state, from, proposals, heldCount: 0, heldSize: 0);
-        var entries = new LogEntry[accepted.Count];
-        for (var i = 0; i < entries.Length; i++)
-            entries[i] = new LogEntry(new(state.CurrentTerm, state.Log.LastIndex + (i + 1)), accepted[i].Payload);
-
-        ReplicatedClock.AddTime(state, entries);
-        var appended = entries.AsSeq();
+        var (accepted, rejected) = AreWithinLimits(state, proposals)
+            ? (proposals, [])
+            : SplitByLimits(state, from, Proposal.Unpack(proposals), heldCount: 0, heldSize: 0);
+        var appended = CreateEntries(state, accepted);
         var updated = state with { Log = state.Log.Append(appended), LastCommandTime = ReplicatedClock.GetTimeAfter(state, appended) };
         return ReportRejected(
             from.Case is NodeId follower
@@ -103,11 +100,38 @@ internal static class Proposals
     /// <summary>Removes forwarded proposals that are now committed, because the state machine completes them.</summary>
     /// <param name="forwarded">The forwarded requests of a follower.</param>
     /// <param name="entries">The newly committed entries.</param>
-    public static ForwardedRequests RemoveApplied(ForwardedRequests forwarded, Seq<LogEntry> entries) =>
+    public static ForwardedRequests RemoveApplied(ForwardedRequests forwarded, LogEntries entries) =>
         forwarded.Proposals.IsEmpty
             ? forwarded
             : entries.Fold(forwarded, (remaining, entry) =>
                 entry.Payload.RequestId.Match(request => RemoveProposal(remaining, request), remaining));
+
+    private static LogEntries CreateEntries(NodeState state, Seq<Proposal> proposals)
+    {
+        var (runs, count, hasTime) = (new EntryRun[proposals.Count], 0, false);
+        for (var i = 0; i < runs.Length; i++)
+        {
+            var payload = proposals[i].Payload;
+            if (!hasTime && payload is Payload.Command command) (payload, hasTime) = (ReplicatedClock.AddTime(state, command), true);
+            runs[i] = new(new(new(state.CurrentTerm, state.Log.LastIndex + (count + 1)), payload), proposals[i].Packed);
+            count += runs[i].Count;
+        }
+        return new(runs.AsSeq(), count);
+    }
+
+    /// <summary>Whether all proposals certainly fit, so that packed commands need not be checked one by one.</summary>
+    private static bool AreWithinLimits(NodeState state, Seq<Proposal> proposals)
+    {
+        var limits = state.Settings.Limits;
+        var (size, count) = (state.Backlog, (long)(state.Log.LastIndex.Value - state.LastApplied.Value));
+        for (var i = 0; i < proposals.Count; i++)
+        {
+            var (payload, packed) = (proposals[i].Payload, proposals[i].Packed);
+            if (payload.Size > limits.MaxCommandBytes || packed?.Bytes.Length > limits.MaxCommandBytes) return false;
+            (size, count) = (size + LogEntry.SizeOf(payload) + (packed?.EntrySize ?? 0), count + proposals[i].Count);
+        }
+        return size <= limits.MaxBacklogBytes && count <= limits.MaxPendingProposals;
+    }
 
     /// <summary>Creates the answer to a local client, or to the follower that forwarded the proposal.</summary>
     private static Effect CreateAnswer(NodeState state, Option<NodeId> from, Proposal proposal, RequestOutcome outcome) =>
@@ -117,14 +141,14 @@ internal static class Proposals
 
     private static Transition AnswerAll(
         NodeState state, Option<NodeId> from, Seq<Proposal> proposals, RequestOutcome outcome) =>
-        new(state, proposals.Map(proposal => CreateAnswer(state, from, proposal, outcome)).Strict(), []);
+        new(state, Proposal.Unpack(proposals).Map(proposal => CreateAnswer(state, from, proposal, outcome)).Strict(), []);
 
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
         SpaceShortage.RejectsCommands(state, leader)
             ? AnswerAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
-                .WithReason(new Reason.ProposalsRejected(proposals.Count))
+                .WithReason(new Reason.ProposalsRejected(proposals.Sum(proposal => proposal.Count)))
         : leader.Requests.Transfer.Case is PendingTransfer transfer
-            ? HoldProposals(state, leader, transfer, from, proposals)
+            ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))
             : AppendAndReplicate(state, from, proposals);
 
     /// <summary>Holds proposals until a leadership transfer ends. The same limits apply as for the log.</summary>

@@ -8,25 +8,17 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class ReplicatedClock
 {
-    /// <summary>Adds the time to the first command among a leader's new entries, in place.</summary>
-    public static void AddTime(NodeState state, LogEntry[] entries)
-    {
-        if (state.Configuration.Metadata.LibraryLevel < ClusterMetadata.ApplyContextLevel) return;
-
-        for (var i = 0; i < entries.Length; i++)
-        {
-            if (entries[i].Payload is not Payload.Command command) continue;
-
-            entries[i] = entries[i] with { Payload = command with { TimeSincePrevious = state.Now - state.LastCommandTime } };
-            return;
-        }
-    }
+    /// <summary>Adds the time to the first command among a leader's new entries.</summary>
+    public static Payload.Command AddTime(NodeState state, Payload.Command command) =>
+        state.Configuration.Metadata.LibraryLevel < ClusterMetadata.ApplyContextLevel
+            ? command
+            : command with { TimeSincePrevious = state.Now - state.LastCommandTime };
 
     /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>
-    public static MonotonicTime GetTimeAfter(NodeState state, Seq<LogEntry> entries)
+    public static MonotonicTime GetTimeAfter(NodeState state, LogEntries entries)
     {
-        for (var i = 0; i < entries.Count; i++)
-            if (entries[i].Payload is Payload.Command) return GetCurrentTime(state);
+        for (var i = 0; i < entries.RunCount; i++)
+            if (entries.GetRun(i).First.Payload is Payload.Command) return GetCurrentTime(state);
         return state.LastCommandTime;
     }
 

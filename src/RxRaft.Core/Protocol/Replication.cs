@@ -236,7 +236,7 @@ internal static class Replication
     private static AppendEntries CreateAppend(NodeState state, Round round, LogIndex previous, LogIndex last) =>
         CreateAppend(state, round, state.Log.PositionAt(previous), state.Log.EntriesBetween(previous, last));
 
-    private static AppendEntries CreateAppend(NodeState state, Round round, LogPosition prevLog, Seq<LogEntry> entries) =>
+    private static AppendEntries CreateAppend(NodeState state, Round round, LogPosition prevLog, LogEntries entries) =>
         new(state.CurrentTerm, round, prevLog, entries,
             LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count))
         {

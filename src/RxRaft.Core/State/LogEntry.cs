@@ -6,7 +6,7 @@ namespace RxRaft.Protocol;
 /// <remarks>§3.5.</remarks>
 public sealed record LogEntry(LogPosition Position, Payload Payload)
 {
-    private const int Overhead = 32;
+    internal const int Overhead = 32;
 
     /// <summary>The index of the entry in the log.</summary>
     public LogIndex Index => Position.Index;
@@ -21,7 +21,7 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
 
     /// <summary>Returns the <see cref="Size"/> of an entry with this payload.</summary>
     internal static int SizeOf(Payload payload) =>
-        Overhead + (payload is Payload.Command command ? SizeOfCommand(command) : payload.Size);      // no call for the usual case
+        Overhead + (payload is Payload.Command command ? SizeOfCommand(command) : payload.Size);
 
     private static int SizeOfCommand(Payload.Command command) =>
         command.Bytes.Length + (command.Key is not null ? 32 : command.TimeSincePrevious != TimeSpan.Zero ? 4 : 0);

@@ -73,8 +73,8 @@ public sealed class RaftLog : IEquatable<RaftLog>
     {
         get
         {
-            Require(index > Base.Index && index <= LastIndex);
-            return (index > tail.PreviousIndex ? tail : chunks[GetChunkNumber(index)])[index];
+            var run = FindChunk(index).FindRun(index);
+            return run[(int)(index.Value - run.First.Index.Value)];
         }
     }
 
@@ -104,25 +104,29 @@ public sealed class RaftLog : IEquatable<RaftLog>
 
     /// <summary>Returns a log with these entries after the last one.</summary>
     /// <exception cref="InvariantViolationException">The indexes are not consecutive, or a term decreases.</exception>
-    public RaftLog Append(Seq<LogEntry> entries)
+    public RaftLog Append(LogEntries entries)
     {
         if (entries.IsEmpty) return this;
 
-        var (newChunks, newTail, last, size, newConfigurations, copied) = (chunks, tail, Last, Size, configurations, 0);
-        for (var i = 0; i < entries.Count; i++)
+        var (last, size, newConfigurations) = (Last, Size, configurations);
+        for (var i = 0; i < entries.RunCount; i++)
         {
-            var entry = entries[i];
-            Require(entry.Index == last.Index.Next && entry.Term >= last.Term);
-            (last, size) = (entry.Position, size + entry.Size);
-            if (entry.Payload is Payload.Configure(var configuration))
-                newConfigurations = newConfigurations.Add((entry.Index, configuration));
-            if (!LogChunk.IsLastInChunk(last.Index)) continue;
-
-            newChunks = newChunks.Add(newTail.Append(entries.CopyRange(copied, i + 1 - copied)));
-            (newTail, copied) = (LogChunk.CreateEmpty(last.Index, size), i + 1);
+            var run = entries.GetRun(i);
+            Require(run.First.Index == last.Index.Next && run.First.Term >= last.Term);
+            (last, size) = (run.Last, size + run.Size);
+            if (run.First.Payload is Payload.Configure(var configuration))
+                newConfigurations = newConfigurations.Add((run.First.Index, configuration));
         }
 
-        newTail = newTail.Append(entries.CopyRange(copied, entries.Count - copied));
+        var (newChunks, newTail, copied, copiedSize) = (chunks, tail, 0, 0L);
+        while (entries.Count - copied >= newTail.FreeCount)
+        {
+            var part = entries.Slice(copied, newTail.FreeCount);
+            (newChunks, copied, copiedSize) = (newChunks.Add(newTail.Append(part)), copied + part.Count, copiedSize + part.Size);
+            newTail = LogChunk.CreateEmpty(LastIndex + copied, Size + copiedSize);
+        }
+
+        newTail = newTail.Append(entries.Slice(copied, entries.Count - copied));
         return new(Snapshot, Base, newChunks, newTail, last, size, newConfigurations);
     }
 
@@ -168,18 +172,19 @@ public sealed class RaftLog : IEquatable<RaftLog>
 
     /// <summary>Returns all entries after an index.</summary>
     /// <param name="index">Exclusive; not before <see cref="Base"/>.</param>
-    public Seq<LogEntry> EntriesAfter(LogIndex index) => EntriesBetween(index, LastIndex);
+    public LogEntries EntriesAfter(LogIndex index) => EntriesBetween(index, LastIndex);
 
     /// <summary>Returns the entries between two indexes.</summary>
     /// <param name="after">Exclusive; not before <see cref="Base"/>.</param>
     /// <param name="last">Inclusive; at most <see cref="LastIndex"/>.</param>
-    public Seq<LogEntry> EntriesBetween(LogIndex after, LogIndex last)
+    public LogEntries EntriesBetween(LogIndex after, LogIndex last)
     {
         if (after >= last) return [];
-        if (after >= tail.PreviousIndex && last <= LastIndex) return tail.EntriesBetween(after, last);
-        var entries = new LogEntry[last.Value - after.Value];
-        for (var i = 0; i < entries.Length; i++) entries[i] = this[after + (i + 1)];
-        return entries.AsSeq();
+
+        var entries = FindChunk(after.Next).EntriesBetween(after, last);
+        for (var end = after + entries.Count; end < last; end = after + entries.Count)
+            entries = entries.Concat(FindChunk(end.Next).EntriesBetween(end, last));
+        return entries;
     }
 
     /// <summary>Finds the last entry that fits into a batch of limited size. The batch has at least one entry.</summary>
@@ -190,10 +195,19 @@ public sealed class RaftLog : IEquatable<RaftLog>
     /// <returns>The index of the last entry in the batch, and the size of the batch in bytes.</returns>
     public (LogIndex Last, long Size) FindBatchEnd(LogIndex after, long maxBytes)
     {
-        var last = after.Next;
-        long size = this[last].Size;
-        while (last < LastIndex && size + this[last.Next].Size is var nextSize && nextSize <= maxBytes)
-            (last, size) = (last.Next, nextSize);
+        var (last, size) = (after, 0L);
+        do
+        {
+            // A whole run at once if it fits, otherwise entry by entry.
+            var run = FindChunk(last.Next).FindRun(last.Next);
+            var offset = (int)(last.Next.Value - run.First.Index.Value);
+            var (count, added) = offset > 0 ? (1, LogEntry.Overhead + run.Packed![offset - 1].Length)
+                : size + run.Size <= maxBytes ? (run.Count, run.Size)
+                : (1, run.First.Size);
+            if (size + added > maxBytes && last > after) break;
+            (last, size) = (last + count, size + added);
+        }
+        while (last < LastIndex);
         return (last, size);
     }
 
@@ -223,10 +237,11 @@ public sealed class RaftLog : IEquatable<RaftLog>
     /// By the Log Matching Property, logs with the same term at an index are the same up to that index. So a binary search
     /// finds it.
     /// </remarks>
-    public LogIndex FindLastCommonIndex(RaftLog earlier)
-    {
-        if (Contains(earlier.Last)) return earlier.LastIndex;                       // the usual case: entries were only appended
+    public LogIndex FindLastCommonIndex(RaftLog earlier) =>
+        Contains(earlier.Last) ? earlier.LastIndex : SearchLastCommonIndex(earlier);        // usually, entries were only appended
 
+    private LogIndex SearchLastCommonIndex(RaftLog earlier)
+    {
         var begin = LogIndex.Max(Base.Index, earlier.Base.Index);
         var end = LogIndex.Min(LastIndex, earlier.LastIndex);
         return BinarySearch.FindLast(begin, end, index => this[index].Term == earlier[index].Term);
@@ -246,7 +261,14 @@ public sealed class RaftLog : IEquatable<RaftLog>
     /// <summary>Returns the position of the last entry as text, like <c>T4#7</c>.</summary>
     public override string ToString() => Last.ToString();
 
-    private Term GetTerm(LogIndex index) => index == Base.Index ? Base.Term : this[index].Term;
+    private Term GetTerm(LogIndex index) =>
+        index == Base.Index ? Base.Term : index == LastIndex ? Last.Term : FindChunk(index).FindRun(index).First.Term;
+
+    private LogChunk FindChunk(LogIndex index)
+    {
+        Require(index > Base.Index && index <= LastIndex);
+        return index > tail.PreviousIndex ? tail : chunks[GetChunkNumber(index)];
+    }
 
     private int GetChunkNumber(LogIndex index) => (int)(LogChunk.GetNumber(index) - LogChunk.GetNumber(chunks[0].PreviousIndex.Next));
 

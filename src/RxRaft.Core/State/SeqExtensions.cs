@@ -9,12 +9,6 @@ internal static class SeqExtensions
     public static Seq<T> AsSeq<T>(this T[] items) => items.ToSeqUnsafe();
 
     /// <summary>
-    /// Wraps the first items of an array without copying it. Items appended later use the rest of the array, so no other
-    /// code may use it.
-    /// </summary>
-    public static Seq<T> AsSeqWithCapacity<T>(this T[] items, int count) => items.ToSeqUnsafe(count);
-
-    /// <summary>
     /// Concatenates two sequences. If the first has free capacity, only the items of the second are copied.
     /// </summary>
     public static Seq<T> ConcatStrict<T>(this Seq<T> first, Seq<T> second) =>
@@ -23,7 +17,7 @@ internal static class SeqExtensions
     /// <summary>
     /// Adds an item to a sequence that rarely gets a second one. <see cref="Seq{A}.Add"/> would allocate room for eight.
     /// </summary>
-    public static Seq<T> AddCompact<T>(this Seq<T> items, T item) => items.IsEmpty ? Seq1(item) : items.Add(item);
+    public static Seq<T> AddCompact<T>(this Seq<T> items, T item) => items.IsEmpty ? new[] { item }.AsSeq() : items.Add(item);
 
     /// <inheritdoc cref="CopyRange"/>
     public static Seq<T> CopyFirst<T>(this Seq<T> items, int count) => CopyRange(items, 0, count);

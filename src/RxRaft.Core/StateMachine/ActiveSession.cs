@@ -4,19 +4,19 @@ namespace RxRaft.Protocol;
 
 /// <summary>The session of the last applied command, in a mutable form that is fast while its next commands are applied.</summary>
 /// <remarks>
-/// New results are collected in a list, and merged into the immutable <see cref="SessionResults{TResult}"/> only from time to
-/// time. By then the client has usually received most of the answers, and their results need not be stored.
+/// New results are collected in a list, and merged into the immutable <see cref="SessionResults{TResult}"/> only when that is
+/// needed. By then the client has usually received most of the answers, and their results need not be stored.
 /// </remarks>
 internal sealed class ActiveSession<TResult>
 {
-    /// <summary>The minimum number of new results that are collected before they are merged.</summary>
-    private const int MinMergeCount = 512;
+    /// <summary>The minimum number of new results that are collected before the answered ones are removed.</summary>
+    private const int MinTrimCount = 512;
 
     // In ascending order, and above all merged results.
-    private readonly List<(ulong Sequence, RequestOutcome<TResult> Outcome)> newResults = [];
+    private readonly List<(ulong Sequence, CommandOutcome<TResult> Outcome)> newResults = [];
     private SessionResults<TResult> mergedResults;
     private LogIndex lastUsedIndex;
-    private int mergeThreshold = MinMergeCount;
+    private int trimThreshold = MinTrimCount;
 
     /// <summary>The id of the session; <see cref="SessionId.None"/> if none is loaded.</summary>
     public SessionId Id { get; private set; }
@@ -42,34 +42,39 @@ internal sealed class ActiveSession<TResult>
 
     /// <summary>Adds the outcome of an applied command.</summary>
     /// <param name="index">The index of the command's entry.</param>
-    /// <param name="command">A command that has no result yet.</param>
+    /// <param name="sequence">The number of a command that has no result yet.</param>
+    /// <param name="firstUnanswered">Its <see cref="Payload.Command.FirstUnanswered"/>.</param>
     /// <param name="outcome">Not stored if the sequence number is below <see cref="FirstUnanswered"/>.</param>
-    public void Add(LogIndex index, Payload.Command command, RequestOutcome<TResult> outcome)
+    public void Add(LogIndex index, ulong sequence, ulong firstUnanswered, CommandOutcome<TResult> outcome)
     {
-        var sequence = command.Request.Sequence;
         lastUsedIndex = index;
-        if (command.FirstUnanswered > FirstUnanswered) FirstUnanswered = command.FirstUnanswered;
+        if (firstUnanswered > FirstUnanswered) FirstUnanswered = firstUnanswered;
 
         if (sequence < FirstUnanswered) return;
-        if (sequence < LastSequence) mergedResults = MergeNewResults().Add(sequence, outcome);
+        if (sequence < LastSequence) mergedResults = MergeNewResults().Add(sequence, outcome.ToOutcome());
         else newResults.Add((sequence, outcome));
-        if (newResults.Count >= mergeThreshold) MergeNewResults();
+        if (newResults.Count >= trimThreshold) RemoveAnswered();
     }
 
     private ulong LastSequence => newResults.Count > 0 ? newResults[^1].Sequence : mergedResults.Last;
 
-    private SessionResults<TResult> MergeNewResults()
+    private void RemoveAnswered()
     {
         mergedResults = mergedResults.RemoveBelow(FirstUnanswered);
-        if (newResults.Count == 0) return mergedResults;
-
         var answeredCount = 0;
         while (answeredCount < newResults.Count && newResults[answeredCount].Sequence < FirstUnanswered) answeredCount++;
-        var kept = new (ulong, RequestOutcome<TResult>)[newResults.Count - answeredCount];
-        newResults.CopyTo(answeredCount, kept, 0, kept.Length);
-        mergedResults = mergedResults.Add(kept.AsSeq());
+        newResults.RemoveRange(0, answeredCount);
+        trimThreshold = Math.Max(MinTrimCount, 3 * newResults.Count);       // by then, two thirds of them may be answered
+    }
+
+    private SessionResults<TResult> MergeNewResults()
+    {
+        RemoveAnswered();
+        if (newResults.Count == 0) return mergedResults;
+
+        var kept = new (ulong, RequestOutcome<TResult>)[newResults.Count];
+        for (var i = 0; i < kept.Length; i++) kept[i] = (newResults[i].Sequence, newResults[i].Outcome.ToOutcome());
         newResults.Clear();
-        mergeThreshold = Math.Max(MinMergeCount, 3 * kept.Length);      // by then, two thirds of them may be answered
-        return mergedResults;
+        return mergedResults = mergedResults.Add(kept.AsSeq());
     }
 }

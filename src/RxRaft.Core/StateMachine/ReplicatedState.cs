@@ -50,7 +50,7 @@ public static class ReplicatedState
     /// <exception cref="InvariantViolationException">The entries are not the next ones, in order.</exception>
     public static (ReplicatedState<TState, TResult> Replica, Seq<Option<RequestOutcome<TResult>>> Outcomes)
         Apply<TState, TCommand, TResult>(
-            this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, Seq<LogEntry> entries)
+            this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, LogEntries entries)
     {
         var builder = replica.ToBuilder();
         var outcomes = new Option<RequestOutcome<TResult>>[entries.Count];
@@ -64,16 +64,28 @@ public static class ReplicatedState
     public static Option<RequestOutcome<TResult>> Apply<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
     {
-        Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
+        var outcome = stateMachine.Apply(builder, new EntryRun(entry), offset: 0);
+        return outcome.IsNone ? None : outcome.ToOutcome();
+    }
 
-        builder.LastApplied = entry.Index;
-        return entry.Payload switch
+    /// <summary>Applies the next entry, which is at an offset in a run, and changes the builder.</summary>
+    internal static CommandOutcome<TResult> Apply<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+        EntryRun run, int offset)
+    {
+        Require(run.First.Index + offset == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
+
+        builder.LastApplied = builder.LastApplied.Next;
+        return run.First.Payload switch
         {
-            Payload.Command command => ApplyOnce(stateMachine, builder, command),
+            Payload.Command first when offset > 0 => ApplyOnce(stateMachine, builder,
+                new(PackedCommands.GetRequest(first, offset - 1), first.FirstUnanswered, run.Packed![offset - 1], TimeSpan.Zero, null)),
+            Payload.Command command => ApplyOnce(stateMachine, builder,
+                new(command.Request, command.FirstUnanswered, command.Bytes, command.TimeSincePrevious, command.Key)),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.Configure configure => SetFeatureLevel(stateMachine, builder, configure.Configuration.Metadata.FeatureLevel),
-            Payload.Noop or Payload.CheckState => None,
-            _ => throw Unreachable.Case(entry.Payload),
+            Payload.Noop or Payload.CheckState => default,
+            _ => throw Unreachable.Case(run.First.Payload),
         };
     }
 
@@ -87,39 +99,39 @@ public static class ReplicatedState
                 $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}"));
     }
 
-    private static Option<RequestOutcome<TResult>> SetFeatureLevel<TState, TCommand, TResult>(
+    private static CommandOutcome<TResult> SetFeatureLevel<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, int level)
     {
         if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
         builder.FeatureLevel = level;
-        return None;
+        return default;
     }
 
-    private static Option<RequestOutcome<TResult>> OpenSession<TState, TResult>(
+    private static CommandOutcome<TResult> OpenSession<TState, TResult>(
         ReplicatedStateBuilder<TState, TResult> builder, Payload.OpenSession openSession)
     {
         builder.OpenSession(openSession.MaxSessions);
-        return None;
+        return default;
     }
 
-    private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command command)
+    private static CommandOutcome<TResult> ApplyOnce<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, in CommandFields command)
     {
         builder.AdvanceClock(command.TimeSincePrevious);
         if (!command.Request.HasSession) return ApplyOncePerKey(stateMachine, builder, command);
 
         var (id, sequence) = command.Request;
         if (builder.FindSession(id) is not { } session) return new RequestOutcome<TResult>.SessionExpired(id);
-        if (sequence < session.FirstUnanswered) return None;        // the client has already received the answer
+        if (sequence < session.FirstUnanswered) return default;        // the client has already received the answer
         if (session.Find(sequence).Case is RequestOutcome<TResult> previous) return previous;
 
         var outcome = ApplyOncePerKey(stateMachine, builder, command);
-        session.Add(builder.LastApplied, command, WithoutException(outcome));
+        session.Add(builder.LastApplied, sequence, command.FirstUnanswered, outcome.WithoutException());
         return outcome;
     }
 
-    private static RequestOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command command)
+    private static CommandOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, in CommandFields command)
     {
         if (command.Key is not { } key) return ApplyCommand(stateMachine, builder, command);
         if (builder.KeyedResults.ByKey.Find(key.Hash).Case is RequestOutcome<TResult> first) return first;
@@ -130,12 +142,12 @@ public static class ReplicatedState
                 $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));
 
         var outcome = ApplyCommand(stateMachine, builder, command);
-        builder.KeyedResults = builder.KeyedResults.Add(key.Hash, builder.ElapsedTime + key.Lifetime, WithoutException(outcome));
+        builder.KeyedResults = builder.KeyedResults.Add(key.Hash, builder.ElapsedTime + key.Lifetime, outcome.WithoutException().ToOutcome());
         return outcome;
     }
 
-    private static RequestOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command payload)
+    private static CommandOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, in CommandFields payload)
     {
         if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
 
@@ -144,7 +156,7 @@ public static class ReplicatedState
         {
             var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied);
             (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
-            return new RequestOutcome<TResult>.Applied(result);
+            return new(HasResult: true, result, null);
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
         {
@@ -153,7 +165,7 @@ public static class ReplicatedState
         }
     }
 
-    /// <summary>Returns the part of an outcome that a snapshot can store.</summary>
-    private static RequestOutcome<TResult> WithoutException<TResult>(RequestOutcome<TResult> outcome) =>
-        outcome is RequestOutcome<TResult>.Failed failed ? failed with { Exception = null } : outcome;
+    /// <summary>The fields of a <see cref="Payload.Command"/>, without an object.</summary>
+    private readonly record struct CommandFields(
+        RequestId Request, ulong FirstUnanswered, ReadOnlyMemory<byte> Bytes, TimeSpan TimeSincePrevious, IdempotencyKey? Key);
 }

@@ -14,7 +14,7 @@ internal static class MessageFingerprint
                 .AddWord(m.TransferRound.Match(round => round.Value + 1, () => 0UL)),
             RaftMessage.RequestVoteReply m => fingerprint.AddWord(4UL).AddWord(m.VoteGranted),
             RaftMessage.AppendEntries m => fingerprint.AddWord(5UL).AddWord(m.Round.Value).AddPosition(m.PrevLog)
-                .AddWord(m.LeaderCommit.Value).AddOrdered(m.Entries, static (builder, entry) => builder.Add(entry)),
+                .AddWord(m.LeaderCommit.Value).AddOrdered(toSeq(m.Entries), static (builder, entry) => builder.Add(entry)),
             RaftMessage.AppendEntriesReply m => fingerprint.AddWord(6UL).AddWord(m.Round.Value).Add(m.Result),
             RaftMessage.InstallSnapshot m => fingerprint.AddWord(7UL).AddWord(m.Round.Value).Add(m.Snapshot)
                 .AddWord(m.Offset).AddBytes(m.Data),

@@ -21,7 +21,7 @@ internal static class NodeFingerprint
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, RaftLog log) => fingerprint
         .Add(log.Snapshot).AddPosition(log.Base)
-        .AddOrdered(log.EntriesAfter(log.Base.Index), static (builder, entry) => builder.Add(entry));
+        .AddOrdered(toSeq(log.EntriesAfter(log.Base.Index)), static (builder, entry) => builder.Add(entry));
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, LogEntry entry) =>
         fingerprint.AddPosition(entry.Position).Add(entry.Payload);

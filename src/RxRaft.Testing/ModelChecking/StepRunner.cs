@@ -115,8 +115,8 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
                     chunk.Term, chunk.Round, chunk.Snapshot, chunk.Offset, data)));
                 break;
             case Effect.Apply apply:
-                appliedThrough = apply.Entries[0].Index == appliedThrough.Next ? apply.Entries.Last.Index : LogIndex.Zero;
-                followUpInputs.Enqueue(new Input.Applied(apply.Entries.Last.Index));
+                appliedThrough = apply.Entries[0].Index == appliedThrough.Next ? apply.Entries[^1].Index : LogIndex.Zero;
+                followUpInputs.Enqueue(new Input.Applied(apply.Entries[^1].Index));
                 break;
             case Effect.RestoreSnapshot restore:
                 appliedThrough = restore.Snapshot.LastIncluded.Index;

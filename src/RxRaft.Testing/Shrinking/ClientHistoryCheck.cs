@@ -95,7 +95,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
                 case Effect.Apply(var entries):
                     var (newState, outcomes) = definition.StateMachine.Apply(stateMachine.StateAfterPendingWork, entries);
                     EnqueueWork(
-                        stateMachine, newState, entries.Zip(outcomes).Bind(pair => GetCommandResult(pair.Item1, pair.Item2)).Strict());
+                        stateMachine, newState, toSeq(entries).Zip(outcomes).Bind(pair => GetCommandResult(pair.Item1, pair.Item2)).Strict());
                     break;
                 case Effect.RestoreSnapshot(var snapshot):
                     EnqueueWork(stateMachine, snapshots.TryGetValue(snapshot.LastIncluded, out var state)

@@ -23,7 +23,7 @@ public static class MessageSize
         RaftMessage.PreVoteReply => NumberBytes + FlagBytes,
         RaftMessage.RequestVote => PositionBytes + FlagBytes + NumberBytes,
         RaftMessage.RequestVoteReply => FlagBytes,
-        RaftMessage.AppendEntries append => NumberBytes + PositionBytes + NumberBytes + 4 + append.Entries.Sum(GetBytes),
+        RaftMessage.AppendEntries append => NumberBytes + PositionBytes + NumberBytes + 4 + toSeq(append.Entries).Sum(GetBytes),
         RaftMessage.AppendEntriesReply reply => NumberBytes + FlagBytes + GetBytes(reply.Result),
         RaftMessage.InstallSnapshot chunk =>
             NumberBytes + PositionBytes + GetBytes(chunk.Snapshot.Configuration) + 2 * NumberBytes + 4 + chunk.Data.Length,

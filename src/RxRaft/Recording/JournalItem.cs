@@ -33,7 +33,7 @@ internal readonly record struct JournalItem(
         Input.Receive(_, RaftMessage.AppendEntries append) => 1 + append.Entries.Count,
         Input.Receive(_, RaftMessage.Forward forward) => 1 + forward.Proposals.Count,
         Input.Receive(_, RaftMessage.InstallSnapshot chunk) => 1 + chunk.Data.Length / BytesPerWeightUnit,
-        Input.Propose(var proposals) => 1 + proposals.Count,
+        Input.Propose(var proposals) => 1 + proposals.Sum(proposal => proposal.Count),
         Input.Read(var requests) => 1 + requests.Count,
         _ => 1,
     };

@@ -52,7 +52,7 @@ internal sealed class StepReader
 
     /// <summary>Reads log entries, of which the first one follows the given index.</summary>
     /// <exception cref="InvalidFrameException">The entries contradict themselves.</exception>
-    public static Seq<LogEntry> ReadEntries(Proto.Payloads columns, LogIndex after, ReadOnlyMemory<byte> attachment)
+    public static LogEntries ReadEntries(Proto.Payloads columns, LogIndex after, ReadOnlyMemory<byte> attachment)
     {
         var reader  = new PayloadReader(columns, new(attachment), MaxItemsPerRecord, withTerms: true);
         var entries = reader.ReadEntries(after);

@@ -6,7 +6,7 @@ internal abstract record StateMachineWorkItem
     private StateMachineWorkItem() { }
 
     /// <summary>Applies committed entries, and answers the requests among them that were made at this node.</summary>
-    public sealed record Apply(Seq<LogEntry> Entries) : StateMachineWorkItem;
+    public sealed record Apply(LogEntries Entries) : StateMachineWorkItem;
 
     /// <summary>Completes reads with the current state.</summary>
     public sealed record Read(Seq<RequestId> Requests) : StateMachineWorkItem;

@@ -72,7 +72,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         _ => throw Unreachable.Case(workItem),
     };
 
-    private IObservable<Input> Apply(Seq<LogEntry> entries)
+    private IObservable<Input> Apply(LogEntries entries)
     {
         for (var first = 0; first < entries.Count && stopped is null; first += MaxBatchSize)
             ApplyBatch(entries, first, Math.Min(entries.Count, first + MaxBatchSize));
@@ -110,7 +110,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     /// Applies some entries, publishes their states, and then answers their clients. In this order, so that an answered client never sees
     /// an older state.
     /// </summary>
-    private void ApplyBatch(Seq<LogEntry> entries, int first, int end)
+    private void ApplyBatch(LogEntries entries, int first, int end)
     {
         try
         {

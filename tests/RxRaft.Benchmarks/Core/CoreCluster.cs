@@ -98,7 +98,7 @@ internal sealed class CoreCluster
         void Reply(Input input) => pendingInputs.Enqueue((node, input));
     }
 
-    private static long CountCommands(Seq<LogEntry> entries)
+    private static long CountCommands(LogEntries entries)
     {
         var count = 0L;
         for (var i = 0; i < entries.Count; i++)

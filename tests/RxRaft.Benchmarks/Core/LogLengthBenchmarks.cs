@@ -51,7 +51,7 @@ public class LogLengthBenchmarks
     public Option<Term> GetTermInTheMiddle() => log.TermAt(middle);
 
     [Benchmark]
-    public Seq<LogEntry> GetTenEntriesFromTheMiddle() => log.EntriesBetween(middle, middle + 10);
+    public LogEntries GetTenEntriesFromTheMiddle() => log.EntriesBetween(middle, middle + 10);
 
     [Benchmark]
     public LogPosition FindPossibleMatch() => log.FindPossibleMatch(new(T1, middle));

@@ -104,7 +104,7 @@ internal sealed class TransferScenario
             Send(node, chunk.To, chunk.ToMessage(Bytes.AsMemory(0, chunk.Length)), chunk.Length);
         }
         else if (effect is Effect.Apply(var entries))
-            Deliver(node == S3 ? Max(now, restoredAt) : now, node, new Input.Applied(entries.Last.Index));
+            Deliver(node == S3 ? Max(now, restoredAt) : now, node, new Input.Applied(entries[^1].Index));
         else if (effect is Effect.TakeSnapshot(var last, var configuration))
             Deliver(now + Ms(500), node, new Input.SnapshotTaken(new(last, configuration, StateBytes)));
         else if (effect is Effect.RestoreSnapshot(var snapshot))

@@ -46,7 +46,7 @@ internal static class ModelCheckerDefects
     /// <summary>§3.5: a follower appends other entries than it received.</summary>
     public static Transition AppendOtherEntries(NodeState state, Input input) =>
         input is Input.Receive(_, RaftMessage.AppendEntries append) receive
-            ? Raft.Step(state, receive with { Message = append with { Entries = append.Entries.Map(ReplacePayload).Strict() } })
+            ? Raft.Step(state, receive with { Message = append with { Entries = [.. append.Entries.Map(ReplacePayload)] } })
             : Raft.Step(state, input);
 
     /// <summary>§6.4: a leader serves reads without contacting a quorum.</summary>

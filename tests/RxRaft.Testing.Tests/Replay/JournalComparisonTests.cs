@@ -87,7 +87,7 @@ public sealed class JournalComparisonTests
     }
 
     private static Effect ClearCommands(Effect effect) => effect is Effect.Send { Message: RaftMessage.AppendEntries append } send
-        ? send with { Message = append with { Entries = append.Entries.Map(ClearCommand).Strict() } }
+        ? send with { Message = append with { Entries = [.. append.Entries.Map(ClearCommand)] } }
         : effect;
 
     private static LogEntry ClearCommand(LogEntry entry) => entry.Payload is Payload.Command command

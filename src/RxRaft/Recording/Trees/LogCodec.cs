@@ -8,7 +8,7 @@ namespace RxRaft.Recording;
 internal sealed class LogCodec : TreeCodec
 {
     /// <summary>Adds the entries to a log that was read without them.</summary>
-    public static RaftLog WithEntries(RaftLog log, Seq<LogEntry> entries) =>
+    public static RaftLog WithEntries(RaftLog log, LogEntries entries) =>
         RaftLog.FromSnapshot(log.Snapshot with { LastIncluded = log.Base }, log.Base, log.Size).Append(entries)
             .WithSnapshot(log.Snapshot, log.Base);
 

@@ -39,7 +39,7 @@ internal static class LogEncoding
         buffer.WriteVarint(change.LastKeptIndex.Value);
         buffer.WriteVarint(change.LastLog.Term.Value);
         buffer.WriteVarint((ulong)change.Entries.Count);
-        for (var i = 0; i < change.Entries.Count; i++) buffer.Write(change.Entries[i]);
+        for (var i = 0; i < change.Entries.RunCount; i++) buffer.Write(change.Entries.GetRun(i));
     }
 
     private static void Write(this StorageByteWriter buffer, Term term, Option<NodeId> vote)
@@ -64,6 +64,16 @@ internal static class LogEncoding
         buffer.WriteUInt32(file.Checksum);
     }
 
+    private static void Write(this StorageByteWriter buffer, EntryRun run)
+    {
+        buffer.Write(run.First);
+        if (run is not ({ Payload: Payload.Command first }, { } packed)) return;
+
+        for (var i = 0; i < packed.Count; i++)
+            buffer.WriteNumber(run.First.Term.Value).WriteKind(Command)
+                .Write(PackedCommands.GetRequest(first, i), first.FirstUnanswered, packed[i].Span);
+    }
+
     private static void Write(this StorageByteWriter buffer, LogEntry entry)
     {
         buffer.WriteVarint(entry.Term.Value);
@@ -86,8 +96,13 @@ internal static class LogEncoding
         else if (time != 0) buffer.WriteKind(TimedCommand).WriteNumber(time);
         else buffer.WriteKind(Command);
 
-        buffer.Write(command.Request).WriteNumber(command.FirstUnanswered).WriteNumber((ulong)command.Bytes.Length);
-        buffer.WriteBytes(command.Bytes.Span);
+        return buffer.Write(command.Request, command.FirstUnanswered, command.Bytes.Span);
+    }
+
+    private static StorageByteWriter Write(
+        this StorageByteWriter buffer, RequestId request, ulong firstUnanswered, ReadOnlySpan<byte> command)
+    {
+        buffer.Write(request).WriteNumber(firstUnanswered).WriteNumber((ulong)command.Length).WriteBytes(command);
         return buffer;
     }
 

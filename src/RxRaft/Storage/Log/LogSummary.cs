@@ -26,12 +26,13 @@ internal sealed record LogSummary(
         // The term of the last kept entry is unknown here unless it is the first or last position of the log.
         var known = kept == start.Index ? start : kept == Last.Index ? Last : (LogPosition?)null;
         var last  = known ?? new LogPosition(change.Entries.IsEmpty ? change.LastLog.Term : start.Term, kept);
-        for (var i = 0; i < change.Entries.Count; i++)
+        for (var i = 0; i < change.Entries.RunCount; i++)
         {
-            var position = change.Entries[i].Position;
-            if (position.Index != kept + (i + 1)) return $"expected an entry at {kept + (i + 1)}, found {position}";
+            var run = change.Entries.GetRun(i);
+            var position = run.First.Position;
+            if (position.Index != last.Index.Next) return $"expected an entry at {last.Index.Next}, found {position}";
             if (position.Term < last.Term) return $"{position} follows {last}";
-            last = position;
+            last = run.Last;
         }
 
         return last == change.LastLog ? null : $"the last entry is {last}, not {change.LastLog}";

@@ -13,6 +13,8 @@ internal struct ColumnReader<T>(RepeatedField<T> values) where T : struct
 
     /// <summary>Returns the next value. After the end of the column, that is its last value.</summary>
     public T Next() => nextIndex < values.Count ? last = values[nextIndex++] : last;
+
+    public readonly T Peek() => nextIndex < values.Count ? values[nextIndex] : last;
 }
 
 /// <summary>Reads a column that a <see cref="DeltaWriter"/> has written.</summary>
@@ -26,4 +28,6 @@ internal struct DeltaReader(RepeatedField<long> values)
 
     /// <summary>Returns the next value.</summary>
     public ulong Next() => previous = unchecked(previous + (ulong)deltas.Next());
+
+    public readonly ulong Peek() => unchecked(previous + (ulong)deltas.Peek());
 }

@@ -77,20 +77,24 @@ internal ref struct PayloadReader
     /// The index before the first entry. Adding <see cref="Count"/> to it must not exceed the last possible index.
     /// </param>
     /// <exception cref="InvalidFrameException">The columns are inconsistent.</exception>
-    public Seq<LogEntry> ReadEntries(LogIndex after)
+    public LogEntries ReadEntries(LogIndex after)
     {
         if (Count == 0) return [];
 
-        var entries = new LogEntry[Count];
-        var read    = 0;
+        var (entries, read) = (Seq<EntryRun>(), 0);
         for (var run = 0; run < columns.RunKind.Count; run++)
         {
             var (kind, term) = (columns.RunKind[run], new Term(columns.RunTerm[run]));
-            for (var left = columns.RunLength[run]; left > 0; left--, read++)
-                entries[read] = new(new(term, after + (read + 1)), ReadNext(kind));
+            for (var end = read + (int)columns.RunLength[run]; read < end;)
+            {
+                var first = new LogEntry(new(term, after + ++read), ReadNext(kind));
+                var packed = (Kind)kind == Kind.Command ? ReadPacked((Payload.Command)first.Payload, end - read) : null;
+                entries = entries.AddCompact(new(first, packed));
+                read += packed?.Count ?? 0;
+            }
         }
 
-        return entries.AsSeq();
+        return new(entries, read);
     }
 
     /// <summary>Checks that all columns and the attachment were read to their ends.</summary>
@@ -148,6 +152,25 @@ internal ref struct PayloadReader
         var length  = commandLengths.Next();
         var request = new RequestId(new SessionId(sessions.Next()), sequences.Next());
         return new(request, firstUnanswered.Next(), ReadCommandBytes(length)) { TimeSincePrevious = time, Key = key };
+    }
+
+    /// <summary>Reads the next commands as long as they can be packed behind the first one; null if none can.</summary>
+    private PackedCommands? ReadPacked(Payload.Command first, int maxCount)
+    {
+        var (lengths, count, free) = (commandLengths, 0, (uint)(commandBuffer.Length - commandBufferOffset));
+        for (; count < maxCount && lengths.Peek() <= free && firstUnanswered.Peek() == first.FirstUnanswered
+            && new RequestId(new(sessions.Peek()), sequences.Peek()) == PackedCommands.GetRequest(first, count); count++)
+        {
+            free -= lengths.Next();
+            _ = (sessions.Next(), sequences.Next(), firstUnanswered.Next());
+        }
+        if (count == 0) return null;
+
+        var boundaries = new int[count + 1];
+        boundaries[0] = commandBufferOffset;
+        for (var i = 1; i <= count; i++) boundaries[i] = commandBufferOffset += (int)commandLengths.Next();
+        commandsLeft -= count;
+        return new(commandBuffer, boundaries);
     }
 
     private TimeSpan ReadTime() => nextTime < columns.TimeSincePrevious.Count && columns.TimeSincePrevious[nextTime] >= 0

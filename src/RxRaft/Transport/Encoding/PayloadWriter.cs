@@ -30,12 +30,15 @@ internal ref struct PayloadWriter
     private long AttachmentLength { get; set; }
 
     /// <summary>Replaces the contents of the columns by the payloads and terms of some entries.</summary>
-    /// <returns>Length of the attachment that <see cref="AppendCommandBytes(Seq{LogEntry}, SendBuffer)"/> writes.</returns>
-    public static long WritePayloads(Proto.Payloads columns, Seq<LogEntry> entries)
+    /// <returns>Length of the attachment that <see cref="AppendCommandBytes(LogEntries, SendBuffer)"/> writes.</returns>
+    public static long WritePayloads(Proto.Payloads columns, LogEntries entries)
     {
         var writer = new PayloadWriter(columns);
-        for (var i = 0; i < entries.Count; i++)
-            writer.Add(entries[i].Payload, entries[i].Term.Value, withTerm: true);
+        for (var i = 0; i < entries.RunCount; i++)
+        {
+            var (first, packed) = entries.GetRun(i);
+            writer.Add(first.Payload, packed, first.Term.Value, withTerm: true);
+        }
         writer.EndRun(withTerm: true);
         return writer.AttachmentLength;
     }
@@ -45,23 +48,21 @@ internal ref struct PayloadWriter
     public static long WritePayloads(Proto.Payloads columns, Seq<Proposal> proposals)
     {
         var writer = new PayloadWriter(columns);
-        for (var i = 0; i < proposals.Count; i++) writer.Add(proposals[i].Payload, payloadTerm: 0, withTerm: false);
+        for (var i = 0; i < proposals.Count; i++) writer.Add(proposals[i].Payload, proposals[i].Packed, payloadTerm: 0, withTerm: false);
         writer.EndRun(withTerm: false);
         return writer.AttachmentLength;
     }
 
     /// <summary>Appends the commands of some entries to a buffer.</summary>
-    public static void AppendCommandBytes(Seq<LogEntry> entries, SendBuffer buffer)
+    public static void AppendCommandBytes(LogEntries entries, SendBuffer buffer)
     {
-        for (var i = 0; i < entries.Count; i++)
-            if (entries[i].Payload is Payload.Command command) buffer.Append(command.Bytes);
+        for (var i = 0; i < entries.RunCount; i++) AppendCommandBytes(entries.GetRun(i).First.Payload, entries.GetRun(i).Packed, buffer);
     }
 
     /// <summary>Appends the commands of some proposals to a buffer.</summary>
     public static void AppendCommandBytes(Seq<Proposal> proposals, SendBuffer buffer)
     {
-        for (var i = 0; i < proposals.Count; i++)
-            if (proposals[i].Payload is Payload.Command command) buffer.Append(command.Bytes);
+        for (var i = 0; i < proposals.Count; i++) AppendCommandBytes(proposals[i].Payload, proposals[i].Packed, buffer);
     }
 
     /// <summary>Removes all values from the columns, but keeps their capacity.</summary>
@@ -92,19 +93,33 @@ internal ref struct PayloadWriter
         runLength = 0;
     }
 
-    private void Add(Payload payload, ulong payloadTerm, bool withTerm)
+    private static void AppendCommandBytes(Payload payload, PackedCommands? packed, SendBuffer buffer)
     {
-        var payloadKind = GetKind(payload);
+        if (payload is Payload.Command command) buffer.Append(command.Bytes);
+        if (packed is not null) buffer.Append(packed.Bytes);
+    }
+
+    private void AddToRun(Kind payloadKind, int count, ulong payloadTerm, bool withTerm)
+    {
         if (payloadKind != kind || payloadTerm != term)
         {
             EndRun(withTerm);
             (kind, term) = (payloadKind, payloadTerm);
         }
+        runLength += (uint)count;
+    }
 
-        runLength++;
+    private void Add(Payload payload, PackedCommands? packed, ulong payloadTerm, bool withTerm)
+    {
+        AddToRun(GetKind(payload), 1, payloadTerm, withTerm);
         if (payload is Payload.Command command) Add(command);
         else if (payload is Payload.OpenSession openSession) Add(openSession);
         else if (payload is Payload.Configure configure) Add(configure.Configuration);
+        if (packed is null) return;
+
+        var first = (Payload.Command)payload;
+        AddToRun(Kind.Command, packed.Count, payloadTerm, withTerm);
+        for (var i = 0; i < packed.Count; i++) AddCommand(PackedCommands.GetRequest(first, i), first.FirstUnanswered, packed[i].Length);
     }
 
     private static Kind GetKind(Payload payload) => payload switch
@@ -120,14 +135,18 @@ internal ref struct PayloadWriter
         _ => throw Unreachable.Case(payload),
     };
 
-    private void Add(Payload.Command command)
+    private void AddCommand(RequestId request, ulong firstUnansweredSequence, int length)
     {
-        var length = command.Bytes.Length;
-        sessions.Add(command.Request.Session.Value);
-        sequences.Add(command.Request.Sequence);
-        firstUnanswered.Add(command.FirstUnanswered);
+        sessions.Add(request.Session.Value);
+        sequences.Add(request.Sequence);
+        firstUnanswered.Add(firstUnansweredSequence);
         commandLengths.Add((uint)length);
         AttachmentLength += length;
+    }
+
+    private void Add(Payload.Command command)
+    {
+        AddCommand(command.Request, command.FirstUnanswered, command.Bytes.Length);
         if (kind != Kind.Command) columns.TimeSincePrevious.Add(command.TimeSincePrevious.Ticks);
         if (command.Key is { } key) columns.Keys.Add(MetadataEncoding.ToProto(key));
     }

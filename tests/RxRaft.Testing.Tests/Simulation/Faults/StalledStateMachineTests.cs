@@ -182,7 +182,7 @@ public sealed class StalledStateMachineTests : IDisposable
     private RaftNodeOptions SlowDown(RaftNodeOptions options) => options with
     {
         InterceptEffects = perform => effect => effect is Effect.Apply(var entries)
-            ? entries.Map(entry => perform(new Effect.Apply(Seq1(entry)))).Strict().Last
+            ? toSeq(entries).Map(entry => perform(new Effect.Apply(Seq1(entry)))).Strict().Last
             : perform(effect),
         Threads = requests =>
         {
