@@ -40,13 +40,13 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         var effects = State.Identity is { } identity ? AddSender(Effects, identity.Info) : Effects;
         var persist = CreatePersist(before);
         var committed = GetCommittedEntries(before);
-        var applyEffects = CreateApplyEffects(before, committed);
-        if (persist.IsNone && applyEffects.IsEmpty) return this with { Effects = effects };
+        var restore = State.Snapshot.LastIncluded.Index > before.CommitIndex ? new Effect.RestoreSnapshot(State.Snapshot) : null;
+        if (persist.IsNone && restore is null && committed.IsEmpty) return this with { Effects = effects };
 
         var forwarded = Protocol.Proposals.RemoveApplied(State.ForwardedRequests, committed);
         return new(
             ReferenceEquals(forwarded, State.ForwardedRequests) ? State : State with { ForwardedRequests = forwarded },
-            SortByStage(effects, persist, applyEffects),
+            SortByStage(effects, persist, restore, committed),
             Reasons);
     }
 
@@ -66,24 +66,23 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     }
 
     /// <summary>Sorts by <see cref="EffectStage"/>. Effects of the same stage keep their order.</summary>
-    private static Seq<Effect> SortByStage(Seq<Effect> effects, Option<Effect> persist, Seq<Effect> applyEffects)
+    private static Seq<Effect> SortByStage(Seq<Effect> effects, Option<Effect> persist, Effect? restore, LogEntries committed)
     {
-        var sorted = SelectStage(EffectStage.BeforePersist, effects);
-        if (persist.Case is Effect write) sorted = sorted.AddCompact(write);
-        return sorted
-            .ConcatStrict(SelectStage(EffectStage.AfterPersist, effects))
-            .ConcatStrict(applyEffects)
-            .ConcatStrict(SelectStage(EffectStage.AfterApply, effects));
-    }
-
-    private static Seq<Effect> SelectStage(EffectStage stage, Seq<Effect> effects)
-    {
+        var sorted = new Effect[effects.Count + (persist.IsSome ? 1 : 0) + (restore is null ? 0 : 1) + (committed.IsEmpty ? 0 : 1)];
         var count = 0;
-        for (var i = 0; i < effects.Count; i++)
-            if (GetStage(effects[i]) == stage) count++;
-        return count == effects.Count ? effects
-             : count == 0 ? []
-             : effects.Filter(effect => GetStage(effect) == stage).Strict();
+        AddStage(EffectStage.BeforePersist);
+        if (persist.Case is Effect write) sorted[count++] = write;
+        AddStage(EffectStage.AfterPersist);
+        if (restore is not null) sorted[count++] = restore;
+        if (!committed.IsEmpty) sorted[count++] = new Effect.Apply(committed);
+        AddStage(EffectStage.AfterApply);
+        return sorted.AsSeq();
+
+        void AddStage(EffectStage stage)
+        {
+            for (var i = 0; i < effects.Count; i++)
+                if (GetStage(effects[i]) == stage) sorted[count++] = effects[i];
+        }
     }
 
     private Option<Effect> CreatePersist(NodeState before)
@@ -103,17 +102,6 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         {
             Metadata = metadata,
         };
-    }
-
-    /// <summary>
-    /// Passes newly committed entries to the state machine, after a snapshot if that replaces entries not yet committed.
-    /// </summary>
-    private Seq<Effect> CreateApplyEffects(NodeState before, LogEntries committed)
-    {
-        var restore = State.Snapshot.LastIncluded.Index > before.CommitIndex
-            ? Seq1<Effect>(new Effect.RestoreSnapshot(State.Snapshot))
-            : Seq<Effect>();
-        return committed.IsEmpty ? restore : restore.AddCompact(new Effect.Apply(committed));
     }
 
     private LogEntries GetCommittedEntries(NodeState before) => State.Log.EntriesBetween(

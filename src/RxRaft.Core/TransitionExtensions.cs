@@ -7,11 +7,10 @@ internal static class TransitionExtensions
     public static Transition ToTransition(this NodeState state) => new(state, [], []);
 
     /// <summary>Creates a transition with one reason.</summary>
-    public static Transition WithReason(this NodeState state, Reason reason) => new(state, [], Seq1(reason));
+    public static Transition WithReason(this NodeState state, Reason reason) => state.ToTransition().WithReason(reason);
 
     /// <summary>Creates a transition that sends one message.</summary>
-    public static Transition Send(this NodeState state, NodeId to, RaftMessage message) =>
-        new(state, Seq1<Effect>(new Effect.Send(to, message)), []);
+    public static Transition Send(this NodeState state, NodeId to, RaftMessage message) => state.ToTransition().Send(to, message);
 
     /// <summary>Creates a transition that completes one client request.</summary>
     public static Transition Answer(this NodeState state, RequestId request, RequestOutcome outcome) =>

@@ -75,19 +75,17 @@ public sealed record RaftNodeOptions
     /// </summary>
     internal Func<Task>? StopHosted { get; init; }
 
-    /// <summary>Creates the node's threads, given access to its pending requests. By default <see cref="Scheduler"/> decides.</summary>
-    internal Func<Func<PendingRequests>, RaftNodeThreads>? Threads { get; init; }
+    /// <summary>Creates the node's threads. By default <see cref="Scheduler"/> decides.</summary>
+    internal Func<RequestQueue, INodeThreads>? Threads { get; init; }
 
     /// <summary>Part of error messages for node id 0, which is the value of an id that was not set.</summary>
     internal const string IdsStartAtOne = "node ids start at 1";
 
     /// <summary>Creates the threads that these options describe.</summary>
-    internal RaftNodeThreads CreateThreads(Func<PendingRequests> requests) =>
-        (Threads?.Invoke(requests)
-            ?? (Scheduler is null
-                ? RaftNodeThreads.CreateDedicated(Id, requests, hasRequestTimeout: RequestTimeout is not null)
-                : RaftNodeThreads.ForScheduler(Scheduler)))
-        .WithSynchronousContinuations(AllowSynchronousContinuations);
+    /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
+    internal INodeThreads CreateThreads(RequestQueue requests) => Threads?.Invoke(requests) ?? (Scheduler is null or LocalScheduler
+        ? new ThreadPolicy(Id, requests, Scheduler) { AllowSynchronousContinuations = AllowSynchronousContinuations }
+        : new VirtualThreads(Scheduler, requests));
 
     /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
     /// <remarks>

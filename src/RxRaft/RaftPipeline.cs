@@ -36,7 +36,7 @@ public static class RaftPipeline
         {
             var stopwatch = NodeClock.Start(scheduler);         // monotonic, unlike scheduler.Now
             var inputSources = new InputSources(
-                Seq1(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>(), Observable.Never<Proposal>());
+                Seq1(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
             return Run(
                 boot, inputSources, perform, new SchedulerInputQueue(scheduler), scheduler, () => boot.State.Now + stopwatch.Elapsed,
                 step ?? Raft.Step);

@@ -16,6 +16,7 @@ internal static class Program
     private static async Task Main(string[] args)
     {
         if (args is ["core", ..]) CoreThroughput.Run(args[1..]);
+        else if (args is ["ablation", ..]) Ablation.Run(args[1..]);
         else if (args is ["apply"]) ApplyCost.Run();
         else if (args is ["memory"]) LogMemory.Run();
         else if (args is ["wire"]) TransportCost.Run();
@@ -23,6 +24,7 @@ internal static class Program
         else if (args is ["redis", ..]) await StoreThroughput.RunAsync(args[1..]);
         else if (args is ["failover", ..]) await FailoverTime.RunAsync(args[1..]);
         else if (args is ["journal", ..]) await JournalCost.RunAsync(args[1..]);
+        else if (args is ["cluster", "--serve"]) await ClusterProcess.ServeAsync();
         else if (args is ["cluster", ..]) await ClusterComparison.RunAsync(args[1..]);
         else BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run([.. args is [] ? ListArguments : args.SelectMany(Expand)]);
     }

@@ -147,39 +147,6 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
         await disposal.WaitAsync(Timeout);
     }
 
-    [Fact]
-    public async Task Disposal_waits_until_the_state_machine_has_left_the_thread_of_a_client()
-    {
-        using var slowCommand = new BlockingWork();
-        var stateMachine = new ThreadRecordingStateMachine(slowCommand);
-        var threads = default(RaftNodeThreads)!;
-        var node = RaftNode.Start(new()
-        {
-            Id = S9,
-            InitialConfiguration = ClusterConfiguration.Of(9),
-            Transport = network.Connect(S9),
-            Storage = new InMemoryStorage(),
-            Settings = settings,
-            Threads = requests => threads = RaftNodeThreads.CreateDedicated(S9, requests, new StateMachineSchedulerTests.ManualClock()),
-        }, stateMachine);
-        while (stateMachine.ThreadName is null or "raft S9 state machine")          // until the state machine has proved to be fast
-            await Task.Run(() => node.ProposeAsync("fast")).WaitAsync(Timeout);
-        var result = Task.Run(() => node.ProposeAsync(ThreadRecordingStateMachine.Slow));
-        slowCommand.WaitUntilStarted();
-
-        var disposal = node.DisposeAsync().AsTask();
-        Assert.True(node.Completion.IsCompletedSuccessfully);
-        var timerFired = new TaskCompletionSource();
-        threads.Timers.Schedule(timerFired.SetResult);
-        await timerFired.Task.WaitAsync(Timeout);                                   // the node's threads have not ended yet
-        Assert.False(disposal.IsCompleted);
-
-        slowCommand.Release();
-        await disposal.WaitAsync(Timeout);
-        Assert.True(slowCommand.HasCompleted);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => result);
-    }
-
     private void Start(NodeId id) =>
         nodes[id] = RaftNode.Start(new()
         {

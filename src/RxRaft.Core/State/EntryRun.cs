@@ -29,6 +29,9 @@ internal readonly record struct EntryRun(LogEntry First, PackedCommands? Packed 
 /// <param name="boundaries">Where each command starts in the buffer, and where the last one ends: at least two values.</param>
 internal sealed class PackedCommands(byte[] buffer, ArraySegment<int> boundaries)
 {
+    private readonly byte[] buffer = buffer;
+    private readonly ArraySegment<int> boundaries = boundaries;
+
     public int Count => boundaries.Count - 1;
 
     /// <summary>The bytes of all commands.</summary>

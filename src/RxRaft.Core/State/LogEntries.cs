@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Collections.Generic;
-using System.Linq;
 using System.Runtime.CompilerServices;
 
 namespace RxRaft.Protocol;
@@ -103,7 +102,14 @@ public readonly struct LogEntries : IReadOnlyList<LogEntry>, IEquatable<LogEntri
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <inheritdoc/>
-    public bool Equals(LogEntries other) => Count == other.Count && (IsEmpty || this.SequenceEqual(other));
+    public bool Equals(LogEntries other)
+    {
+        if (Count != other.Count) return false;
+
+        for (var i = 0; i < Count; i++)
+            if (this[i] != other[i]) return false;
+        return true;
+    }
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is LogEntries other && Equals(other);

@@ -10,7 +10,7 @@ namespace RxRaft.Protocol;
 public readonly record struct RequestId(SessionId Session, ulong Sequence) : IComparable<RequestId>
 {
     /// <summary>Whether the request belongs to a session. Otherwise a command may be applied twice if it is retried.</summary>
-    public bool HasSession => Session != SessionId.None;
+    public bool HasSession => Session.Value != 0;
 
     /// <inheritdoc/>
     public int CompareTo(RequestId other) =>

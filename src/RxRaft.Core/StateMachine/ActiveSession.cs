@@ -16,6 +16,7 @@ internal sealed class ActiveSession<TResult>
     private readonly List<(ulong Sequence, CommandOutcome<TResult> Outcome)> newResults = [];
     private SessionResults<TResult> mergedResults;
     private LogIndex lastUsedIndex;
+    private ulong lastSequence;
     private int trimThreshold = MinTrimCount;
 
     /// <summary>The id of the session; <see cref="SessionId.None"/> if none is loaded.</summary>
@@ -31,14 +32,14 @@ internal sealed class ActiveSession<TResult>
     {
         (Id, lastUsedIndex, mergedResults, FirstUnanswered) =
             (id, session.LastUsedIndex, session.Results, session.Results.FirstUnanswered);
+        lastSequence = mergedResults.Last;
         newResults.Clear();
     }
 
     public void Clear() => Load(SessionId.None, default);
 
-    /// <inheritdoc cref="SessionResults{TResult}.Find"/>
-    public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
-        sequence > LastSequence ? None : MergeNewResults().Find(sequence);
+    /// <summary>Returns the stored outcome of a command; null if there is none.</summary>
+    public RequestOutcome<TResult>? Find(ulong sequence) => sequence > lastSequence ? null : FindStored(sequence);
 
     /// <summary>Adds the outcome of an applied command.</summary>
     /// <param name="index">The index of the command's entry.</param>
@@ -51,12 +52,13 @@ internal sealed class ActiveSession<TResult>
         if (firstUnanswered > FirstUnanswered) FirstUnanswered = firstUnanswered;
 
         if (sequence < FirstUnanswered) return;
-        if (sequence < LastSequence) mergedResults = MergeNewResults().Add(sequence, outcome.ToOutcome());
-        else newResults.Add((sequence, outcome));
+        if (sequence < lastSequence) AddOutOfOrder(sequence, outcome.ToOutcome()); else newResults.Add((lastSequence = sequence, outcome));
         if (newResults.Count >= trimThreshold) RemoveAnswered();
     }
 
-    private ulong LastSequence => newResults.Count > 0 ? newResults[^1].Sequence : mergedResults.Last;
+    private RequestOutcome<TResult>? FindStored(ulong sequence) => MergeNewResults().Find(sequence).Case as RequestOutcome<TResult>;
+
+    private void AddOutOfOrder(ulong sequence, RequestOutcome<TResult> outcome) => mergedResults = MergeNewResults().Add(sequence, outcome);
 
     private void RemoveAnswered()
     {

@@ -1,16 +1,17 @@
 namespace RxRaft.Protocol;
 
-/// <summary>An optional <see cref="RequestOutcome{TResult}"/> that needs no object if a command was applied. The default is none.</summary>
-/// <param name="HasResult">Whether the outcome is <paramref name="Result"/>.</param>
-/// <param name="Other">Otherwise the outcome, of any kind; null for none.</param>
-internal readonly record struct CommandOutcome<TResult>(bool HasResult, TResult Result, RequestOutcome<TResult>? Other)
+/// <summary>An optional <see cref="RequestOutcome{TResult}"/> that needs no object if a command was applied.</summary>
+/// <param name="Other">Null if the outcome is <paramref name="Result"/>. Otherwise the outcome, of any kind.</param>
+internal readonly record struct CommandOutcome<TResult>(TResult Result, RequestOutcome<TResult>? Other)
 {
-    public bool IsNone => !HasResult && Other is null;
+    /// <summary>The outcome of an entry that answers no command.</summary>
+    public static readonly CommandOutcome<TResult> None = new RequestOutcome<TResult>.Unknown();
 
-    public static implicit operator CommandOutcome<TResult>(RequestOutcome<TResult> outcome) => new(false, default!, outcome);
+    public bool IsNone => Other is not null && ReferenceEquals(Other, None.Other);
 
-    /// <summary>Returns the outcome as an object. It must not be none.</summary>
-    public RequestOutcome<TResult> ToOutcome() => HasResult ? new RequestOutcome<TResult>.Applied(Result) : Other!;
+    public static implicit operator CommandOutcome<TResult>(RequestOutcome<TResult> outcome) => new(default!, outcome);
+
+    public RequestOutcome<TResult> ToOutcome() => Other ?? new RequestOutcome<TResult>.Applied(Result);
 
     /// <summary>Returns the part of the outcome that a snapshot can store.</summary>
     public CommandOutcome<TResult> WithoutException() =>

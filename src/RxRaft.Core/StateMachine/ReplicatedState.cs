@@ -64,28 +64,36 @@ public static class ReplicatedState
     public static Option<RequestOutcome<TResult>> Apply<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
     {
-        var outcome = stateMachine.Apply(builder, new EntryRun(entry), offset: 0);
+        var outcome = stateMachine.ApplyEntry(builder, entry);
         return outcome.IsNone ? None : outcome.ToOutcome();
     }
 
-    /// <summary>Applies the next entry, which is at an offset in a run, and changes the builder.</summary>
-    internal static CommandOutcome<TResult> Apply<TState, TCommand, TResult>(
+    /// <summary>Applies the next entry, which is the packed command with this number, and changes the builder.</summary>
+    internal static CommandOutcome<TResult> ApplyPacked<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
-        EntryRun run, int offset)
+        Payload.Command first, PackedCommands packed, int number)
     {
-        Require(run.First.Index + offset == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
-
         builder.LastApplied = builder.LastApplied.Next;
-        return run.First.Payload switch
+        builder.AdvanceClock(TimeSpan.Zero);
+        return ApplyOnce(stateMachine, builder, PackedCommands.GetRequest(first, number), first.FirstUnanswered, key: null, packed[number]);
+    }
+
+    /// <summary>Applies the next entry and changes the builder.</summary>
+    internal static CommandOutcome<TResult> ApplyEntry<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
+    {
+        Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
+
+        builder.LastApplied = entry.Index;
+        if (entry.Payload is Payload.Command timed) builder.AdvanceClock(timed.TimeSincePrevious);
+        return entry.Payload switch
         {
-            Payload.Command first when offset > 0 => ApplyOnce(stateMachine, builder,
-                new(PackedCommands.GetRequest(first, offset - 1), first.FirstUnanswered, run.Packed![offset - 1], TimeSpan.Zero, null)),
-            Payload.Command command => ApplyOnce(stateMachine, builder,
-                new(command.Request, command.FirstUnanswered, command.Bytes, command.TimeSincePrevious, command.Key)),
+            Payload.Command command =>
+                ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.Configure configure => SetFeatureLevel(stateMachine, builder, configure.Configuration.Metadata.FeatureLevel),
-            Payload.Noop or Payload.CheckState => default,
-            _ => throw Unreachable.Case(run.First.Payload),
+            Payload.Noop or Payload.CheckState => CommandOutcome<TResult>.None,
+            _ => throw Unreachable.Case(entry.Payload),
         };
     }
 
@@ -104,36 +112,38 @@ public static class ReplicatedState
     {
         if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
         builder.FeatureLevel = level;
-        return default;
+        return CommandOutcome<TResult>.None;
     }
 
     private static CommandOutcome<TResult> OpenSession<TState, TResult>(
         ReplicatedStateBuilder<TState, TResult> builder, Payload.OpenSession openSession)
     {
         builder.OpenSession(openSession.MaxSessions);
-        return default;
+        return CommandOutcome<TResult>.None;
     }
 
     private static CommandOutcome<TResult> ApplyOnce<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, in CommandFields command)
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+        RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command)
     {
-        builder.AdvanceClock(command.TimeSincePrevious);
-        if (!command.Request.HasSession) return ApplyOncePerKey(stateMachine, builder, command);
+        var (id, sequence) = request;
+        ActiveSession<TResult>? session = null;
+        if (request.HasSession)
+        {
+            if ((session = builder.FindSession(id)) is null) return new RequestOutcome<TResult>.SessionExpired(id);
+            if (sequence < session.FirstUnanswered) return CommandOutcome<TResult>.None;    // the client has already received the answer
+            if (session.Find(sequence) is { } previous) return previous;
+        }
 
-        var (id, sequence) = command.Request;
-        if (builder.FindSession(id) is not { } session) return new RequestOutcome<TResult>.SessionExpired(id);
-        if (sequence < session.FirstUnanswered) return default;        // the client has already received the answer
-        if (session.Find(sequence).Case is RequestOutcome<TResult> previous) return previous;
-
-        var outcome = ApplyOncePerKey(stateMachine, builder, command);
-        session.Add(builder.LastApplied, sequence, command.FirstUnanswered, outcome.WithoutException());
+        var outcome = key is null ? ApplyCommand(stateMachine, builder, command) : ApplyOncePerKey(stateMachine, builder, key, command);
+        session?.Add(builder.LastApplied, sequence, firstUnanswered, outcome.WithoutException());
         return outcome;
     }
 
     private static CommandOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, in CommandFields command)
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+        IdempotencyKey key, ReadOnlyMemory<byte> command)
     {
-        if (command.Key is not { } key) return ApplyCommand(stateMachine, builder, command);
         if (builder.KeyedResults.ByKey.Find(key.Hash).Case is RequestOutcome<TResult> first) return first;
 
         // To make room, an old key would have to be removed early, and its command could then be applied twice.
@@ -147,16 +157,17 @@ public static class ReplicatedState
     }
 
     private static CommandOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, in CommandFields payload)
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+        ReadOnlyMemory<byte> bytes)
     {
         if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
 
-        var command = stateMachine.CommandSerializer.Deserialize(payload.Bytes);        // a newer program may be able to read it
+        var command = stateMachine.CommandSerializer.Deserialize(bytes);        // a newer program may be able to read it
         try
         {
             var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied);
             (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
-            return new(HasResult: true, result, null);
+            return new(result, Other: null);
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
         {
@@ -164,8 +175,4 @@ public static class ReplicatedState
             return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), message) { Exception = failure };
         }
     }
-
-    /// <summary>The fields of a <see cref="Payload.Command"/>, without an object.</summary>
-    private readonly record struct CommandFields(
-        RequestId Request, ulong FirstUnanswered, ReadOnlyMemory<byte> Bytes, TimeSpan TimeSincePrevious, IdempotencyKey? Key);
 }

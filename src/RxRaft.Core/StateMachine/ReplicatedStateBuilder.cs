@@ -56,9 +56,10 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
 
     /// <summary>Finds a session and makes it the active one.</summary>
     /// <returns>Null if the session has expired.</returns>
-    internal ActiveSession<TResult>? FindSession(SessionId id)
+    internal ActiveSession<TResult>? FindSession(SessionId id) => activeSession.Id.Value == id.Value ? activeSession : LoadSession(id);
+
+    private ActiveSession<TResult>? LoadSession(SessionId id)
     {
-        if (activeSession.Id == id) return activeSession;
         var session = sessions.ById.Find(id);
         if (session.IsNone) return null;
 

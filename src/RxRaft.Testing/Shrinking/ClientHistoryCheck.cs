@@ -69,7 +69,9 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             switch (scheduleEvent)
             {
                 case ScheduleEvent.NodeStart or ScheduleEvent.NodeCrash: ResetNode(scheduleEvent.Node); break;
-                case ScheduleEvent.ClientRequest { Input: Input.Propose(var proposals) }: RecordRequests(scheduleEvent, proposals); break;
+                case ScheduleEvent.ClientRequest { Input: Input.Propose(var proposals) }:
+                RecordRequests(scheduleEvent, Proposal.Unpack(proposals));
+                break;
                 case ScheduleEvent.ClientRequest { Input: Input.Read(var requests) }: RecordRequests(scheduleEvent, requests); break;
                 case ScheduleEvent.ApplyCompletion: CompleteWork(scheduleEvent.Node, scheduleEvent.At); break;
             }
@@ -95,7 +97,8 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
                 case Effect.Apply(var entries):
                     var (newState, outcomes) = definition.StateMachine.Apply(stateMachine.StateAfterPendingWork, entries);
                     EnqueueWork(
-                        stateMachine, newState, toSeq(entries).Zip(outcomes).Bind(pair => GetCommandResult(pair.Item1, pair.Item2)).Strict());
+                        stateMachine, newState,
+                    toSeq(entries).Zip(outcomes).Bind(pair => GetCommandResult(pair.Item1, pair.Item2)).Strict());
                     break;
                 case Effect.RestoreSnapshot(var snapshot):
                     EnqueueWork(stateMachine, snapshots.TryGetValue(snapshot.LastIncluded, out var state)

@@ -103,8 +103,7 @@ internal sealed class ScheduledNode(
                 start.MaxFeatureLevel)
             : Raft.Boot(id, members, start.Settings, PersistentState);
         var sources = new InputSources(
-            Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>(),
-            Observable.Never<Proposal>());
+            Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
         subscription = System.Reactive.Disposables.Disposable.Empty;
         subscription = RaftPipeline.Run(boot, sources, ExecuteEffect, new SchedulerInputQueue(scheduler), scheduler, () => Clock, step)
             .Subscribe(OnTransition, Halt);

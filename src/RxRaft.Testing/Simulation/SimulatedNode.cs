@@ -103,7 +103,7 @@ internal sealed class SimulatedNode
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
-                Threads              = _ => RaftNodeThreads.ForSingleScheduler(clockScheduler) with { StateMachine = applyScheduler },
+                Threads              = requests => new VirtualThreads(clockScheduler, requests) { StateMachine = applyScheduler },
                 Step                 = options.Step,
                 Journal              = options.JournalFor(id),
                 InterceptEffects     = perform => effect => PerformEffect(run, perform, effect),

@@ -14,8 +14,8 @@ internal sealed class ClientSession(SessionId id)
 
     public SessionId Id => id;
 
-    /// <summary>Returns the sequence number for a new command.</summary>
-    public ulong NextSequence() => Interlocked.Increment(ref lastSequence);
+    /// <summary>Returns the id for a new command.</summary>
+    public RequestId CreateRequestId() => new(id, Interlocked.Increment(ref lastSequence));
 
     /// <summary>Marks a command as completed: it was answered, or no caller waits for it any more.</summary>
     public void MarkCompleted(ulong sequence)

@@ -13,8 +13,6 @@ internal sealed class PendingOperatorRequest(RequestId request, PendingRequests 
 
     public IPendingRequest? Next { get; set; }
 
-    public bool IsProposal => false;
-
     public Task<RequestOutcome> Completion => completion.Task;
 
     public void Answer(RequestOutcome outcome)
@@ -25,7 +23,7 @@ internal sealed class PendingOperatorRequest(RequestId request, PendingRequests 
 
     void IThreadPoolWorkItem.Execute()
     {
-        requests.DecrementCount(this);
+        requests.DecrementCount();
         completion.SetResult(outcome!);
     }
 }

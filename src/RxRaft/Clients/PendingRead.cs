@@ -11,8 +11,6 @@ internal interface IPendingRead<in TState>
 internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> read, long deadline, PendingRequests requests)
     : PendingRequest<T>(request, deadline, requests), IPendingRead<TState>
 {
-    public override bool IsProposal => false;
-
     public void Read(TState state)
     {
         T result;

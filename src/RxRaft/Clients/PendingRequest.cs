@@ -12,9 +12,6 @@ internal interface IPendingRequest
     /// <summary>The next request in the same bucket of the <see cref="PendingRequestTable"/>. Only the table uses it.</summary>
     IPendingRequest? Next { get; set; }
 
-    /// <summary>Whether the request is a proposal. Only proposals are batched into one append.</summary>
-    bool IsProposal { get; }
-
     /// <summary>The tick of <see cref="RequestTimeouts"/> at which the request ends without an answer.</summary>
     long Deadline => RequestTimeouts.Never;
 
@@ -22,32 +19,23 @@ internal interface IPendingRequest
     void Answer(RequestOutcome outcome);
 }
 
-/// <summary>A pending request that accepts an outcome of a given type from the state machine.</summary>
-internal interface IOutcomeReceiver<T> : IPendingRequest
-{
-    /// <summary>Completes the request with an outcome from the state machine.</summary>
-    void Answer(RequestOutcome<T> outcome);
-}
-
-/// <summary>A pending request whose task completes with its outcome, or with a value made from the outcome.</summary>
-/// <typeparam name="T">The result type of the outcome.</typeparam>
-/// <typeparam name="TCompletion">The result type of the task.</typeparam>
+/// <summary>A pending request whose task completes with its outcome.</summary>
 /// <remarks>
-/// The request, its task and the work item that completes the task are one object, because every command allocates them. The thread that
-/// answers only queues the work item. The client's code runs where <see cref="PendingRequests.RunContinuation"/> executes it.
+/// The thread that answers only queues it. The client's code runs where <see cref="PendingRequests.RunContinuation"/> executes it.
 /// </remarks>
-internal abstract class PendingOutcome<T, TCompletion>(PendingRequests requests)
-    : TaskCompletionSource<TCompletion>, IOutcomeReceiver<T>, IThreadPoolWorkItem
+internal class PendingRequest<T>(RequestId request, long deadline, PendingRequests requests)
+    : TaskCompletionSource<RequestOutcome<T>>, IPendingRequest, IThreadPoolWorkItem
 {
     private object? outcomeOrException;
 
-    public abstract RequestId Request { get; }
+    public RequestId Request => request;
 
     public IPendingRequest? Next { get; set; }
 
-    public virtual bool IsProposal => true;
+    public long Deadline => Volatile.Read(ref deadline);
 
-    public abstract long Deadline { get; }
+    /// <summary>Brings the deadline forward, for another caller that waits for this request. One thread at a time.</summary>
+    public void LimitDeadline(long latest) => Volatile.Write(ref deadline, Math.Min(deadline, latest));
 
     public void Answer(RequestOutcome outcome) => Answer(RequestOutcome<T>.From(outcome));
 
@@ -55,33 +43,16 @@ internal abstract class PendingOutcome<T, TCompletion>(PendingRequests requests)
 
     void IThreadPoolWorkItem.Execute()
     {
-        requests.DecrementCount(this);
-        if (outcomeOrException is Exception failure) SetException(failure); else CompleteTask((RequestOutcome<T>)outcomeOrException!);
+        requests.DecrementCount();
+        if (outcomeOrException is Exception failure) SetException(failure); else SetResult((RequestOutcome<T>)outcomeOrException!);
     }
 
     protected void Fail(Exception failure) => SetOutcome(failure);
 
-    /// <summary>Completes the task. The client's code runs inside this call.</summary>
-    protected abstract void CompleteTask(RequestOutcome<T> outcome);
-
-    /// <summary>Called once, by the thread that removed the request from the <see cref="PendingRequestTable"/>.</summary>
+    /// <summary>Called once, by the thread that removed the request from the pending ones.</summary>
     private void SetOutcome(object value)
     {
         outcomeOrException = value;
         requests.RunContinuation(this);
     }
-}
-
-/// <summary>A pending request whose task completes with the outcome itself.</summary>
-internal class PendingRequest<T>(RequestId request, long deadline, PendingRequests requests)
-    : PendingOutcome<T, RequestOutcome<T>>(requests)
-{
-    public override RequestId Request => request;
-
-    public override long Deadline => Volatile.Read(ref deadline);
-
-    /// <summary>Brings the deadline forward, for another caller that waits for this request. One thread at a time.</summary>
-    public void LimitDeadline(long latest) => Volatile.Write(ref deadline, Math.Min(deadline, latest));
-
-    protected override void CompleteTask(RequestOutcome<T> outcome) => SetResult(outcome);
 }

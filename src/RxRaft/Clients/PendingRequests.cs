@@ -8,21 +8,18 @@ namespace RxRaft;
 /// <see cref="RunContinuation"/> decides which thread then runs the client's code.
 /// </remarks>
 /// <param name="runContinuation">Runs the code of an answered client: in virtual time at once, otherwise on another thread.</param>
-internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuation)
+/// <param name="waitingClients">Kept up to date for the <see cref="ThreadPolicy"/>.</param>
+internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuation, SharedCounter? waitingClients = null)
 {
     private readonly PendingRequestTable table = new();
+    private readonly SharedCounter waitingClients = waitingClients ?? new();
     private volatile bool closed;
-    private PaddedCounter proposalCounter;
-    private PaddedCounter otherCounter;
 
     /// <summary>Runs the code of an answered client.</summary>
     public Action<IThreadPoolWorkItem> RunContinuation => runContinuation;
 
     /// <summary>The number of clients that wait for an answer, or have got one but have not continued yet.</summary>
-    public long Count => ProposalCount + Volatile.Read(ref otherCounter.Value);
-
-    /// <summary>The number of those that have proposed something.</summary>
-    public long ProposalCount => Volatile.Read(ref proposalCounter.Value);
+    public long Count => waitingClients.Value;
 
     /// <summary>Adds a request that waits for any outcome.</summary>
     /// <exception cref="InvalidOperationException">A request with the same id is pending.</exception>
@@ -39,10 +36,10 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <inheritdoc cref="Add{T}(RequestId, long)"/>
     public TPending Add<TPending>(TPending pending) where TPending : IPendingRequest
     {
-        Interlocked.Increment(ref GetCounter(pending));     // first, because nothing is answered while the count is 0
+        waitingClients.Add(1);     // first, because nothing is answered while the count is 0
         if (!table.TryAdd(pending))
         {
-            DecrementCount(pending);
+            DecrementCount();
             throw new InvalidOperationException($"Request {pending.Request} is already pending");
         }
 
@@ -54,11 +51,11 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <summary>Removes a request because its caller no longer waits. It may still be executed.</summary>
     public void Forget(RequestId request)
     {
-        if (table.Remove<IPendingRequest>(request) is { } pending) DecrementCount(pending);
+        if (table.Remove<IPendingRequest>(request) is not null) DecrementCount();
     }
 
     /// <summary>Called when a client continues with its answer, or gives up.</summary>
-    public void DecrementCount(IPendingRequest pending) => Interlocked.Decrement(ref GetCounter(pending));
+    public void DecrementCount() => waitingClients.Add(-1);
 
     /// <summary>Answers a request with an outcome from the node.</summary>
     public void Answer(RequestId request, RequestOutcome outcome) => table.Remove<IPendingRequest>(request)?.Answer(outcome);
@@ -68,7 +65,14 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// Ignores a pending request with another result type: the outcome is for a request from before a restart that had the same id.
     /// </remarks>
     public void Answer<T>(RequestId request, RequestOutcome<T> outcome) =>
-        table.Remove<IOutcomeReceiver<T>>(request)?.Answer(outcome);
+        table.Remove<PendingRequest<T>>(request)?.Answer(outcome);
+
+    /// <inheritdoc cref="Answer{T}(RequestId, RequestOutcome{T})"/>
+    public void AnswerCommand<T>(RequestId request, CommandOutcome<T> outcome)
+    {
+        if (table.Remove<FirstAttempt<T>>(request) is { } attempt) attempt.Answer(outcome);
+        else table.Remove<PendingRequest<T>>(request)?.Answer(outcome.ToOutcome());
+    }
 
     /// <summary>Answers the requests whose deadline is at or before a tick.</summary>
     public void AnswerOverdue(long tick, Func<RequestOutcome> createOutcome)
@@ -89,7 +93,4 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
         closed = true;
         foreach (var pending in table.RemoveAll()) pending.Answer(new RequestOutcome.Unknown());
     }
-
-    private ref long GetCounter(IPendingRequest pending) =>
-        ref pending.IsProposal ? ref proposalCounter.Value : ref otherCounter.Value;
 }

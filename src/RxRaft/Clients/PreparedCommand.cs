@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
@@ -16,11 +17,13 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>After this time no attempt may start: the cluster may have forgotten the key of a request at another node.</summary>
     public MonotonicTime? RetryEnd { get; init; }
 
+    /// <summary>Serializes a command into an empty buffer. <see cref="Bytes"/> is valid until that is used again.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key)
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key, ArrayBufferWriter<byte> buffer)
     {
-        var bytes = SerializationBuffer.Serialize(stateMachine.CommandSerializer, command);
+        stateMachine.CommandSerializer.Serialize(command, buffer);
+        var bytes = buffer.WrittenMemory;
         stateMachine.CommandSerializer.Deserialize(bytes);
         var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command));
         return level <= stateMachine.MaxFeatureLevel

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
@@ -9,9 +10,14 @@ namespace RxRaft;
 internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine)
     : IRetryingClient<TResult>
 {
+    private const int MaxSpareBufferBytes = 64 << 10;
+
     private readonly Lock gate = new();
     private Task<RequestOutcome<ClientSession>>? sessionTask;
     private PendingRequest<SessionId>? sessionRequest;
+    private ArrayBufferWriter<byte>? spareBuffer;
+
+    public PendingRequests Requests => runtime.Requests;
 
     /// <summary>Proposes a command once.</summary>
     public async Task<RequestOutcome<TResult>> TryPropose(TCommand command, CancellationToken cancellationToken)
@@ -48,12 +54,14 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     {
         try
         {
-            var prepared = Prepare(command, key: null);
-            if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(prepared, null, CancellationToken.None);
+            var buffer = TakeBuffer();
+            var prepared = PreparedCommand.Create(stateMachine, command, key: null, buffer);
+            if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(command, null, CancellationToken.None);
 
-            var sessionCommand = SessionCommand.Create(session, prepared);
-            var firstAttempt = runtime.Requests.Add(new FirstAttempt<TResult>(sessionCommand, this, runtime.Requests));
-            runtime.Propose(sessionCommand.Command);
+            var firstAttempt = new FirstAttempt<TResult>(session, runtime.RequestTimeouts.CreateDeadline(), this);
+            runtime.RequestQueue.Add(firstAttempt, buffer.WrittenSpan);
+            ReturnBuffer(buffer);
+            runtime.Threads.OnRequestQueued();
             return firstAttempt.Task;
         }
         catch (Exception failure)
@@ -187,12 +195,26 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                 : new RequestOutcome.Rejected($"{state.Self} is no longer a member of the cluster ({state.Configuration})"));
     }
 
-    private PreparedCommand Prepare(TCommand command, IdempotencyKey? key) =>
-        PreparedCommand.Create(stateMachine, command, key) with
+    private PreparedCommand Prepare(TCommand command, IdempotencyKey? key)
+    {
+        var buffer = TakeBuffer();
+        var prepared = PreparedCommand.Create(stateMachine, command, key, buffer) with
         {
+            Bytes = buffer.WrittenSpan.ToArray(),
             Deadline = runtime.RequestTimeouts.CreateDeadline(),
             RetryEnd = key is null ? null : runtime.Now + key.Lifetime / 2,
         };
+        ReturnBuffer(buffer);
+        return prepared;
+    }
+
+    private ArrayBufferWriter<byte> TakeBuffer() => Interlocked.Exchange(ref spareBuffer, null) ?? new();
+
+    private void ReturnBuffer(ArrayBufferWriter<byte> buffer)
+    {
+        buffer.ResetWrittenCount();
+        if (buffer.Capacity <= MaxSpareBufferBytes) Volatile.Write(ref spareBuffer, buffer);
+    }
 
     /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>
     private Task<RequestOutcome<ClientSession>> GetSessionFor(PreparedCommand command, CancellationToken cancellationToken) =>

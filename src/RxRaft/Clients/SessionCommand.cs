@@ -11,7 +11,7 @@ internal readonly record struct SessionCommand(ClientSession Session, Payload.Co
     /// <summary>Creates a command with the next sequence number of the session.</summary>
     public static SessionCommand Create(ClientSession session, PreparedCommand command)
     {
-        var request = new RequestId(session.Id, session.NextSequence());
+        var request = session.CreateRequestId();
         return new(session, new(request, session.FirstUnanswered, command.Bytes) { Key = command.Key }, command.Deadline);
     }
 

@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>Runs the work that a node does only while it is the leader.</summary>
 /// <param name="lease">The term in which the node holds its lease, or none: the current value and every change.</param>
 /// <param name="threads">The node's threads.</param>
-internal sealed class LeaderWorkRunner(IObservable<Option<Term>> lease, RaftNodeThreads threads)
+internal sealed class LeaderWorkRunner(IObservable<Option<Term>> lease, INodeThreads threads)
 {
     private readonly Lock gate = new();
     private Seq<LeaderWorkItem> workItems = [];

@@ -24,3 +24,10 @@ internal interface IInputQueue
     /// <returns>Dispose it to stop accepting inputs.</returns>
     IDisposable Open();
 }
+
+/// <summary>The sources of a node's inputs.</summary>
+/// <param name="Internal">Inputs from the node's own storage, timer and state machine.</param>
+/// <param name="Messages">Messages from other nodes, in groups that arrived together.</param>
+/// <param name="ClientRequests">Requests of clients at this node.</param>
+internal sealed record InputSources(
+    Seq<IObservable<Input>> Internal, IObservable<Seq<Input.Receive>> Messages, IObservable<Input> ClientRequests);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Generic;
 using System.Reactive;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
@@ -11,51 +10,21 @@ namespace RxRaft;
 
 /// <summary>The input queue of a node on real threads. The thread that delivers an input also processes it, if the queue is idle.</summary>
 /// <remarks>
-/// <para>
 /// A thread enqueues its input. If no thread drains the queue, this thread does, including the inputs that others add meanwhile. If another
 /// thread is draining, that one also processes the new input. So there is no lock, and no thread has to be woken, which would take longer
-/// than a step. After its time slice a thread leaves the rest of the queue to another thread.
-/// </para>
-/// <para>
-/// Proposals of many clients are different. Each client only enqueues its command, and another thread drains the queue soon after. All
-/// proposals that it finds become one input: one append to the log, one message to each follower and one write. That other thread may be
-/// late in a busy process, so the node's own thread checks the queue after 5 ms.
-/// </para>
+/// than a step.
 /// </remarks>
-/// <param name="hasSingleClient">Whether at most one client waits for an answer.</param>
-/// <param name="timeSlice">How long a thread drains the queue before it leaves the rest to another thread.</param>
-/// <param name="queueToOtherThread">Queues a work item to another thread. In a busy process it may run late.</param>
-/// <param name="nodeScheduler">The node's own thread, which never runs code of clients or of the state machine.</param>
-/// <param name="onDrainEnded">
-/// Called on each thread that has stopped draining. The argument is whether that thread may run the state machine. Threads of the storage
-/// and the timer may not, and neither may a thread that still drains the queue of another node.
-/// </param>
-/// <param name="batchingPolicy">Decides whether a few proposals wait for more.</param>
-internal sealed class InputQueue(
-    Func<bool> hasSingleClient, TimeSpan timeSlice, Action<IThreadPoolWorkItem> queueToOtherThread, IScheduler nodeScheduler,
-    Action<bool> onDrainEnded, ProposalBatchingPolicy batchingPolicy)
-    : IInputQueue, IThreadPoolWorkItem
+/// <param name="timeSlice">How long a thread drains the queue before it leaves the rest to <paramref name="nextThread"/>.</param>
+/// <param name="nextThread">A thread that is never late.</param>
+internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : IInputQueue
 {
-    /// <summary>The default time slice of a draining thread: some tens of steps.</summary>
-    public static readonly TimeSpan DefaultTimeSlice = TimeSpan.FromMicroseconds(200);
-
-    /// <summary>The node's own thread checks the queue after this time: a tenth of the shortest sensible heartbeat interval.</summary>
-    private static readonly TimeSpan CheckInterval = ProposalBatchingPolicy.MaxDelay;
-
-    [ThreadStatic] private static int nestingDepth;         // how many nodes' queues the current thread is draining
-
-    private readonly Func<bool> hasSingleClient = hasSingleClient;
     private readonly ConcurrentQueue<object> queuedItems = new([new ReceivedMessages([], null)]);  // an empty item for Open() to drain
     private readonly ISubject<Unit> batchCompleted = Subject.Synchronize(new Subject<Unit>());
     private readonly TaskCompletionSource closeCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<Proposal> proposals = [];
-    private readonly List<RequestId> readRequests = [];
     private IObserver<Input> inputObserver = Observer.Create<Input>(_ => { });
     private Func<MonotonicTime> now = () => MonotonicTime.Zero;
     private MonotonicTime inputTime;
-    private int drainScheduled;
-    private int checkScheduled;
-    private PaddedCounter pendingCount = new() { Value = 1 };       // counts the first item
+    private long pendingCount = 1;       // counts the first item
     private volatile bool closed;
 
     public IObservable<Unit> BatchCompleted => batchCompleted;
@@ -70,7 +39,7 @@ internal sealed class InputQueue(
         return new InputObservable(this, inputSources);
     }
 
-    public void RunExclusively(Action action) => Enqueue(action, canRunStateMachine: false);
+    public void RunExclusively(Action action) => Enqueue(action);
 
     public IDisposable Open()
     {
@@ -90,64 +59,31 @@ internal sealed class InputQueue(
     private void Fail(Exception reason) => RunExclusively(() => inputObserver.OnError(reason));
 
     /// <summary>
-    /// Queues an item of a type that <see cref="ProcessItem"/> accepts. The thread that raises the pending count from 0 drains the queue,
-    /// or leaves that to another thread.
+    /// Queues an item of a type that <see cref="ProcessItem"/> accepts. The thread that raises the pending count from 0 drains the queue.
     /// </summary>
-    private void Enqueue(object item, bool onOtherThread = false, bool canRunStateMachine = true)
+    private void Enqueue(object item)
     {
         queuedItems.Enqueue(item);
-        if (Interlocked.Increment(ref pendingCount.Value) > 1) return;
-        if (onOtherThread) DrainOnOtherThread(); else Drain(canRunStateMachine);
-    }
-
-    private void DrainOnOtherThread()
-    {
-        Volatile.Write(ref drainScheduled, 1);
-        queueToOtherThread(this);
-        ScheduleCheck();
-    }
-
-    /// <summary>
-    /// Drains the queue if <see cref="DrainOnOtherThread"/> scheduled it and no other thread has started since. Otherwise it only checks
-    /// whether delayed proposals can go on.
-    /// </summary>
-    void IThreadPoolWorkItem.Execute()
-    {
-        if (Interlocked.Exchange(ref drainScheduled, 0) == 1) Drain();
-        else if (batchingPolicy.IsDelaying) RunExclusively(() => { });
-    }
-
-    private void ScheduleCheck()
-    {
-        if (Interlocked.Exchange(ref checkScheduled, 1) == 0) nodeScheduler.Schedule(CheckInterval, CheckQueue);
-    }
-
-    private void CheckQueue()
-    {
-        Volatile.Write(ref checkScheduled, 0);
-        ((IThreadPoolWorkItem)this).Execute();
+        if (Interlocked.Increment(ref pendingCount) == 1) Drain();
     }
 
     /// <summary>Processes items on the current thread until the queue is empty or the time slice is over.</summary>
-    private void Drain(bool canRunStateMachine = true)
+    private void Drain()
     {
-        nestingDepth++;
         MonotonicTime? startedAt = null;
         while (true)
         {
             // This pass takes only the items counted here. If it took more, two threads could drain the queue at the same time.
-            var count = Volatile.Read(ref pendingCount.Value);
+            var count = Volatile.Read(ref pendingCount);
             inputTime = now();      // after the items have arrived, and before they have any effect
             startedAt ??= inputTime;
             var isTimeSliceOver = ProcessItems(count, startedAt.Value);
-            if (Interlocked.Add(ref pendingCount.Value, -count) == 0) break;
+            if (Interlocked.Add(ref pendingCount, -count) == 0) break;
             if (!isTimeSliceOver) continue;
 
-            DrainOnOtherThread();
+            nextThread.Schedule(Drain);
             break;
         }
-
-        onDrainEnded(--nestingDepth == 0 && canRunStateMachine);
     }
 
     /// <summary>Processes a number of items. If no more have arrived, also ends the batch, so that writes and sends start.</summary>
@@ -163,10 +99,9 @@ internal sealed class InputQueue(
                 ProcessItem(Dequeue());
             }
 
-            EmitCollectedRequests();
 
-            var isTimeSliceOver = Volatile.Read(ref pendingCount.Value) > count && now() - startedAt > timeSlice;
-            if (isTimeSliceOver || Volatile.Read(ref pendingCount.Value) == count) batchCompleted.OnNext(Unit.Default);
+            var isTimeSliceOver = Volatile.Read(ref pendingCount) > count && now() - startedAt > timeSlice;
+            if (isTimeSliceOver || Volatile.Read(ref pendingCount) == count) batchCompleted.OnNext(Unit.Default);
             return isTimeSliceOver;
         }
         catch (Exception failure)
@@ -199,40 +134,23 @@ internal sealed class InputQueue(
         return item;
     }
 
-    /// <summary>Processes one item. Proposals and reads are only collected, for <see cref="EmitCollectedRequests"/>.</summary>
     private void ProcessItem(object item)
     {
         if (item == closeCompletion) closeCompletion.TrySetResult();
-        if (item is ReceivedMessages { Reader: { } reader }) reader.CountProcessedRead();
+        if (item is ReceivedMessages { Reader: { } reader }) reader.AddQueuedReads(-1);
         if (closed) return;
 
-        if (item is Payload payload) proposals.Add(new(payload));
-        else if (item is Input.Read read) AddRange(readRequests, read.Requests);
-        else if (item is Input input) EmitInput(input);
+        if (item is Input input) EmitInput(input);
         else if (item is Action action) action();
         else if (item is ReceivedMessages(var messages, _)) for (var i = 0; i < messages.Count; i++) EmitInput(messages[i]);
     }
 
-    /// <summary>Emits the collected proposals as one input, and then the reads, so that a read sees what was proposed before it.</summary>
-    /// <remarks>Reads do not wait for delayed proposals: none of these has been answered yet, so a read need not see them.</remarks>
-    private void EmitCollectedRequests()
-    {
-        if (!closed && batchingPolicy.ShouldDelay(proposals.Count, inputTime, this)) ScheduleCheck();
-        else
-        {
-            if (proposals.Count > 0 && !closed) EmitInput(new Input.Propose(proposals.ToArray().AsSeq()));
-            proposals.Clear();
-        }
-
-        if (readRequests.Count > 0 && !closed) EmitInput(new Input.Read(readRequests.ToArray().AsSeq()));
-        readRequests.Clear();
-    }
-
     private void EmitInput(Input input) => inputObserver.OnNext(input with { At = inputTime });
 
-    private static void AddRange<T>(List<T> list, Seq<T> items)
+    private void EnqueueMessages(Seq<Input.Receive> messages)
     {
-        for (var i = 0; i < items.Count; i++) list.Add(items[i]);
+        ReaderThread.Current?.AddQueuedReads(1);
+        Enqueue(new ReceivedMessages(messages, ReaderThread.Current));
     }
 
     /// <summary>
@@ -243,14 +161,9 @@ internal sealed class InputQueue(
         public IDisposable Subscribe(IObserver<Input> observer)
         {
             queue.inputObserver = observer;
-            var subscriptions = inputSources.Internal
-                .Map(source => source.Subscribe(input => queue.Enqueue(input, canRunStateMachine: false), queue.Fail)).Strict()
-                .Add(inputSources.Messages.Subscribe(
-                    messages => queue.Enqueue(new ReceivedMessages(messages, ReaderThread.Current?.CountQueuedRead())), queue.Fail))
-                .Add(inputSources.ClientRequests.Subscribe(
-                    input => queue.Enqueue(input, onOtherThread: !queue.hasSingleClient()), queue.Fail))
-                .Add(inputSources.Proposals.Subscribe(
-                    proposal => queue.Enqueue(proposal.Payload, onOtherThread: !queue.hasSingleClient()), queue.Fail));
+            var subscriptions = inputSources.Internal.Add(inputSources.ClientRequests)
+                .Map(source => source.Subscribe(queue.Enqueue, queue.Fail)).Strict()
+                .Add(inputSources.Messages.Subscribe(queue.EnqueueMessages, queue.Fail));
             return new CompositeDisposable(subscriptions.ToArray());
         }
     }

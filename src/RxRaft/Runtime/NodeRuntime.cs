@@ -17,7 +17,6 @@ internal sealed class NodeRuntime : IDisposable
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> clientRequests = new();         // called from any thread; the input queue serializes them
-    private readonly Subject<Proposal> proposals = new();           // likewise
     private readonly Subject<Input> reports = new();                // likewise
     private readonly CancellationTokenSource stoppedSource = new();
     private long rejectedMessageCount;
@@ -35,8 +34,8 @@ internal sealed class NodeRuntime : IDisposable
         bootTransition = options.Boot(recovered, startId);
         State = bootTransition.State;
         RequestIds = new RequestIdGenerator(startId);
-        Threads = options.CreateThreads(() => Requests!);
-        Requests = new PendingRequests(Threads.RunContinuation);
+        Threads = options.CreateThreads(RequestQueue);
+        Requests = new PendingRequests(Threads.RunContinuation, RequestQueue.WaitingClients);
         RequestTimeouts = new RequestTimeouts(options.RequestTimeout, Requests, DescribeDelay);
 
         var stopwatch = NodeClock.Start(Threads.Node);
@@ -47,7 +46,9 @@ internal sealed class NodeRuntime : IDisposable
         LeaderWork = new LeaderWorkRunner(lease, Threads);
     }
 
-    public RaftNodeThreads Threads { get; }
+    public INodeThreads Threads { get; }
+
+    public RequestQueue RequestQueue { get; } = new();
 
     public PendingRequests Requests { get; }
 
@@ -85,7 +86,8 @@ internal sealed class NodeRuntime : IDisposable
     {
         var request = RequestIds.Next();
         var pending = Requests.AddRead(request, read, deadline);
-        clientRequests.OnNext(new Input.Read(Seq1(request)));
+        RequestQueue.AddRead(request);
+        Threads.OnRequestQueued();
         return WaitForOutcome(request, pending, cancellationToken);
     }
 
@@ -93,12 +95,10 @@ internal sealed class NodeRuntime : IDisposable
     public Task<RequestOutcome<T>> Propose<T>(
         RequestId request, PendingRequest<T> pending, Payload payload, CancellationToken cancellationToken)
     {
-        Propose(payload);
+        RequestQueue.Add(payload);
+        Threads.OnRequestQueued();
         return WaitForOutcome(request, pending, cancellationToken);
     }
-
-    /// <summary>Proposes a log entry for a client at this node.</summary>
-    public void Propose(Payload payload) => proposals.OnNext(new(payload));
 
     private Task<RequestOutcome<T>> WaitForOutcome<T>(
         RequestId request, PendingRequest<T> pending, CancellationToken cancellationToken) =>
@@ -191,7 +191,7 @@ internal sealed class NodeRuntime : IDisposable
         var diskSpace = options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
         var status = monitor?.Run(Threads.Node) ?? Observable.Never<Input>();
         var inputSources = new InputSources(
-            Seq(stateMachine.Run(stateMachineWork), diskSpace, status, reports), messages, clientRequests, proposals);
+            Seq(stateMachine.Run(stateMachineWork), diskSpace, status, reports, RequestQueue.Inputs), messages, clientRequests);
         var inputQueue = Threads.InputQueue;
         var interpreter = new EffectInterpreter(
             options.Transport, options.Storage, stateMachineWork, Requests, inputQueue.RunExclusively);
@@ -210,7 +210,7 @@ internal sealed class NodeRuntime : IDisposable
     {
         await LeaderWork.Stop(error: null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Dispose();
-        await Threads.StopThreads().ConfigureAwait(false);
+        await Threads.StopAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops the node at once, like a process that is killed.</summary>
@@ -233,7 +233,7 @@ internal sealed class NodeRuntime : IDisposable
         }
         finally
         {
-            Threads.StopThreads();
+            Threads.StopAsync();
         }
     }
 

@@ -19,7 +19,6 @@ internal sealed class SchedulerInputQueue(IScheduler scheduler) : IInputQueue
         inputSources.Internal.AsEnumerable().Merge()
             .Merge(inputSources.Messages.SelectMany(messages => messages))
             .Merge(inputSources.ClientRequests)
-            .Merge(inputSources.Proposals.Select(proposal => new Input.Propose(Seq1(proposal))))
             .ObserveOn(scheduler)
             .Subscribe(
                 input => RunExclusively(() => observer.OnNext(input with { At = now() })), observer.OnError, observer.OnCompleted));

@@ -27,7 +27,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     private const int MaxBatchSize = 16;
 
     private readonly List<(LogIndex Index, TState State)> appliedStates = new(MaxBatchSize);
-    private readonly List<Option<RequestOutcome<TResult>>> outcomes = new(MaxBatchSize);
+    private readonly List<CommandOutcome<TResult>> outcomes = new(MaxBatchSize);
     private readonly ReportLimit failureLimit = new();
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
@@ -74,8 +74,12 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
 
     private IObservable<Input> Apply(LogEntries entries)
     {
-        for (var first = 0; first < entries.Count && stopped is null; first += MaxBatchSize)
-            ApplyBatch(entries, first, Math.Min(entries.Count, first + MaxBatchSize));
+        for (var i = 0; i < entries.RunCount; i++)
+        {
+            var run = entries.GetRun(i);
+            for (var first = 0; first < run.Count && stopped is null; first += MaxBatchSize)
+                ApplyBatch(run, first, Math.Min(run.Count, first + MaxBatchSize));
+        }
 
         if (stopped is not null) Drop(new StateMachineWorkItem.Apply(entries));
 
@@ -110,17 +114,16 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
     /// Applies some entries, publishes their states, and then answers their clients. In this order, so that an answered client never sees
     /// an older state.
     /// </summary>
-    private void ApplyBatch(LogEntries entries, int first, int end)
+    private void ApplyBatch(EntryRun run, int first, int end)
     {
         try
         {
             for (var i = first; i < end; i++)
             {
-                var entry = entries[i];
-                Progress.OnStarted(StateMachineActivity.Applying, entry.Index);
-                outcomes.Add(ApplyEntry(entry));
+                Progress.OnStarted(StateMachineActivity.Applying, run.First.Index + i);
+                outcomes.Add(ApplyEntry(run, i));
                 if (stopped is not null) break;
-                if (entry.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
+                if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
                 appliedStates.Add((replicatedState.LastApplied, replicatedState.State));
             }
         }
@@ -129,28 +132,33 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
             // Also for the entries before one that cannot be applied.
             if (appliedStates.Count > 0) states.PublishBatch(appliedStates);
             if (requests.Count > 0)         // followers usually have no waiting clients
-                for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(entries[first + i], outcomes[i]);
+                for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(run, first + i, outcomes[i]);
             appliedStates.Clear();
             outcomes.Clear();
         }
     }
 
-    private Option<RequestOutcome<TResult>> ApplyEntry(LogEntry entry)
+    private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)
     {
         try
         {
-            var outcome = stateMachine.Apply(replicatedState, entry);
-            if (outcome.Case is RequestOutcome<TResult>.Failed { Exception: { } exception }
-                && failureLimit.Count(scheduler.Now) is { } omittedCount)
-                failedCommands = failedCommands.Add(
-                    ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
+            var outcome = offset == 0
+                ? stateMachine.ApplyEntry(replicatedState, run.First)
+                : stateMachine.ApplyPacked(replicatedState, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
+            if (outcome.Other is RequestOutcome<TResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
-            stopped = ApplyReports.ForEntry(stateMachine.CommandSerializer, entry, failure);
-            return None;
+            stopped = ApplyReports.ForEntry(stateMachine.CommandSerializer, run[offset], failure);
+            return CommandOutcome<TResult>.None;
         }
+    }
+
+    private void ReportFailure(LogEntry entry, Exception exception)
+    {
+        if (failureLimit.Count(scheduler.Now) is not { } omittedCount) return;
+        failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
     }
 
     /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
@@ -162,13 +170,14 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         return EffectInterpreter.Completed;
     }
 
-    private void AnswerRequest(LogEntry entry, Option<RequestOutcome<TResult>> outcome)
+    private void AnswerRequest(EntryRun run, int offset, CommandOutcome<TResult> outcome)
     {
-        Progress.OnStarted(StateMachineActivity.Answering, entry.Index);
+        var entry = run.First;
+        Progress.OnStarted(StateMachineActivity.Answering, entry.Index + offset);
         switch (entry.Payload)
         {
-            case Payload.Command command when outcome.Case is RequestOutcome<TResult> result:
-                requests.Answer(command.Request, result);
+            case Payload.Command first when !outcome.IsNone:
+                requests.AnswerCommand(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), outcome);
                 break;
             case Payload.OpenSession openSession:
                 requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(new SessionId(entry.Index.Value)));

@@ -22,8 +22,11 @@ public sealed class InMemoryStorage : IStorage
     public PersistentState Recover() => Durable.State;
 
     /// <inheritdoc/>
-    public IObservable<Unit> Persist(Effect.Persist change) =>
-        Update(current => (current.State.Apply(change), current.Snapshots.Apply(change)));
+    public IObservable<Unit> Persist(Effect.Persist change) => new ImmediateObservable<Unit>(() =>
+    {
+        lock (gate) durable = (durable.State.Apply(change), durable.Snapshots.Apply(change));
+        return Unit.Default;
+    });
 
     /// <inheritdoc/>
     public IObservable<Unit> WriteSnapshotChunk(Effect.WriteSnapshotChunk chunk) =>

@@ -155,7 +155,7 @@ internal sealed class StorageEngine : IDisposable
 
     private Option<SnapshotFile> AddChange(Effect.Persist change)
     {
-        var file = change.Snapshot.Map(snapshotStore.FindFile);
+        var file = change.Snapshot.IsNone ? None : change.Snapshot.Map(snapshotStore.FindFile);
         logWriter.Add(change, file);
         return file;
     }

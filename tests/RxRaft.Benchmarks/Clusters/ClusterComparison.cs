@@ -21,13 +21,13 @@ internal static class ClusterComparison
 
     /// <param name="AllowSynchronousContinuations">Whether callers of RxRaft continue on the thread that completes their request.</param>
     private sealed record Options(
-        int[] Callers, int SampleCount, TimeSpan Duration, bool IncludesDotNext, bool AllowSynchronousContinuations);
+        int[] Callers, int SampleCount, TimeSpan Duration, bool IncludesDotNext, bool AllowSynchronousContinuations, int CommandBytes);
 
     /// <param name="arguments">
     /// <c>--quick</c>, or <c>--secs 2 --reps 5</c>: duration of a sample, and number of clusters of each library.
     /// <c>--only memory</c> or <c>disk</c>. <c>--callers 64</c>. <c>--ours</c>: without DotNext. <c>--inplace</c>: callers of RxRaft
     /// continue on the thread that completes their request. <c>--limit</c>: compares one caller in memory, or <c>--callers</c> on disk,
-    /// with programs without Raft.
+    /// with programs without Raft. <c>--bytes 1024</c>: the size of a command.
     /// </param>
     public static async Task RunAsync(string[] arguments)
     {
@@ -44,7 +44,8 @@ internal static class ClusterComparison
 
         var options = new Options(
             callers > 0 ? [callers] : DefaultCallers, sampleCount, duration, IncludesDotNext: !arguments.Contains("--ours"),
-            AllowSynchronousContinuations: arguments.Contains("--inplace"));
+            AllowSynchronousContinuations: arguments.Contains("--inplace"),
+            CommandBytes: (int)Arguments.GetNumber(arguments, "--bytes", 64));
         PrintHeader(options);
         foreach (var storage in Enum.GetValues<StorageKind>())
         {
@@ -69,9 +70,9 @@ internal static class ClusterComparison
             await using var __ = dotNext;
             foreach (var callers in options.Callers)
             {
-                samples[callers].RxRaft.Add(await CommitSample.MeasureAsync(rxRaft, callers, options.Duration));
+                samples[callers].RxRaft.Add(await CommitSample.MeasureAsync(rxRaft, callers, options.Duration, options.CommandBytes));
                 if (dotNext is not null)
-                    samples[callers].DotNext.Add(await CommitSample.MeasureAsync(dotNext, callers, options.Duration));
+                    samples[callers].DotNext.Add(await CommitSample.MeasureAsync(dotNext, callers, options.Duration, options.CommandBytes));
             }
         }
 
@@ -87,8 +88,8 @@ internal static class ClusterComparison
             await using var __ = dotNext;
             foreach (var callers in options.Callers)
             {
-                await CommitSample.CommitAsync(rxRaft, callers, WarmUpTime);
-                if (dotNext is not null) await CommitSample.CommitAsync(dotNext, callers, WarmUpTime);
+                await CommitSample.CommitAsync(rxRaft, callers, WarmUpTime, options.CommandBytes);
+                if (dotNext is not null) await CommitSample.CommitAsync(dotNext, callers, WarmUpTime, options.CommandBytes);
             }
         }
     }
@@ -105,7 +106,7 @@ internal static class ClusterComparison
         var gen0Size = Environment.GetEnvironmentVariable("DOTNET_GCgen0size") ?? "(unset)";
         Console.WriteLine(
             $".NET {Environment.Version}, {Environment.ProcessorCount} cores, medians of {options.SampleCount} samples of "
-            + $"{options.Duration.TotalSeconds} s, DOTNET_GCgen0size={gen0Size}");
+            + $"{options.Duration.TotalSeconds} s, commands of {options.CommandBytes} bytes, DOTNET_GCgen0size={gen0Size}");
         Console.WriteLine(
             $"{"",16} {"commits per second",27} {"latency p50 / p99 in us",34} {"CPU us per commit",18} {"bytes per commit",18}");
         Console.WriteLine(

@@ -18,6 +18,9 @@ internal readonly record struct CommitSample(double PerSecond, double P50, doubl
     /// <summary>DotNext's log uses a file descriptor for each 4 KiB of metadata, which limits the commits of one measurement.</summary>
     private const int MaxDotNextCommits = 120_000;
 
+    /// <summary>DotNext's log is never compacted here, and in one case it is in memory.</summary>
+    private const int MaxDotNextBytes = 256 << 20;
+
     /// <summary>Each caller measures the latency of one commit in this many.</summary>
     private const int LatencyInterval = 8;
 
@@ -27,14 +30,14 @@ internal readonly record struct CommitSample(double PerSecond, double P50, doubl
         GetMedian(samples, sample => sample.P99), GetMedian(samples, sample => sample.Cpu),
         GetMedian(samples, sample => sample.Bytes));
 
-    public static async Task<CommitSample> MeasureAsync(IBenchmarkCluster cluster, int callers, TimeSpan duration)
+    public static async Task<CommitSample> MeasureAsync(IBenchmarkCluster cluster, int callers, TimeSpan duration, int commandBytes = 64)
     {
-        await CommitAsync(cluster, callers, duration / 4);                                  // warms up
+        await CommitAsync(cluster, callers, duration / 4, commandBytes);                    // warms up
         GC.Collect();
         var bytes   = GC.GetTotalAllocatedBytes(precise: true);
         var cpu     = Environment.CpuUsage.TotalTime;
         var watch   = Stopwatch.StartNew();
-        var (commits, latencies) = await CommitAsync(cluster, callers, duration);
+        var (commits, latencies) = await CommitAsync(cluster, callers, duration, commandBytes);
         var elapsed = watch.Elapsed;
         cpu   = Environment.CpuUsage.TotalTime - cpu;
         bytes = GC.GetTotalAllocatedBytes(precise: true) - bytes;
@@ -51,14 +54,15 @@ internal readonly record struct CommitSample(double PerSecond, double P50, doubl
     /// measures one commit in <see cref="LatencyInterval"/>, and each thread has its own histogram.
     /// </remarks>
     public static async Task<(long Commits, HistogramBase Latencies)> CommitAsync(
-        IBenchmarkCluster cluster, int callers, TimeSpan duration)
+        IBenchmarkCluster cluster, int callers, TimeSpan duration, int commandBytes = 64)
     {
         using var latencies = new ThreadLocal<LongHistogram>(CreateHistogram, trackAllValues: true);
-        var (start, maxCommits) = (Stopwatch.GetTimestamp(), cluster is DotNextCluster ? MaxDotNextCommits / callers : int.MaxValue);
+        var (command, dotNextLimit) = (new byte[commandBytes], Math.Min(MaxDotNextCommits, MaxDotNextBytes / commandBytes));
+        var (start, maxCommits) = (Stopwatch.GetTimestamp(), cluster is DotNextCluster ? dotNextLimit / callers : int.MaxValue);
         var isOver = false;                                 // stops all callers together, so that none runs alone at the end
         var commitsByCaller = await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(async () =>
         {
-            var (command, commits) = (new byte[64], 0L);
+            var commits = 0L;
             for (; !Volatile.Read(ref isOver); commits++)
             {
                 if ((commits + caller) % LatencyInterval != 0)

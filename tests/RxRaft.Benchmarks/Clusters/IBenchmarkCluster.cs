@@ -5,6 +5,6 @@ namespace RxRaft.Benchmarks;
 /// <summary>Three nodes in this process, connected by TCP on loopback, with an elected leader.</summary>
 internal interface IBenchmarkCluster : IAsyncDisposable
 {
-    /// <summary>Proposes 64 bytes to the leader, and completes when they are committed.</summary>
+    /// <summary>Proposes a command to the leader, and completes when they are committed.</summary>
     Task CommitAsync(byte[] command);
 }

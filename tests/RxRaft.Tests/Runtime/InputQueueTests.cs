@@ -12,14 +12,12 @@ namespace RxRaft.Tests;
 public sealed class InputQueueTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeSlice = TimeSpan.FromMicroseconds(200);
 
     private readonly DedicatedThreadScheduler nodeScheduler = new("node");
     private readonly Subject<Input> internalInputs = new();
     private readonly Subject<Seq<Input.Receive>> messages = new();
     private readonly Subject<Input> clientRequests = new();
-    private readonly Subject<Proposal> proposals = new();
-    private bool hasSingleClient = true;
-    private int endedDrains;
     private MonotonicTime now;
 
     public void Dispose() => nodeScheduler.Dispose();
@@ -55,28 +53,6 @@ public sealed class InputQueueTests : IDisposable
     }
 
     [Fact]
-    public void Proposals_of_a_batch_become_one_input_followed_by_one_for_its_reads()
-    {
-        var (queue, processed) = Open(input => input);
-
-        queue.RunExclusively(() =>
-        {
-            clientRequests.OnNext(new Input.Read(Seq1(CreateRequestId(1))));
-            proposals.OnNext(CreateProposal(2));
-            proposals.OnNext(CreateProposal(3));
-            proposals.OnNext(CreateProposal(4));
-            clientRequests.OnNext(new Input.Read(Seq1(CreateRequestId(5))));
-        });
-
-        Assert.Equal<Input>(
-            [
-                new Input.Propose(Seq(CreateProposal(2), CreateProposal(3), CreateProposal(4))),
-                new Input.Read(Seq(CreateRequestId(1), CreateRequestId(5))),
-            ],
-            processed);
-    }
-
-    [Fact]
     public async Task Inputs_from_many_threads_are_processed_one_at_a_time_and_in_order()
     {
         const int CountPerSource = 20_000;
@@ -88,17 +64,16 @@ public sealed class InputQueueTests : IDisposable
             remaining -= input is Input.Propose propose ? propose.Proposals.Count : 1;
             Interlocked.Decrement(ref current);
             return input;
-        }, timeSlice: InputQueue.DefaultTimeSlice);
+        }, timeSlice: TimeSlice);
         queue.BatchCompleted.Subscribe(_ =>
         {
             if (remaining == 0) allProcessed.TrySetResult();
         });
-        hasSingleClient = false;
 
         await Task.WhenAll(
             Task.Run(() => Range(0, CountPerSource).Iter(n => internalInputs.OnNext(new Input.Applied(new LogIndex((ulong)n))))),
             Task.Run(() => Range(0, CountPerSource).Iter(n => messages.OnNext(Seq1(Message((ulong)n))))),
-            Task.Run(() => Range(0, CountPerSource).Iter(n => proposals.OnNext(CreateProposal((ulong)n)))));
+            Task.Run(() => Range(0, CountPerSource).Iter(n => clientRequests.OnNext(new Input.Propose(Seq1(CreateProposal((ulong)n)))))));
         await allProcessed.Task.WaitAsync(Timeout);
 
         Assert.Equal(1, maximum);
@@ -125,16 +100,6 @@ public sealed class InputQueueTests : IDisposable
         await queue.Close().WaitAsync(Timeout);
         internalInputs.OnNext(new Input.Tick());
         Assert.Single(processed);
-    }
-
-    [Fact]
-    public void Thread_that_stops_draining_reports_it_once()
-    {
-        Open(input => input);
-        Assert.Equal(1, endedDrains);
-
-        messages.OnNext(Seq(Message(1), Message(2)));
-        Assert.Equal(2, endedDrains);
     }
 
     [Fact]
@@ -196,72 +161,27 @@ public sealed class InputQueueTests : IDisposable
     }
 
     [Fact]
-    public void Proposals_of_many_clients_are_processed_together_on_another_thread()
-    {
-        var queue = new InputQueueHarness();
-
-        queue.Propose(1);
-        queue.Propose(2);
-        Assert.Empty(queue.Inputs);
-
-        Assert.Single(queue.WorkForOtherThread).Execute();
-        Assert.Equal([new Input.Propose(Seq(CreateProposal(1), CreateProposal(2)))], queue.Inputs);
-    }
-
-    [Fact]
-    public void Node_thread_drains_the_queue_after_5_ms_if_the_other_thread_is_late()
-    {
-        var queue = new InputQueueHarness();
-
-        queue.Propose(1);
-        queue.AdvanceBy(TimeSpan.FromMilliseconds(4.9));
-        Assert.Empty(queue.Inputs);
-        queue.AdvanceBy(TimeSpan.FromMilliseconds(0.1));
-        Assert.Single(queue.Inputs);
-
-        Assert.Single(queue.WorkForOtherThread).Execute();
-        Assert.Single(queue.Inputs);
-    }
-
-    [Fact]
     public void Thread_leaves_the_queue_to_another_thread_after_its_time_slice()
     {
-        var queue = new InputQueueHarness(InputQueue.DefaultTimeSlice) { HasSingleClient = true };
-        queue.OnInput = input =>
+        var (nextThread, processed) = (new TestScheduler(), 0);
+        var queue = new InputQueue(TimeSlice, nextThread);
+        queue.ProcessInputs(InputSources, () => now).Subscribe(_ =>
         {
-            queue.Now += TimeSpan.FromMicroseconds(150);
-            if (input is Input.Applied(var index) && index.Value < 9) queue.Enqueue(new Input.Applied(index + 1));
-        };
-
-        queue.Enqueue(new Input.Applied(new LogIndex(7)));
-        Assert.Equal(2, queue.Inputs.Count);
-
-        Assert.Single(queue.WorkForOtherThread).Execute();
-        Assert.Equal(3, queue.Inputs.Count);
-    }
-
-    [Fact]
-    public void Thread_that_leaves_the_queue_to_another_thread_reports_that_it_stops()
-    {
-        var (actions, actionsAtEndOfDrain) = (0, new List<int>());
-        var workForOtherThread = new List<IThreadPoolWorkItem>();
-        var queue = new InputQueue(
-            () => true, timeSlice: TimeSpan.FromTicks(-1), workForOtherThread.Add, new TestScheduler(),
-            _ => actionsAtEndOfDrain.Add(actions), PolicyWithoutDelay);
+            now += TimeSlice * 0.75;
+            if (++processed < 3) internalInputs.OnNext(new Input.Tick());
+        });
         queue.Open();
 
-        queue.RunExclusively(() => queue.RunExclusively(() => actions++));      // the time slice is over before the inner action
-        Assert.Equal([0, 0], actionsAtEndOfDrain);
+        internalInputs.OnNext(new Input.Tick());
+        Assert.Equal(2, processed);
 
-        Assert.Single(workForOtherThread).Execute();
-        Assert.Equal([0, 0, 1], actionsAtEndOfDrain);
+        nextThread.Start();
+        Assert.Equal(3, processed);
     }
 
-    private InputSources InputSources => new(Seq1(internalInputs.AsObservable()), messages, clientRequests, proposals);
+    private InputSources InputSources => new(Seq1(internalInputs.AsObservable()), messages, clientRequests);
 
-    private InputQueue CreateQueue(TimeSpan? timeSlice = null) =>
-        new(() => hasSingleClient, timeSlice ?? TimeSpan.MaxValue, QueueToThreadPool, nodeScheduler, _ =>
-            endedDrains++, PolicyWithoutDelay);
+    private InputQueue CreateQueue(TimeSpan? timeSlice = null) => new(timeSlice ?? TimeSpan.MaxValue, nodeScheduler);
 
     /// <summary>Opens a queue whose inputs are processed by the given function, and returns its results.</summary>
     private (InputQueue Queue, List<T> Results) Open<T>(Func<Input, T> process, TimeSpan? timeSlice = null)
@@ -271,12 +191,6 @@ public sealed class InputQueueTests : IDisposable
         queue.Open();
         return (queue, results);
     }
-
-    /// <summary>A policy that never delays proposals.</summary>
-    internal static ProposalBatchingPolicy PolicyWithoutDelay => new(() => 0, _ => { });
-
-    internal static void QueueToThreadPool(IThreadPoolWorkItem workItem) =>
-        ThreadPool.UnsafeQueueUserWorkItem(workItem, preferLocal: false);
 
     internal static RequestId CreateRequestId(ulong number) => new(new SessionId(9), number);
 

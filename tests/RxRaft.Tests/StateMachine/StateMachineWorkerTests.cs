@@ -20,7 +20,7 @@ public sealed class StateMachineWorkerTests
     private readonly List<string> events = [];
 
     [Fact]
-    public void Batch_publishes_every_state_then_answers_clients_and_then_reports_to_the_node()
+    public void State_is_published_before_its_client_is_answered_and_the_node_is_told()
     {
         Run(ListStateMachine.Instance);
         AddClients(1, 2, 3);
@@ -31,7 +31,7 @@ public sealed class StateMachineWorkerTests
 
         Assert.Equal(
             [
-                "#1 ", "#2 a", "#3 a b", "#4 a b", "client 1: 1", "client 2: 2", "node: #4",
+                "#1 ", "#2 a", "client 1: 1", "#3 a b", "client 2: 2", "#4 a b", "node: #4",
                 "#5 a b c", "client 3: 3", "node: #5",
             ],
             events);

@@ -129,5 +129,5 @@ public class StateMachineCluster<TState, TCommand, TResult> : IDisposable
                 + $"they differ in {ValueDifference.Find(statesByIndex[index], state, "state") ?? "their bytes"}");
     }
 
-    private ReadOnlySpan<byte> Serialize(TState state) => SerializationBuffer.Serialize(serializer, state).Span;
+    private ReadOnlySpan<byte> Serialize(TState state) => serializer.ToBytes(state).Span;
 }

@@ -99,7 +99,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     private object? GetComparedValue(TState state) => DeclaredOrder.Apply<TState>(stateMachine.GetComparedValue(state));
 
     private string Format(TCommand command) =>
-        CommandText.Format(stateMachine.CommandSerializer, SerializationBuffer.Serialize(stateMachine.CommandSerializer, command));
+        CommandText.Format(stateMachine.CommandSerializer, stateMachine.CommandSerializer.ToBytes(command));
 
     /// <summary>Keeps a failure of the check itself from becoming the result of a command.</summary>
     private T? Evaluate<T>(Func<T> check)

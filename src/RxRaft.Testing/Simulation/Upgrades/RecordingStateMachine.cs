@@ -63,7 +63,7 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
                         : null);
             if (difference is null) continue;
 
-            var command = CommandText.Format(CommandSerializer, SerializationBuffer.Serialize(CommandSerializer, outcome.Command));
+            var command = CommandText.Format(CommandSerializer, CommandSerializer.ToBytes(outcome.Command));
             return $"after the command {command} at {index}, {difference}";
         }
 
@@ -77,8 +77,8 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
         T converted;
         try
         {
-            converted = current.Serializer.Deserialize(SerializationBuffer.Serialize(old.Serializer, old.Value));
-            old.Serializer.Deserialize(SerializationBuffer.Serialize(current.Serializer, current.Value));
+            converted = current.Serializer.Deserialize(old.Serializer.ToBytes(old.Value));
+            old.Serializer.Deserialize(current.Serializer.ToBytes(current.Value));
         }
         catch (Exception failure)
         {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace RxRaft.Storage;
@@ -9,7 +10,7 @@ internal sealed class StorageByteWriter
 
     private const int MaxVarintLength = 10;
 
-    private byte[] bytes = new byte[4096];
+    private byte[] bytes = ArrayPool<byte>.Shared.Rent(4096);
 
     /// <summary>The number of bytes written.</summary>
     public int Length { get; private set; }
@@ -21,7 +22,7 @@ internal sealed class StorageByteWriter
     public void Clear()
     {
         Length = 0;
-        if (bytes.Length > MaxRetainedBytes) bytes = new byte[4096];
+        if (bytes.Length > MaxRetainedBytes) Resize(4096);
     }
 
     /// <summary>Appends uninitialized bytes and returns them, to be filled.</summary>
@@ -59,6 +60,14 @@ internal sealed class StorageByteWriter
             throw new InvalidOperationException($"Cannot add {count} bytes to {Length} bytes: the maximum is {System.Array.MaxLength}");
 
         var capacity = Math.Max(2L * bytes.Length, (long)Length + count);
-        System.Array.Resize(ref bytes, (int)Math.Min(System.Array.MaxLength, capacity));
+        Resize( (int)Math.Min(System.Array.MaxLength, capacity));
+    }
+
+    private void Resize(int capacity)
+    {
+        var old = bytes;
+        bytes = ArrayPool<byte>.Shared.Rent(capacity);
+        old.AsSpan(0, Length).CopyTo(bytes);
+        ArrayPool<byte>.Shared.Return(old);
     }
 }

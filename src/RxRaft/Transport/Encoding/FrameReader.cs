@@ -101,7 +101,7 @@ internal sealed class FrameReader(
         IncompleteFrameBytes = bytes.Length;
         hasBufferedFrames &= IncompleteFrameBytes > 0;
         pipe.Reader.AdvanceTo(bytes.Start, hasBufferedFrames ? bytes.Start : bytes.End);
-        var received = count == 1 ? Seq1(receivedMessages[0]) : receivedMessages[..count].AsSeq();
+        var received = receivedMessages[..count].AsSeq();
         receivedMessages.AsSpan(0, count).Clear();
         count = 0;
         return received;

@@ -8,7 +8,7 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     private const int DefaultCapacity = 64 << 10;
     private const int MinFreeSpace = 256;
 
-    private byte[] bytes = new byte[DefaultCapacity];
+    private byte[] bytes = ArrayPool<byte>.Shared.Rent(DefaultCapacity);
 
     /// <summary>Number of written bytes.</summary>
     public int Count { get; private set; }
@@ -50,7 +50,7 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     public void Clear()
     {
         Count = 0;
-        if (bytes.Length > 16 * DefaultCapacity) bytes = new byte[DefaultCapacity];
+        if (bytes.Length > 16 * DefaultCapacity) Resize(DefaultCapacity);
     }
 
     /// <summary>Removes the oldest droppable frames, until the remaining bytes do not exceed a limit.</summary>
@@ -82,6 +82,15 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     private void EnsureFreeSpace(int sizeHint)
     {
         var needed = Count + Math.Max(sizeHint, MinFreeSpace);
-        if (needed > bytes.Length) System.Array.Resize(ref bytes, Math.Max(needed, 2 * bytes.Length));
+        if (needed > bytes.Length) Resize( Math.Max(needed, 2 * bytes.Length));
+    }
+
+    // With large commands the buffer grows and shrinks all the time. New arrays would each time need a full garbage collection.
+    private void Resize(int capacity)
+    {
+        var old = bytes;
+        bytes = ArrayPool<byte>.Shared.Rent(capacity);
+        old.AsSpan(0, Count).CopyTo(bytes);
+        ArrayPool<byte>.Shared.Return(old);
     }
 }

@@ -107,7 +107,7 @@ internal sealed class InboundConnection(
     private void ReadFrames(Stream stream, FrameReader reader)
     {
         var readerThread = new ReaderThread(() => ContinueOnNewThread(stream, reader));
-        readerThread.StartReading();
+        Action<Seq<Input.Receive>> deliver = owner.OnMessagesReceived;
         Exception reason = new EndOfStreamException("The peer closed the connection");
         try
         {
@@ -115,8 +115,7 @@ internal sealed class InboundConnection(
             {
                 if (reads % 32 == 0) socket.DisableQuickAck();
                 RecordRead(reader);
-                if (!messages.IsEmpty) owner.OnMessagesReceived(messages);
-                if (!readerThread.RunContinuations()) return;
+                if (!messages.IsEmpty && !readerThread.Deliver(deliver, messages)) return;
                 if (readerThread.MustPauseReading) WaitForNode(readerThread, reader);
             }
         }
@@ -125,7 +124,6 @@ internal sealed class InboundConnection(
             reason = failure;
         }
 
-        readerThread.StopReading();
         Finish(reason, stream, reader);
     }
 

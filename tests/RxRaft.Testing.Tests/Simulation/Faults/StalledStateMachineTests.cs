@@ -187,7 +187,8 @@ public sealed class StalledStateMachineTests : IDisposable
         Threads = requests =>
         {
             var threads = options.Threads!(requests);
-            return threads with { StateMachine = new DelayingScheduler(threads.StateMachine, () => getMillisecondsPerEntry(options.Id)) };
+            var delayed = new DelayingScheduler(threads.StateMachine, () => getMillisecondsPerEntry(options.Id));
+            return new VirtualThreads(threads.Node, requests) { StateMachine = delayed };
         },
     };
 

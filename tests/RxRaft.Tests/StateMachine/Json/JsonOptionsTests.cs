@@ -69,7 +69,7 @@ public sealed class JsonOptionsTests
     public void Derived_object_of_a_listed_type_survives() => Assert.Equal(new Circle(2), Read<Shape>(Write<Shape>(new Circle(2))));
 
     private static string Write<T>(T value, JsonSerializerOptions? options = null) =>
-        Encoding.UTF8.GetString(SerializationBuffer.Serialize(new SystemTextJsonSerializer<T>(options), value).Span);
+        Encoding.UTF8.GetString(InMemorySnapshots.CaptureBytes(to => new SystemTextJsonSerializer<T>(options).Serialize(value, to)).Span);
 
     private static T Read<T>(string json, JsonSerializerOptions? options = null) =>
         new SystemTextJsonSerializer<T>(options).Deserialize(Encoding.UTF8.GetBytes(json));

@@ -82,11 +82,9 @@ public sealed class BackpressureTests : IDisposable
     /// <param name="busyThread">Completes when the node is no longer busy.</param>
     private IDisposable ProcessMessages(TestTransport node, out Task busyThread)
     {
-        var queue = new InputQueue(
-            () => true, InputQueue.DefaultTimeSlice, InputQueueTests.QueueToThreadPool, inputThread, _ =>
-                { }, InputQueueTests.PolicyWithoutDelay);
+        var queue = new InputQueue(TimeSpan.FromMicroseconds(200), inputThread);
         var subscription = queue.ProcessInputs(
-            new InputSources([], node.Transport.Received, Observable.Never<Input>(), Observable.Never<Proposal>()), () =>
+            new InputSources([], node.Transport.Received, Observable.Never<Input>()), () =>
                 MonotonicTime.Zero)
             .Subscribe(input =>
             {

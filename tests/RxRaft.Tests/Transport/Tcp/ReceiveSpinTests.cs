@@ -9,7 +9,7 @@ public sealed class ReceiveSpinTests
 
     private static readonly TimeSpan MaxSpinTime = TimeSpan.FromMicroseconds(60);
 
-    private readonly StateMachineSchedulerTests.ManualClock clock = new();
+    private readonly ManualClock clock = new();
     private readonly SemaphoreSlim slots = new(1);
     private int checks;
     private int checksUntilData;                                // each check takes 5 us
@@ -128,5 +128,15 @@ public sealed class ReceiveSpinTests
         }
 
         return [.. spinningReads];
+    }
+
+    /// <summary>A clock in microseconds that only the test advances.</summary>
+    private sealed class ManualClock : TimeProvider
+    {
+        public long Now { get; set; }
+
+        public override long TimestampFrequency => 1_000_000;
+
+        public override long GetTimestamp() => Now;
     }
 }

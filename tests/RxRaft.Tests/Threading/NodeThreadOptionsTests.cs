@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Tests;
 
 /// <summary>The threads on which callers continue, and a node on a scheduler of its user.</summary>
-public sealed class RaftNodeThreadsTests
+public sealed class NodeThreadOptionsTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 

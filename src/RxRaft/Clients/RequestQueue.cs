@@ -1,0 +1,115 @@
+using System.Collections.Generic;
+using System.Reactive.Subjects;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>Collects proposals and reads until they become one input each: one append, one message per follower, one write.</summary>
+/// <remarks>Thread-safe. Copies small commands into shared blocks, and so creates <see cref="PackedCommands"/>.</remarks>
+internal sealed class RequestQueue
+{
+    /// <summary>A reference to one command keeps its whole block in memory.</summary>
+    private const int BlockSize = 32 << 10;
+    private const int MaxPackedBytes = BlockSize / 8;
+
+    private readonly Lock gate = new();
+    private readonly ISubject<Input> inputs = new Subject<Input>();
+    private readonly List<Proposal> proposals = [];
+    private readonly List<RequestId> reads = [];
+    private readonly List<int> packedStarts = [];       // of the commands in the block that follow the last proposal
+    private RequestId? nextPackedRequest;
+    private byte[] block = [];
+    private int blockLength;
+    private volatile bool isEmpty = true;
+
+    public IObservable<Input> Inputs => inputs;
+
+    public bool IsEmpty => isEmpty;
+
+    /// <summary>Counts the clients that have not continued yet, whether or not their requests are still in this queue.</summary>
+    public SharedCounter WaitingClients { get; } = new();
+
+    /// <summary>Numbers a new command, registers it as pending, and adds it. All in one lock, so that the numbers are in order.</summary>
+    /// <param name="attempt">Its first attempt.</param>
+    /// <param name="command">The serialized command. It is copied.</param>
+    public void Add<TResult>(FirstAttempt<TResult> attempt, ReadOnlySpan<byte> command)
+    {
+        var large = command.Length > MaxPackedBytes ? GC.AllocateUninitializedArray<byte>(command.Length) : null;
+        if (large is not null) command.CopyTo(large);
+
+        lock (gate)
+        {
+            var request = attempt.Session.CreateRequestId();
+            var isPacked = TryStartPacked(request, command.Length);
+            var bytes = large is null ? CopyToBlock(command) : large;
+            if (!isPacked) proposals.Add(new(new Payload.Command(request, attempt.Session.FirstUnanswered, bytes)));
+            attempt.Register(request.Sequence, bytes);
+        }
+    }
+
+    /// <summary>Adds a proposal whose request is already pending.</summary>
+    public void Add(Payload payload)
+    {
+        lock (gate)
+        {
+            var command = payload is Payload.Command { Key: null } withoutKey ? withoutKey : null;
+            if (TryStartPacked(command?.Request, payload.Size)) CopyToBlock(command!.Bytes.Span); else proposals.Add(new(payload));
+        }
+    }
+
+    public void AddRead(RequestId request)
+    {
+        lock (gate)
+        {
+            reads.Add(request);
+            isEmpty = false;
+        }
+    }
+
+    /// <summary>Emits the proposals, and then the reads. Holds the lock to keep their order, so the observer must only enqueue.</summary>
+    public void Flush()
+    {
+        lock (gate)
+        {
+            EndPacked();
+            var propose = proposals.Count > 0 ? new Input.Propose(proposals.ToArray().AsSeq()) : null;
+            var read = reads.Count > 0 ? new Input.Read(reads.ToArray().AsSeq()) : null;
+            proposals.Clear();
+            reads.Clear();
+            (isEmpty, nextPackedRequest) = (true, null);
+
+            if (propose is not null) inputs.OnNext(propose);
+            if (read is not null) inputs.OnNext(read);
+        }
+    }
+
+    /// <summary>Begins a proposal, and returns whether it is packed behind the previous one. Then copy it to the block.</summary>
+    /// <param name="request">Null unless the proposal is a command without a key.</param>
+    /// <param name="length">Of the command, in bytes.</param>
+    private bool TryStartPacked(RequestId? request, int length)
+    {
+        var isPacked = request is not null && request == nextPackedRequest && length <= MaxPackedBytes
+            && (packedStarts.Count == 0 || length <= block.Length - blockLength);
+        if (isPacked) packedStarts.Add(length <= block.Length - blockLength ? blockLength : 0); else EndPacked();
+
+        nextPackedRequest = request is var (session, sequence) ? new(session, sequence + 1) : null;
+        isEmpty = false;
+        return isPacked;
+    }
+
+    private void EndPacked()
+    {
+        if (packedStarts.Count == 0) return;
+
+        proposals[^1] = proposals[^1] with { Packed = new(block, (int[])[.. packedStarts, blockLength]) };
+        packedStarts.Clear();
+    }
+
+    private ReadOnlyMemory<byte> CopyToBlock(ReadOnlySpan<byte> command)
+    {
+        if (command.Length > block.Length - blockLength) (block, blockLength) = (GC.AllocateUninitializedArray<byte>(BlockSize), 0);
+        command.CopyTo(block.AsSpan(blockLength));
+        blockLength += command.Length;
+        return new(block, blockLength - command.Length, command.Length);
+    }
+}

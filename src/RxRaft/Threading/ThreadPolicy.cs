@@ -1,0 +1,221 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Decides which thread runs each piece of a node's work, and what happens if that work takes long.</summary>
+/// <remarks>
+/// Waking a thread takes longer than a step. So work runs on a thread that is awake anyway, until it stalls that thread: until
+/// <see cref="CheckForStalls"/> finds it there twice, after 5 to 10 ms. A <i>reader</i> is a thread that reads a connection.
+/// <code>
+/// work                           runs on                                   if it takes long
+/// a step                         the thread that brings the input          after 200 µs the node's thread continues
+/// requests of a single client    the client's thread, as a step
+/// requests of many clients       the continuation thread, as one step      after 5 ms the node's thread takes them
+/// the state machine              the reader that caused the work,          a new thread reads the connection,
+///                                otherwise the state machine's thread      and no reader is borrowed for 100 ms
+/// a single client after await    the reader that ran the state machine     the same
+/// many clients after await       the continuation thread                   the other clients move to the thread pool
+/// timers; snapshots              a thread each
+/// the leader's work              the thread pool
+/// </code>
+/// The benchmark page shows what each of these rules gains.
+/// </remarks>
+internal sealed class ThreadPolicy : INodeThreads
+{
+    /// <summary>After this many clients, the node processes what they have requested, so that the other nodes have work, too.</summary>
+    private const int MaxContinuationsPerTurn = 512;
+
+    /// <summary>No reader is borrowed for this many checks after one has stalled.</summary>
+    private const int ReaderPauseChecks = 20;
+
+    private static readonly TimeSpan StepTimeSlice = TimeSpan.FromMicroseconds(200);
+    private static readonly TimeSpan WorkTimeSlice = TimeSpan.FromMilliseconds(1);
+
+    private readonly RequestQueue requests;
+    private readonly Action flushRequests;
+    private readonly StateMachineQueue stateMachine;
+    private readonly ConcurrentQueue<IThreadPoolWorkItem> continuations = new();
+    private readonly DedicatedThreadScheduler nodeThread, timerThread, snapshotThread;
+    private readonly WorkerThread stateMachineThread, continuationThread;
+    private readonly StallWatch watch;
+    private readonly SharedCounter continuationProgress = new();
+
+    private ReaderThread? borrowedReader;
+    private long readerProgress;
+    private (long? Reader, long? Continuations) progressAtLastCheck;        // null where nothing waited
+    private long continuationsStalledAt = -1;
+    private volatile int remainingReaderPause;
+    private volatile bool isStopped;
+
+    /// <param name="id">For the names of the threads.</param>
+    /// <param name="requests">The requests that wait for a step.</param>
+    /// <param name="stepScheduler">The user's scheduler for steps, if there is one.</param>
+    /// <param name="watchScheduler">Lets tests run the checks in virtual time.</param>
+    public ThreadPolicy(NodeId id, RequestQueue requests, IScheduler? stepScheduler = null, IScheduler? watchScheduler = null)
+    {
+        (this.requests, flushRequests) = (requests, requests.Flush);
+        (nodeThread, timerThread, snapshotThread) = (new($"raft {id}"), new($"raft {id} timers"), new($"raft {id} snapshots"));
+        stateMachineThread = new($"raft {id} state machine", RunOnStateMachineThread);
+        continuationThread = new($"raft {id} continuations", RunOnContinuationThread);
+        stateMachine = new(OnStateMachineWorkQueued);
+        watch = new(watchScheduler ?? nodeThread, CheckForStalls);
+        Node = stepScheduler ?? nodeThread;
+        InputQueue = stepScheduler is null ? new InputQueue(StepTimeSlice, nodeThread) : new SchedulerInputQueue(stepScheduler);
+    }
+
+    /// <inheritdoc cref="RaftNodeOptions.AllowSynchronousContinuations"/>
+    public bool AllowSynchronousContinuations { get; init; }
+
+    public IInputQueue InputQueue { get; }
+
+    public IScheduler Node { get; }
+
+    public IScheduler Timers => timerThread;
+
+    public IScheduler StateMachine => stateMachine;
+
+    public IScheduler LeaderWork => TaskPoolScheduler.Default;
+
+    public IScheduler Snapshots => snapshotThread;
+
+    public TaskCreationOptions PauseTaskOptions => TaskCreationOptions.RunContinuationsAsynchronously;
+
+    private bool HasSingleClient => requests.WaitingClients.Value <= 1;
+
+    private bool IsContinuationThreadBlocked => isStopped
+        || (Volatile.Read(ref continuationsStalledAt) is >= 0 and var at && at == continuationProgress.Value);
+
+    public void OnRequestQueued()
+    {
+        if (HasSingleClient || IsContinuationThreadBlocked) FlushRequests(); else continuationThread.Wake();
+        watch.Start();
+    }
+
+    public void RunContinuation(IThreadPoolWorkItem continuation)
+    {
+        if (AllowSynchronousContinuations)
+        {
+            continuation.Execute();
+            return;
+        }
+
+        continuations.Enqueue(continuation);
+        watch.Start();
+        if (!stateMachine.IsRunning || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
+    }
+
+    public void CancelLeaderWork(CancellationTokenSource source) => _ = source.CancelAsync();
+
+    /// <summary>Runs the state machine, and then the code of a single client, on a reader that has left all steps.</summary>
+    /// <returns>False if another thread has taken over its connection.</returns>
+    public bool RunOnReader(ReaderThread reader)
+    {
+        if (Interlocked.CompareExchange(ref borrowedReader, reader, null) is not null)
+        {
+            WakeThreads();
+            return true;
+        }
+
+        watch.Start();
+        var startedAt = Stopwatch.GetTimestamp();
+        do stateMachine.RunNext(); while (stateMachine.NeedsThread && Stopwatch.GetElapsedTime(startedAt) < WorkTimeSlice);
+        var client = HasSingleClient && !isStopped && continuations.TryDequeue(out var next) ? next : null;
+        WakeThreads();
+        client?.Execute();
+
+        Interlocked.Increment(ref readerProgress);
+        return Interlocked.CompareExchange(ref borrowedReader, null, reader) == reader;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Does not wait for the code of a client: that code may itself wait until the node has stopped.</remarks>
+    public async Task StopAsync()
+    {
+        isStopped = true;
+        Interlocked.Exchange(ref borrowedReader, null)?.Replace();
+        WakeThreads();
+
+        // The current step, command and snapshot end first, because they may need the other threads.
+        snapshotThread.Dispose();
+        var steps = (InputQueue as InputQueue)?.Close() ?? Task.CompletedTask;
+        await Task.WhenAll(steps, stateMachine.Close(), snapshotThread.Completion).ConfigureAwait(false);
+
+        stateMachineThread.Dispose();
+        continuationThread.Dispose();
+        nodeThread.Dispose();
+        timerThread.Dispose();
+        await Task.WhenAll(nodeThread.Completion, timerThread.Completion).ConfigureAwait(false);
+    }
+
+    private void FlushRequests()
+    {
+        // From within the input queue, so that the step starts only after the flush has released its lock.
+        if (InputQueue is InputQueue queue) queue.RunExclusively(flushRequests); else requests.Flush();
+    }
+
+    private void OnStateMachineWorkQueued()
+    {
+        if (remainingReaderPause == 0 && ReaderThread.Current?.TryReserve(this) == true) watch.Start();
+        else if (stateMachine.NeedsThread) stateMachineThread.Wake();
+    }
+
+    private void RunOnStateMachineThread()
+    {
+        stateMachine.RunNext();
+        WakeThreads();
+    }
+
+    private void RunOnContinuationThread()
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        for (var count = 1; count <= MaxContinuationsPerTurn && continuations.TryDequeue(out var continuation); count++)
+        {
+            continuation.Execute();
+            continuationProgress.Add(1);
+            if (count % 16 == 0 && Stopwatch.GetElapsedTime(startedAt) > WorkTimeSlice) break;
+        }
+
+        if (!requests.IsEmpty) FlushRequests();
+        continuationProgress.Add(1);
+        Volatile.Write(ref continuationsStalledAt, -1);
+        if (!continuations.IsEmpty) continuationThread.Wake();
+    }
+
+    /// <summary>Gives all waiting work to its own thread.</summary>
+    private void WakeThreads()
+    {
+        if (stateMachine.NeedsThread) stateMachineThread.Wake();
+        if (!continuations.IsEmpty) continuationThread.Wake();
+        while (IsContinuationThreadBlocked && continuations.TryDequeue(out var continuation))
+            ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
+    }
+
+    /// <returns>Whether something is left to watch.</returns>
+    private bool CheckForStalls()
+    {
+        var before = progressAtLastCheck;
+        var now = progressAtLastCheck = (
+            Reader: Volatile.Read(ref borrowedReader) is null ? null : Volatile.Read(ref readerProgress),
+            Continuations: continuations.IsEmpty ? null : continuationProgress.Value);
+
+        if (remainingReaderPause > 0) remainingReaderPause--;
+        if (now.Reader is not null && now.Reader == before.Reader)
+        {
+            remainingReaderPause = ReaderPauseChecks;
+            Interlocked.Exchange(ref borrowedReader, null)?.Replace();
+        }
+        if (now.Continuations is { } progress && progress == before.Continuations)
+        {
+            Interlocked.Exchange(ref continuationsStalledAt, progress);
+            continuationThread.Wake();      // so that the stall ends even if the thread was only late
+        }
+
+        WakeThreads();
+        if (!requests.IsEmpty) FlushRequests();
+        return now is not (null, null) || remainingReaderPause > 0;
+    }
+}

@@ -1,0 +1,45 @@
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Runs all work of a node on one virtual-time scheduler, which the node does not stop.</summary>
+internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests) : INodeThreads
+{
+    private bool isFlushScheduled;
+
+    public IInputQueue InputQueue { get; } = new SchedulerInputQueue(scheduler);
+
+    public IScheduler Node { get; } = scheduler;
+
+    public IScheduler StateMachine { get; init; } = scheduler;
+
+    public IScheduler Timers => Node;
+
+    public IScheduler LeaderWork => Node;
+
+    public IScheduler Snapshots => Node;
+
+    public TaskCreationOptions PauseTaskOptions => TaskCreationOptions.None;
+
+    /// <remarks>As in real time, a first request starts at once, and those that directly follow it become one input.</remarks>
+    public void OnRequestQueued()
+    {
+        if (isFlushScheduled) return;
+
+        isFlushScheduled = true;
+        requests.Flush();
+        Node.Schedule(() =>
+        {
+            isFlushScheduled = false;
+            requests.Flush();
+        });
+    }
+
+    public void RunContinuation(IThreadPoolWorkItem continuation) => continuation.Execute();
+
+    public void CancelLeaderWork(CancellationTokenSource source) => source.Cancel();
+
+    public Task StopAsync() => Task.CompletedTask;
+}

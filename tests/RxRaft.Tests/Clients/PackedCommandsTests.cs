@@ -1,0 +1,165 @@
+using System.Collections.Generic;
+using System.IO;
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+/// <summary>Packed commands behave exactly like separate ones, from the request queue to the state machine.</summary>
+public sealed class PackedCommandsTests
+{
+    public static TheoryData<int> Seeds { get; } = [.. Enumerable.Range(1, 8)];
+
+    [Fact]
+    public void Queue_emits_one_input_for_its_proposals_and_then_one_for_its_reads()
+    {
+        var (queue, inputs) = (new RequestQueue(), new List<Input>());
+        queue.Inputs.Subscribe(inputs.Add);
+        queue.AddRead(Request(1));
+        queue.Add(new Payload.Command(Request(2), 1, default));
+        queue.Add(new Payload.Command(Request(3), 1, default));
+        queue.AddRead(Request(4));
+
+        queue.Flush();
+        queue.Flush();
+
+        Assert.Collection(inputs,
+            first => Assert.Equal(2, Assert.Single(Assert.IsType<Input.Propose>(first).Proposals).Count),
+            second => Assert.Equal(new Input.Read(Seq(Request(1), Request(4))), second));
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Queue_keeps_every_proposal_and_their_order(int seed)
+    {
+        var payloads = CreatePayloads(seed, 2_000);
+
+        var proposals = Pack(payloads);
+
+        Assert.InRange(proposals.Count, 2, 500);
+        Assert.Equal(payloads, Proposal.Unpack(proposals).Select(proposal => proposal.Payload));
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Log_answers_as_a_list_of_its_entries_would(int seed)
+    {
+        var (random, entries) = (new Random(seed), CreateEntries(seed, 9_000));
+        var (log, list) = (RaftLog.Empty.Append(entries.Slice(0, 77)).Append(entries.Slice(77, 8_923)), entries.ToList());
+
+        for (var i = 0; i < 20; i++)
+        {
+            var (after, maxBytes) = (random.Next(8_999), random.Next(20_000));
+            var last = random.Next(after + 1, 9_001);
+            var (afterIndex, lastIndex, size) = (LogIndex.Zero + after, LogIndex.Zero + last, 0L);
+            var batch = list.Skip(after).TakeWhile((entry, number) => (size += entry.Size) <= maxBytes || number == 0).ToList();
+            var compacted = log.WithSnapshot(new(log.PositionAt(afterIndex), ClusterConfiguration.Empty, 0), log.PositionAt(afterIndex));
+
+            Assert.Equal(list[after], log[afterIndex.Next]);
+            Assert.Equal((batch[^1].Index, batch.Sum(entry => (long)entry.Size)), log.FindBatchEnd(afterIndex, maxBytes));
+            Assert.Equal(list[..last].Sum(entry => (long)entry.Size), compacted.GetSizeUpTo(lastIndex));
+            Assert.True(list[after..last].SequenceEqual(log.EntriesBetween(afterIndex, lastIndex)));
+            Assert.True(list[after..last].SequenceEqual(compacted.TruncateAfter(lastIndex).EntriesAfter(afterIndex)));
+            Assert.Equal(log, log.TruncateAfter(afterIndex).Append(log.EntriesAfter(afterIndex)));
+        }
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Message_has_the_same_bytes_and_arrives_packed(int seed)
+    {
+        var entries = CreateEntries(seed, 2_000);
+        var bytes = Encode(entries);
+        using var reader = new FrameReader(new MemoryStream(bytes), new(1), int.MaxValue);
+        Seq<Input.Receive> received;
+
+        while (reader.Read(out received) && received.IsEmpty) { }
+
+        Assert.Equal(Encode([.. entries]), bytes);
+        var arrived = Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(received).Message).Entries;
+        Assert.Equal(entries, arrived);
+        Assert.InRange(arrived.RunCount, 2, 500);
+
+        static byte[] Encode(LogEntries entries)
+        {
+            var buffer = new SendBuffer();
+            new MessageWriter(int.MaxValue).TryWrite(new RaftMessage.AppendEntries(new(1), new(1), default, entries, default), buffer);
+            return buffer.WrittenMemory.ToArray();
+        }
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Write_to_the_disk_has_the_same_bytes(int seed)
+    {
+        var entries = CreateEntries(seed, 2_000);
+
+        Assert.Equal(Encode([.. entries]), Encode(entries));
+
+        static byte[] Encode(LogEntries entries)
+        {
+            var buffer = new StorageByteWriter();
+            buffer.WriteChange(new(new(1), None, None, default, default, entries, entries[^1].Position), None);
+            return buffer.Written.ToArray();
+        }
+    }
+
+    /// <remarks>A journal records separate proposals, so its replay depends on this.</remarks>
+    [Theory]
+    [InlineData(1 << 20, 16_384, 1 << 20)]
+    [InlineData(150, 16_384, 1 << 20)]
+    [InlineData(1 << 20, 57, 1 << 20)]
+    [InlineData(1 << 20, 16_384, 9_000)]
+    public void Step_has_the_same_result_in_every_role(int maxCommandBytes, int maxPendingProposals, int maxBacklogBytes)
+    {
+        var limits = new Limits { MaxCommandBytes = maxCommandBytes, MaxPendingProposals = maxPendingProposals };
+        var settings = ProtocolSettings.Default with { Limits = limits with { MaxBacklogBytes = maxBacklogBytes } };
+        var started = Raft.Boot(new(1), ClusterConfiguration.Of(1, 2), settings, PersistentState.Empty).State;
+        var follower = started with { Role = new Role.Follower(new NodeId(2)) };
+        var leader = LeaderLifecycle.BecomeLeader(
+            started with { CurrentTerm = new(1), VotedFor = started.Self }, new([], default, default));
+        var transferring = Raft.Step(leader.State, new Input.TransferLeadership(Request(1), new(2)));
+        var stopped = Raft.Step(follower, new Input.ApplyStopped(LogIndex.Zero, "no"));
+        var proposals = Pack(CreatePayloads(seed: 1, 200));
+
+        Assert.All([started, follower, leader.State, transferring.State, stopped.State], state => Assert.Equal(
+            Raft.Step(state, new Input.Propose(Proposal.Unpack(proposals))), Raft.Step(state, new Input.Propose(proposals))));
+    }
+
+    private static RequestId Request(ulong sequence) => new(new SessionId(1), sequence);
+
+    /// <summary>Mostly commands that can be packed, and some of each kind that cannot.</summary>
+    private static List<Payload> CreatePayloads(int seed, int count)
+    {
+        var (random, sequence) = (new Random(seed), 0UL);
+        return [.. Enumerable.Range(0, count).Select(Payload (_) =>
+        {
+            var bytes = new byte[random.Next(100) switch { 0 => 0, 1 => random.Next(3_000, 6_000), _ => random.Next(200) }];
+            random.NextBytes(bytes);
+            var command = new Payload.Command(Request(++sequence), 1, bytes);
+            return random.Next(100) switch
+            {
+                0 => command with { Request = new(new SessionId(2), sequence) },
+                1 => command with { Request = Request(sequence += 5) },
+                2 => command with { Key = new(sequence, TimeSpan.FromHours(1), 10) },
+                3 => new Payload.OpenSession(command.Request, 10),
+                _ => command,
+            };
+        })];
+    }
+
+    private static Seq<Proposal> Pack(List<Payload> payloads)
+    {
+        var (queue, proposals) = (new RequestQueue(), Seq<Proposal>());
+        queue.Inputs.Subscribe(input => proposals = ((Input.Propose)input).Proposals);
+        payloads.ForEach(queue.Add);
+        queue.Flush();
+        return proposals;
+    }
+
+    private static LogEntries CreateEntries(int seed, int count)
+    {
+        var (runs, next) = (Seq<EntryRun>(), new LogIndex(1));
+        foreach (var proposal in Pack(CreatePayloads(seed, count)))
+        {
+            runs = runs.Add(new(new(new(new(1 + next.Value / 1_000), next), proposal.Payload), proposal.Packed));
+            next += proposal.Count;
+        }
+        return new(runs, count);
+    }
+}
