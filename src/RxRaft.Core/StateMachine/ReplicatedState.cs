@@ -152,7 +152,8 @@ public static class ReplicatedState
                 $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));
 
         var outcome = ApplyCommand(stateMachine, builder, command);
-        builder.KeyedResults = builder.KeyedResults.Add(key.Hash, builder.ElapsedTime + key.Lifetime, outcome.WithoutException().ToOutcome());
+        builder.KeyedResults = builder.KeyedResults.Add(
+            key.Hash, builder.ElapsedTime + key.Lifetime, outcome.WithoutException().ToOutcome());
         return outcome;
     }
 

@@ -11,6 +11,11 @@ namespace RxRaft;
 /// <param name="Key">Null if the caller gave none.</param>
 internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel, IdempotencyKey? Key)
 {
+    private const int MaxSpareBufferBytes = 64 << 10;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? spareBuffer;
+
     /// <summary>The tick of <see cref="RequestTimeouts"/> at which all attempts end.</summary>
     public long Deadline { get; init; }
 
@@ -30,6 +35,19 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
             ? new(bytes, level, key)
             : throw new InvalidOperationException(
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
+    }
+
+    /// <summary>Returns an empty buffer that nothing else uses, even if a serializer itself proposes a command.</summary>
+    public static ArrayBufferWriter<byte> TakeBuffer()
+    {
+        (var buffer, spareBuffer) = (spareBuffer, null);
+        return buffer ?? new();
+    }
+
+    public static void ReturnBuffer(ArrayBufferWriter<byte> buffer)
+    {
+        buffer.ResetWrittenCount();
+        if (buffer.Capacity <= MaxSpareBufferBytes) spareBuffer = buffer;
     }
 
     public static IdempotencyKey CreateKey(string text, ProtocolSettings settings) => new(

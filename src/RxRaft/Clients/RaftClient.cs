@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
@@ -10,12 +9,9 @@ namespace RxRaft;
 internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine)
     : IRetryingClient<TResult>
 {
-    private const int MaxSpareBufferBytes = 64 << 10;
-
     private readonly Lock gate = new();
     private Task<RequestOutcome<ClientSession>>? sessionTask;
     private PendingRequest<SessionId>? sessionRequest;
-    private ArrayBufferWriter<byte>? spareBuffer;
 
     public PendingRequests Requests => runtime.Requests;
 
@@ -54,13 +50,13 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     {
         try
         {
-            var buffer = TakeBuffer();
+            var buffer = PreparedCommand.TakeBuffer();
             var prepared = PreparedCommand.Create(stateMachine, command, key: null, buffer);
             if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(command, null, CancellationToken.None);
 
             var firstAttempt = new FirstAttempt<TResult>(session, runtime.RequestTimeouts.CreateDeadline(), this);
             runtime.RequestQueue.Add(firstAttempt, buffer.WrittenSpan);
-            ReturnBuffer(buffer);
+            PreparedCommand.ReturnBuffer(buffer);
             runtime.Threads.OnRequestQueued();
             return firstAttempt.Task;
         }
@@ -197,23 +193,15 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
 
     private PreparedCommand Prepare(TCommand command, IdempotencyKey? key)
     {
-        var buffer = TakeBuffer();
+        var buffer = PreparedCommand.TakeBuffer();
         var prepared = PreparedCommand.Create(stateMachine, command, key, buffer) with
         {
             Bytes = buffer.WrittenSpan.ToArray(),
             Deadline = runtime.RequestTimeouts.CreateDeadline(),
             RetryEnd = key is null ? null : runtime.Now + key.Lifetime / 2,
         };
-        ReturnBuffer(buffer);
+        PreparedCommand.ReturnBuffer(buffer);
         return prepared;
-    }
-
-    private ArrayBufferWriter<byte> TakeBuffer() => Interlocked.Exchange(ref spareBuffer, null) ?? new();
-
-    private void ReturnBuffer(ArrayBufferWriter<byte> buffer)
-    {
-        buffer.ResetWrittenCount();
-        if (buffer.Capacity <= MaxSpareBufferBytes) Volatile.Write(ref spareBuffer, buffer);
     }
 
     /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>

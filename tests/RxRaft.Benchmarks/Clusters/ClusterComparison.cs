@@ -36,16 +36,17 @@ internal static class ClusterComparison
         var sampleCount = (int)Arguments.GetNumber(arguments, "--reps", isQuick ? 3 : 5);
         var callers     = (int)Arguments.GetNumber(arguments, "--callers", 0);
         var onlyStorage = Arguments.GetText(arguments, "--only");
+        var commandBytes = (int)Arguments.GetNumber(arguments, "--bytes", 64);
         if (arguments.Contains("--limit"))
         {
-            await LimitComparison.RunAsync(sampleCount, duration, callers);
+            await LimitComparison.RunAsync(sampleCount, duration, callers, commandBytes);
             return;
         }
 
         var options = new Options(
             callers > 0 ? [callers] : DefaultCallers, sampleCount, duration, IncludesDotNext: !arguments.Contains("--ours"),
             AllowSynchronousContinuations: arguments.Contains("--inplace"),
-            CommandBytes: (int)Arguments.GetNumber(arguments, "--bytes", 64));
+            commandBytes);
         PrintHeader(options);
         foreach (var storage in Enum.GetValues<StorageKind>())
         {

@@ -12,7 +12,7 @@ internal static class LimitComparison
     /// <param name="sampleCount">Samples of each program, measured in turns.</param>
     /// <param name="duration">Duration of a sample.</param>
     /// <param name="callers">With several callers the logs are on disk, else in memory.</param>
-    public static async Task RunAsync(int sampleCount, TimeSpan duration, int callers)
+    public static async Task RunAsync(int sampleCount, TimeSpan duration, int callers, int commandBytes)
     {
         var samples = new Dictionary<string, List<CommitSample>>();
         for (var i = -1; i < sampleCount; i++)              // the first round only warms up
@@ -46,7 +46,7 @@ internal static class LimitComparison
         {
             await using var cluster = await start;
             if (!samples.TryGetValue(name, out var clusterSamples)) samples[name] = clusterSamples = [];
-            clusterSamples.Add(await CommitSample.MeasureAsync(cluster, Math.Max(1, callers), duration));
+            clusterSamples.Add(await CommitSample.MeasureAsync(cluster, Math.Max(1, callers), duration, commandBytes));
         }
     }
 }

@@ -19,7 +19,6 @@ namespace RxRaft.Benchmarks;
 /// </remarks>
 internal sealed class ReplicatedFiles : IBenchmarkCluster
 {
-    private const int CommandBytes = 64;
     private const int MaxCompletionsPerTurn = 512;
 
     private readonly object gate = new();
@@ -102,10 +101,11 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
     {
         var commands = new List<PendingCommand>();
         while (waitingCommands.TryDequeue(out var command)) commands.Add(command);
-        var frame = new byte[BatchedFile.HeaderBytes + commands.Count * CommandBytes];
+        var commandBytes = commands[0].Bytes.Length;
+        var frame = new byte[BatchedFile.HeaderBytes + commands.Count * commandBytes];
         BinaryPrimitives.WriteInt64LittleEndian(frame, ++frameNumber);
-        BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(sizeof(long)), commands.Count * CommandBytes);
-        for (var i = 0; i < commands.Count; i++) commands[i].Bytes.CopyTo(frame, BatchedFile.HeaderBytes + i * CommandBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(sizeof(long)), commands.Count * commandBytes);
+        for (var i = 0; i < commands.Count; i++) commands[i].Bytes.CopyTo(frame, BatchedFile.HeaderBytes + i * commandBytes);
 
         lock (pendingFrames) pendingFrames.Enqueue((frameNumber, [.. commands]));
         foreach (var follower in followers) follower.Send(frame);
