@@ -18,6 +18,14 @@ public abstract record Input
     /// <param name="Message">The message.</param>
     public sealed record Receive(NodeId From, RaftMessage Message) : Input;
 
+    /// <summary>An established connection with a peer has ended, and the peer's address has then refused a new one.</summary>
+    /// <param name="Peer">The peer. The input has no effect unless this is the node's leader.</param>
+    /// <remarks>
+    /// A hint that the peer's process has ended, never proof: a proxy or a firewall may refuse connections to a node that is alive. A
+    /// later message from the peer voids the hint, so report it after the last message of the ended connection. It may be repeated.
+    /// </remarks>
+    public sealed record ConnectionRefused(NodeId Peer) : Input;
+
     /// <summary>An <see cref="Effect.Persist"/> is complete, and its data durable.</summary>
     /// <param name="CurrentTerm">The durable term.</param>
     /// <param name="VotedFor">The durable vote in that term.</param>

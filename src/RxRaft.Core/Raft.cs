@@ -84,6 +84,7 @@ public static class Raft
     {
         Input.Tick => OnTick(state),
         Input.Receive(var from, var message) => Identification.CheckSender(state, from, message, OnMessage),
+        Input.ConnectionRefused => state.ToTransition(),
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
         Input.Propose(var proposals) when state.HasAlarm(AlarmKind.ApplyStopped) =>

@@ -42,6 +42,7 @@ public static class ReplayTranscript
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
         Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",
         Input.ObserverFailed(var observable, _) => $"{self}  an observer of {observable} failed",
+        Input.ConnectionRefused(var peer) => $"{self}  {peer} refused a connection",
         Input.DiskSpaceChanged(var space) => $"{self}  disk space: {space}",
         Input.SnapshotChunkEnded result => $"{self}  the leader's snapshot {(result.IsStored ? "is stored" : "does not fit")}",
         Input.Applied(var index) => $"{self}  applied through {index}",

@@ -37,6 +37,7 @@ internal sealed class StepReader
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<StateMachineStatus>(step.Value ?? new())),
             Kind.ObserverFailed => ReadObserverFailure(step),
+            Kind.ConnectionRefused => new Input.ConnectionRefused(new(step.NodeId)),
             Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),

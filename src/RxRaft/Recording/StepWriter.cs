@@ -42,6 +42,7 @@ internal sealed class StepWriter
         Input.StateMachineMeasured(var status) => SetValue(new() { Kind = Kind.StateMachineMeasured }, TreeCodec.Write(status)),
         Input.ObserverFailed(var observable, var exception) =>
             SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),
+        Input.ConnectionRefused(var peer) => new() { Kind = Kind.ConnectionRefused, NodeId = peer.Value },
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),
         Input.SnapshotChunkEnded(var isStored, var isAwaited) =>
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),

@@ -56,6 +56,7 @@ internal static class Samples
         new Input.DigestComputed(default(StateDigest)) { At = node.Now },
         new Input.StateMachineMeasured(new(StateMachineLoad.Blocked, false, new StalledWork(LogIndex.Zero, "a read"))) { At = node.Now },
         new Input.ObserverFailed("Role", "failure") { At = node.Now },
+        new Input.ConnectionRefused(S2) { At = node.Now },
         new Input.DiskSpaceChanged(DiskSpace.Low) { At = node.Now },
         new Input.SnapshotChunkEnded(IsStored: true, IsAwaited: true) { At = node.Now },
         new Input.Applied(node.CommitIndex) { At = node.Now },

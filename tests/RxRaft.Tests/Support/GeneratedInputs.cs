@@ -41,6 +41,7 @@ internal static class GeneratedInputs
         Gen.Select(Gen.Enum<StateMachineLoad>(), Gen.Bool, Gen.ULong, (load, isSaturated, index) =>
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),
+        Gen.ULong[1, 9].Select(peer => (Input)new Input.ConnectionRefused(new(peer))),
         Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
