@@ -22,7 +22,7 @@ public static class Raft
         Require(recovered.Metadata is not null || recovered.Log.Configuration.Metadata.IsEmpty,
             "a storage keeps the Metadata of its writes; this one has returned a log without it");
 
-        var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered);
+        var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered) with { Failover = FailoverState.Initial };
         return ReportStart(state).Then(now => Identification.OnStart(now, listedMembers, recovered.Metadata, startId, maxFeatureLevel))
             .WithDerivedEffects(before: GetRecoveredState(state, recovered));
     }
@@ -84,7 +84,7 @@ public static class Raft
     {
         Input.Tick => OnTick(state),
         Input.Receive(var from, var message) => Identification.CheckSender(state, from, message, OnMessage),
-        Input.ConnectionRefused => state.ToTransition(),
+        Input.ConnectionRefused(var peer) => EarlyElection.OnConnectionRefused(state, peer),
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
         Input.Propose(var proposals) when state.HasAlarm(AlarmKind.ApplyStopped) =>
@@ -115,12 +115,15 @@ public static class Raft
 
     private static Transition OnDeadline(NodeState state) => state.Role switch
     {
+        Role.Leader when state.Now >= LeaseHandover.GetDeadline(state) => LeaseHandover.OnDeadline(state).Then(OnTick),
         Role.Leader leader when state.HasLostQuorum(leader) && MembershipRollback.IsAllowed(state, leader) =>
             MembershipRollback.RollBack(state, leader).Then(OnTick),    // steps down unless the old quorum has answered
         Role.Leader leader when state.HasLostQuorum(leader) => LeaderLifecycle.StepDownWithoutQuorum(state, leader),
         Role.Leader leader when state.Now < leader.HeartbeatDeadline && state.Now < state.GetQuorumDeadline(leader) =>
             Replication.SendPendingEntries(state),                      // only deferred replication is due
         Role.Leader leader => LeaderLifecycle.OnHeartbeatDue(state, leader).Then(StateChecks.StartCheckIfDue),
+        Role.PreCandidate when state.Now < state.ElectionDeadline =>
+            PreVotePhase.StartElectionIfWon(state).Then(EarlyElection.RequestPreVotes),
         Role.Candidate candidate when state.Now < state.ElectionDeadline => Election.ResendVoteRequests(state, candidate),
         Role.Follower or Role.PreCandidate or Role.Candidate =>
             AgreedTimeouts.UseAgreed(state).Then(PreVotePhase.OnElectionTimeout).Then(LeadershipTransfer.ExpireTransfer),
@@ -131,6 +134,7 @@ public static class Raft
     {
         Require(message.Term.Value < ulong.MaxValue, "a term is below the largest 64-bit number");
 
+        state = EarlyElection.ObserveSender(state, from, message);
         if (state.Identity is null && message.IsAboutIdentity) return state.ToTransition();             // unknown at library level 1
         if (message is RaftMessage.Discover discover) return Discovery.OnDiscover(state, from, discover);
         if (message is RaftMessage.DiscoverReply discovered) return Discovery.OnDiscoverReply(state, from, discovered);
@@ -139,7 +143,7 @@ public static class Raft
         if (message is RaftMessage.PreVote preVote) return PreVotePhase.OnPreVote(state, from, preVote);
         if (message.Term == state.CurrentTerm) return Dispatch(state, from, message);
         if (message.Term < state.CurrentTerm) return Terms.OnStaleMessage(state, from, message);        // §3.3
-        if (message is RaftMessage.RequestVote request && state.WithholdsVote && !state.IsAuthorizedTransfer(request))
+        if (message is RaftMessage.RequestVote request && !Election.MayReplaceLeader(state, request))
             return Election.IgnoreVoteRequest(state, from, request);                                    // §4.2.3
 
         return Terms.AdoptTerm(state, from, message.Term).Then(Dispatch, from, message);                // §3.3

@@ -43,13 +43,17 @@ public abstract record RaftMessage
     public sealed record SenderRejected(Term Term, SenderRejectionCause Cause, NodeInfo Subject) : RaftMessage(Term);
 
     /// <summary>
-    /// Requests a pre-vote: would the receiver vote for the sender in the next term? Does not change the receiver's state.
+    /// Requests a pre-vote: would the receiver vote for the sender in the next term? Changes no term and no vote.
     /// </summary>
     /// <param name="Term">The sender's current term, which it has not incremented.</param>
     /// <param name="Round">Echoed by the reply.</param>
     /// <param name="LastLog">Position of the sender's last entry.</param>
     /// <remarks>§9.6.</remarks>
-    public sealed record PreVote(Term Term, Round Round, LogPosition LastLog) : RaftMessage(Term);
+    public sealed record PreVote(Term Term, Round Round, LogPosition LastLog) : RaftMessage(Term)
+    {
+        /// <summary>Whether the leader has refused the sender's connection. Of two such senders, one ends its campaign.</summary>
+        public bool IsEarly { get; init; }
+    }
 
     /// <summary>The reply to a <see cref="PreVote"/>.</summary>
     /// <param name="Term">
@@ -68,14 +72,21 @@ public abstract record RaftMessage
     /// although the leader is alive, unless the leader has aborted the transfer.
     /// </param>
     /// <remarks>§3.4; for transfers, the last sentence of §4.2.3.</remarks>
-    public sealed record RequestVote(Term Term, LogPosition LastLog, Option<Round> TransferRound = default)
-        : RaftMessage(Term);
+    public sealed record RequestVote(Term Term, LogPosition LastLog, Option<Round> TransferRound = default) : RaftMessage(Term)
+    {
+        /// <summary>Whether the election follows an early pre-vote. The candidate then waits for the leases in the replies.</summary>
+        public bool IsEarly { get; init; }
+    }
 
     /// <summary>The reply to a <see cref="RequestVote"/>.</summary>
     /// <param name="Term">The voter's term; equal to the candidate's if the vote is granted.</param>
     /// <param name="VoteGranted">Whether the candidate received the vote.</param>
     /// <remarks>§3.4.</remarks>
-    public sealed record RequestVoteReply(Term Term, bool VoteGranted) : RaftMessage(Term);
+    public sealed record RequestVoteReply(Term Term, bool VoteGranted) : RaftMessage(Term)
+    {
+        /// <summary>The leases that may rely on the voter, if it grants an early request. Null from older versions.</summary>
+        public LeaseReport? Leases { get; init; }
+    }
 
     /// <summary>Replicates log entries. Without entries it is a heartbeat; both are handled alike.</summary>
     /// <param name="Term">The leader's term.</param>
@@ -141,7 +152,11 @@ public abstract record RaftMessage
     /// that has received such a round ignores this message.
     /// </param>
     /// <remarks>§3.10.</remarks>
-    public sealed record TimeoutNow(Term Term, Round Round) : RaftMessage(Term);
+    public sealed record TimeoutNow(Term Term, Round Round) : RaftMessage(Term)
+    {
+        /// <summary>The leases of earlier leaders for which the sender still waits.</summary>
+        public LeaseReport Leases { get; init; }
+    }
 
     /// <summary>Requests the leader's commit index, so that a follower can serve linearizable reads.</summary>
     /// <param name="Term">The follower's term.</param>

@@ -42,11 +42,12 @@ internal static class AgreedTimeouts
     /// <summary>Changes the timeouts of a leader, if the voters have agreed on others.</summary>
     /// <remarks>
     /// One change at a time, and only directly after a quorum has answered: a shorter lease would otherwise have ended already.
+    /// Not while the leader waits for an old lease, which the promises of its followers have to cover.
     /// </remarks>
     public static Transition UpdateLeader(NodeState state, Role.Leader leader)
     {
         var (identity, timeouts) = (state.Identity!, GetAgreed(state));
-        var canChange = leader.LastQuorumContact > identity.TimeoutChange.At
+        var canChange = leader.LastQuorumContact > identity.TimeoutChange.At && !LeaseHandover.DelaysLease(state)
             && state.Now - leader.LastQuorumContact < timeouts.MinElectionTimeout / 2;
         return timeouts != identity.Info.Timeouts && canChange
             ? Use(state, timeouts).Then(Replication.SendHeartbeats, leader)

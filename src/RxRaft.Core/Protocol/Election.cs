@@ -16,7 +16,10 @@ internal static class Election
     /// <remarks>Term and vote change in the same step, so the node cannot vote for another candidate (§3.4).</remarks>
     public static Transition StartElection(NodeState state, PreCandidate preCandidate)
     {
-        var candidate = BecomeCandidate(state, preCandidate.CampaignStart, transferRound: None);
+        var candidate = BecomeCandidate(state, preCandidate.CampaignStart, transferRound: None, preCandidate.IsEarly);
+        if (preCandidate.IsEarly)
+            candidate = LeaseHandover.AddReport(EarlyElection.RecordVote(candidate), LeaseHandover.CreateVoteReport(state));
+
         var supporters = state.GetSupporters(preCandidate.Votes);
         return candidate
             .WithReason(new Reason.ElectionStarted(state.Self, candidate.CurrentTerm, supporters))
@@ -26,11 +29,11 @@ internal static class Election
     /// <summary>Starts an election without a pre-vote, at the request of the leader.</summary>
     /// <param name="state">A voter that follows the leader.</param>
     /// <param name="leader">The leader that transfers its leadership.</param>
-    /// <param name="round">The round of the leader's request.</param>
+    /// <param name="request">The leader's request.</param>
     /// <remarks>§3.10.</remarks>
-    public static Transition StartTransferElection(NodeState state, NodeId leader, Round round)
+    public static Transition StartTransferElection(NodeState state, NodeId leader, TimeoutNow request)
     {
-        var candidate = BecomeCandidate(state, state.Now, transferRound: round);
+        var candidate = LeaseHandover.AddReport(BecomeCandidate(state, state.Now, request.Round, isEarly: false), request.Leases);
         return candidate
             .WithReason(new Reason.TransferAccepted(leader, candidate.CurrentTerm))
             .Then(now => SendVoteRequests(now, now.GetOtherVoters()));
@@ -60,6 +63,10 @@ internal static class Election
             : updated.WithReason(new Reason.VoteRequestsResent(unanswered)).Then(SendVoteRequests, unanswered);
     }
 
+    /// <summary>Whether the node has no leader, or may vote in spite of one (§4.2.3).</summary>
+    public static bool MayReplaceLeader(NodeState state, RequestVote request) =>
+        !state.WithholdsVote || state.IsAuthorizedTransfer(request) || EarlyElection.Allows(state, request);
+
     /// <summary>Ignores a vote request of a newer term, because there is, or may be, a leader.</summary>
     /// <remarks>
     /// §4.2.3: "it does not update its term or grant its vote". There is no reply, because every reply carries the
@@ -81,12 +88,14 @@ internal static class Election
         var canVote = state.VotedFor.IsNone && !state.HasNeverJoined;
         var alreadyGranted = state.VotedFor.Exists(vote => vote == candidate);              // a repeated request
         var upToDate = request.LastLog >= state.LastLog;                                    // §3.6.1
-        var mayReplaceLeader = state.IsAuthorizedTransfer(request) || !state.WithholdsVote; // §4.2.3
+        var mayReplaceLeader = MayReplaceLeader(state, request);                            // §4.2.3
         var granted = alreadyGranted || (canVote && upToDate && mayReplaceLeader);
         var voter = granted && canVote ? GrantVote(state, candidate) : state;
+        if (granted && EarlyElection.Allows(state, request)) voter = EarlyElection.RecordVote(voter);
+        var leases = granted && request.IsEarly ? LeaseHandover.CreateVoteReport(state) : null;
 
         return voter
-            .Send(candidate, new RequestVoteReply(voter.CurrentTerm, granted))
+            .Send(candidate, new RequestVoteReply(voter.CurrentTerm, granted) { Leases = leases })
             .WithReason(granted
                 ? new Reason.VoteGranted(candidate, request.Term)
                 : new Reason.VoteRejected(candidate, request.Term, GetVoteRejectionCause(state, request)));
@@ -100,7 +109,8 @@ internal static class Election
         if (!state.Configuration.IsVoter(voter)) return Ignore(IgnoreCause.NotAMember);
         if (candidate.Votes.ContainsKey(voter)) return Ignore(IgnoreCause.AlreadyCounted);
 
-        return RecordVote(state, candidate, voter, reply.VoteGranted);
+        var informed = candidate.IsEarly && reply.VoteGranted ? LeaseHandover.AddReport(state, reply.Leases) : state;
+        return RecordVote(informed, candidate, voter, reply.VoteGranted);
 
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(voter, reply, cause));
     }
@@ -112,18 +122,18 @@ internal static class Election
         state.VotedFor.Match<VoteRejectionCause>(
             other => new VoteRejectionCause.AlreadyVoted(other),
             () => state.HasNeverJoined ? new VoteRejectionCause.NeverJoined()
-                : state.WithholdsVote && !state.IsAuthorizedTransfer(request) ? state.GetWithholdingReason()
+                : !MayReplaceLeader(state, request) ? state.GetWithholdingReason()
                 : new VoteRejectionCause.LogBehind(request.LastLog, state.LastLog));
 
-    private static NodeState BecomeCandidate(NodeState state, MonotonicTime campaignStart, Option<Round> transferRound)
+    private static NodeState BecomeCandidate(NodeState state, MonotonicTime campaignStart, Option<Round> transferRound, bool isEarly)
     {
         Require(state.CanCampaign);
 
-        return state.ResetElectionDeadline() with
+        return LeaseHandover.ClearReports(state).ResetElectionDeadline() with
         {
             CurrentTerm = state.CurrentTerm.Next,
             VotedFor = state.Self,
-            Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound),
+            Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound) { IsEarly = isEarly },
         };
     }
 
@@ -140,7 +150,7 @@ internal static class Election
 
     private static Transition SendVoteRequests(NodeState state, Seq<NodeId> voters)
     {
-        var transferRound = state.Role is Candidate candidate ? candidate.TransferRound : None;
-        return state.SendToAll(voters, new RequestVote(state.CurrentTerm, state.LastLog, transferRound));
+        var candidate = (Candidate)state.Role;
+        return state.SendToAll(voters, new RequestVote(state.CurrentTerm, state.LastLog, candidate.TransferRound) { IsEarly = candidate.IsEarly });
     }
 }

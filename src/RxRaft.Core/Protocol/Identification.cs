@@ -22,6 +22,7 @@ internal static class Identification
         {
             MaxFeatureLevel = maxFeatureLevel,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
+            ServesLeaseReads = state.Settings.LeaseReads,
         };
 
         // In term 0, the node has never answered a leader. Storage of version 1 does not say what it has promised.

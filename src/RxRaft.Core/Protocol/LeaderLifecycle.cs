@@ -39,6 +39,7 @@ internal static class LeaderLifecycle
         var duration = state.Now - candidate.CampaignStart;
         return (state with { Role = leader, Log = state.Log.Append(Seq1(noop)) })
             .WithReason(new Reason.ElectionWon(state.Self, state.CurrentTerm, supporters, duration))
+            .Then(LeaseHandover.OnElected)
             .Then(Replication.SendHeartbeats, leader);
     }
 
@@ -117,7 +118,7 @@ internal static class LeaderLifecycle
         };
 
         var updated = state with { Role = confirmedLeader };
-        var transition = leader.IsConfirmed
+        var transition = leader.IsConfirmed || LeaseHandover.DelaysLease(state)
             ? updated.ToTransition()
             : updated.WithReason(new Reason.LeaseGained(state.Self, state.CurrentTerm));
         return transition.Then(LinearizableReads.OnRoundConfirmed, confirmedRound);

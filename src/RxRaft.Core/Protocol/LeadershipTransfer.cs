@@ -46,6 +46,7 @@ internal static class LeadershipTransfer
     public static Transition NotifyTargetIfCaughtUp(NodeState state) =>
         state.Role is Leader { Requests.Transfer.Case: PendingTransfer { IsTargetNotified: false } transfer } leader
         && leader.Followers.Find(transfer.Target).Exists(target => target.MatchIndex == state.Log.LastIndex)
+        && LeaseHandover.CanTransferTo(state, transfer.Target)
             ? SendTimeoutNow(state, leader, transfer)
             : state.ToTransition();
 
@@ -72,7 +73,7 @@ internal static class LeadershipTransfer
         state.IsShuttingDown ? state.WithReason(new Reason.MessageIgnored(leader, request, IgnoreCause.ShuttingDown))
         : state.Role is Follower && state.LeaderId.Exists(current => current == leader)
         && state.IsVoter && request.Round >= state.LastLeaderRound && !state.HasJustStarted
-            ? Election.StartTransferElection(state, leader, request.Round)
+            ? Election.StartTransferElection(state, leader, request)
             : state.WithReason(new Reason.MessageIgnored(leader, request, IgnoreCause.EarlierRound));
 
     /// <summary>Ends a campaign, and prevents later ones. A leader continues until it is told to transfer its leadership.</summary>
@@ -133,7 +134,7 @@ internal static class LeadershipTransfer
             LastTransferRound = round,
         };
         return WithRequests(state, leader, leaderRequests)
-            .Send(transfer.Target, new TimeoutNow(state.CurrentTerm, round))
+            .Send(transfer.Target, new TimeoutNow(state.CurrentTerm, round) { Leases = LeaseHandover.CreateTransferReport(state) })
             .WithReason(new Reason.TransferTargetNotified(state.Self, transfer.Target));
     }
 

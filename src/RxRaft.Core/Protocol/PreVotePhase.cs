@@ -20,7 +20,7 @@ internal static class PreVotePhase
     {
         Require(state.Role is not Leader);
 
-        var waiting = state.ResetElectionDeadline();
+        var waiting = EarlyElection.ForgetLostLeader(state).ResetElectionDeadline();
         var leavesLeadershipToOthers = state.IsShuttingDown && !state.IsQuorumAlone;
         if (!state.CanCampaign || leavesLeadershipToOthers) return (waiting with { Role = new Follower(None) }).ToTransition();
 
@@ -36,21 +36,23 @@ internal static class PreVotePhase
 
     /// <summary>Replies whether the node would vote for the pre-candidate in the term after the pre-candidate's current one.</summary>
     /// <param name="state">A node in any term. It does not adopt the term of the request, even if that is newer.</param>
-    /// <returns>Exactly one reply, and the unchanged state.</returns>
+    /// <returns>Exactly one reply. Only an early pre-candidate does more.</returns>
     public static Transition OnPreVote(NodeState state, NodeId candidate, PreVote request)
     {
         var newerTerm = request.Term > state.CurrentTerm ? request.Term : state.CurrentTerm;
         var rejection = request.Term < state.CurrentTerm ? new VoteRejectionCause.StaleTerm(state.CurrentTerm)
                     : state.HasNeverJoined ? new VoteRejectionCause.NeverJoined()
-                    : state.WithholdsVote ? state.GetWithholdingReason()                            // §4.2.3
+                    : state.WithholdsVote && !EarlyElection.Allows(state, request) ? state.GetWithholdingReason()       // §4.2.3
                     : request.LastLog < state.LastLog ? new VoteRejectionCause.LogBehind(request.LastLog, state.LastLog)
+                    : EarlyElection.WinsTie(state, candidate, request) ? new VoteRejectionCause.LowerIdPreferred(state.Self)
                     : Option<VoteRejectionCause>.None;
 
         return state
             .Send(candidate, new PreVoteReply(newerTerm, request.Round, rejection.IsNone))
             .WithReason(rejection.Match<Reason>(
                 cause => new Reason.PreVoteRejected(candidate, request.Term.Next, cause),
-                () => new Reason.PreVoteGranted(candidate, request.Term.Next)));
+                () => new Reason.PreVoteGranted(candidate, request.Term.Next)))
+            .Then(EarlyElection.ResolveRivalry, candidate, request, rejection.IsNone);
     }
 
     /// <summary>Counts a pre-vote, and starts the election when a quorum has granted theirs.</summary>
@@ -61,6 +63,9 @@ internal static class PreVotePhase
         if (!state.Configuration.IsVoter(voter)) return Ignore(IgnoreCause.NotAMember);
         if (preCandidate.Votes.ContainsKey(voter)) return Ignore(IgnoreCause.AlreadyCounted);
 
+        // The voter may lose the leader a moment later, so its rejection is not final.
+        if (preCandidate.IsEarly && !reply.VoteGranted) return state.WithReason(new Reason.PreVoteCounted(voter, false));
+
         return (state with { Role = preCandidate with { Votes = preCandidate.Votes.Add(voter, reply.VoteGranted) } })
             .WithReason(new Reason.PreVoteCounted(voter, reply.VoteGranted))
             .Then(StartElectionIfWon);
@@ -68,9 +73,10 @@ internal static class PreVotePhase
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(voter, reply, cause));
     }
 
-    // After an undecided or lost pre-vote, the next election timeout starts another one.
-    private static Transition StartElectionIfWon(NodeState state) =>
+    /// <summary>Starts the election if the pre-vote is won. Otherwise the next election timeout starts another pre-vote.</summary>
+    public static Transition StartElectionIfWon(NodeState state) =>
         state.Role is PreCandidate preCandidate && state.Configuration.CountVotes(preCandidate.Votes) is VoteResult.Won
+        && !EarlyElection.AwaitsOtherVoters(state, preCandidate)
             ? Election.StartElection(state, preCandidate)
             : state.ToTransition();
 

@@ -16,8 +16,8 @@ internal static class Terms
     {
         Require(newerTerm > state.CurrentTerm);
 
-        var transition = state.Role is Role.Leader
-            ? state.ResetElectionDeadline()
+        var transition = state.Role is Role.Leader leader
+            ? LeaseHandover.RecordOwnLease(state, leader).ResetElectionDeadline()
                 .WithReason(new Reason.SteppedDown(
                     state.Self, state.CurrentTerm, new StepDownCause.NewerTerm(newerTerm, from)))
             : state.ToTransition();

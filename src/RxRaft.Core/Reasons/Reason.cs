@@ -50,6 +50,9 @@ public abstract record Reason
     /// </param>
     public sealed record LeaderTimedOut(Option<NodeId> Leader, TimeSpan TimeSinceContact) : Reason;
 
+    /// <summary>The leader has refused a connection, so the node takes part in an early election.</summary>
+    public sealed record LeaderRefusedConnection(NodeId Leader) : Reason;
+
     /// <summary>
     /// The previous campaign ended without a leader, because the votes were split, rejected or lost (§3.4). The node starts
     /// another one.
@@ -82,6 +85,11 @@ public abstract record Reason
     /// <param name="Votes">The nodes that voted for the winner, the winner first.</param>
     /// <param name="Duration">The time since the campaign started.</param>
     public sealed record ElectionWon(NodeId Winner, Term Term, Seq<NodeId> Votes, TimeSpan Duration) : Reason;
+
+    /// <summary>The node was elected while an earlier leader may still hold its lease.</summary>
+    /// <param name="LeaseDelay">The time until the node's own lease can start.</param>
+    /// <param name="CommitDelay">The time until it can commit; usually zero without lease reads.</param>
+    public sealed record OldLeaseAwaited(TimeSpan LeaseDelay, TimeSpan CommitDelay) : Reason;
 
     /// <summary>
     /// A quorum answered the leader for the first time in its term. Until the lease ends, no other node can be elected

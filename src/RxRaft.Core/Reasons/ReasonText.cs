@@ -18,6 +18,7 @@ internal static class ReasonText
         Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
         Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"
             + (r.Timeouts == r.Configured ? "" : $". This node's own settings apply when all voters have them: {r.Configured}"),
+        Reason.LeaderRefusedConnection r => $"The leader {r.Leader} has refused a connection",
         Reason.LeaderTimedOut r =>
             $"No message from {FormatLeader(r.Leader)} for {TextFormat.Milliseconds(r.TimeSinceContact)}",
         Reason.CampaignUndecided r => $"Campaign for {r.Term} ended without a leader: "
@@ -30,6 +31,8 @@ internal static class ReasonText
         Reason.VoteCounted r => $"Vote from {r.Voter}: {FormatVote(r.Granted)}",
         Reason.ElectionWon r => $"Election won by {r.Winner} in {r.Term}: "
             + $"votes from {TextFormat.Nodes(r.Votes)} after {TextFormat.Milliseconds(r.Duration)}",
+        Reason.OldLeaseAwaited r => $"An old lease may still be valid: no lease for {TextFormat.Milliseconds(r.LeaseDelay)}, "
+            + $"no commit for {TextFormat.Milliseconds(r.CommitDelay)}",
         Reason.LeaseGained r => $"Lease gained by {r.Leader} in {r.Term}: a quorum has answered",
         Reason.SteppedDown r => $"{r.Leader} stepped down as leader of {r.Term}: {r.Cause}",
         Reason.TermAdopted r => $"Term changed from {r.Old} to {r.New}, received from {r.From}",
@@ -88,6 +91,7 @@ internal static class ReasonText
         VoteRejectionCause.LeaderAlive r =>
             $"{FormatLeader(r.Leader)} is alive, last contact {TextFormat.Milliseconds(r.TimeSinceContact)} ago",
         VoteRejectionCause.JustStarted r => $"this node started only {TextFormat.Milliseconds(r.TimeSinceStart)} ago",
+        VoteRejectionCause.LowerIdPreferred c => $"{c.Preferred} has an equal log and a lower id",
         VoteRejectionCause.NeverJoined => "this node has never joined a cluster",
         _ => throw Unreachable.Case(rejection),
     };

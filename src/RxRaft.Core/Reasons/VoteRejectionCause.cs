@@ -14,6 +14,9 @@ public abstract record VoteRejectionCause
     /// <summary>The candidate's log is less up-to-date than the node's own log (§3.6.1).</summary>
     public sealed record LogBehind(LogPosition CandidateLog, LogPosition OwnLog) : VoteRejectionCause;
 
+    /// <summary>Both nodes have lost the leader and have equal logs, and this node has the lower id. Only for early pre-votes.</summary>
+    public sealed record LowerIdPreferred(NodeId Preferred) : VoteRejectionCause;
+
     /// <summary>The node is the leader, or has received a message from one within the minimum election timeout (§4.2.3).</summary>
     public sealed record LeaderAlive(Option<NodeId> Leader, TimeSpan TimeSinceContact) : VoteRejectionCause;
 

@@ -17,6 +17,9 @@ public sealed record NodeInfo(
     /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }
 
+    /// <summary>The node's <see cref="ProtocolSettings.LeaseReads"/>; null from versions without early elections.</summary>
+    public bool? ServesLeaseReads { get; init; }
+
     /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
     internal bool IsSupersededBy(NodeInfo other) =>
         Disk == other.Disk && (StartCount < other.StartCount || (StartCount == other.StartCount && StartId != other.StartId));

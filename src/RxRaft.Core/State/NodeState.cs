@@ -102,6 +102,9 @@ public sealed record NodeState(
     /// <summary>The node's cluster, disk and peers; null if it was started at library level 1.</summary>
     public IdentityState? Identity { get; init; }
 
+    /// <summary>The state for early elections; null if the node takes no part in them, as at library level 1.</summary>
+    public FailoverState? Failover { get; init; }
+
     /// <summary>Whether the node's process is about to stop. The node still votes and replicates, but does not campaign.</summary>
     public bool IsShuttingDown { get; init; }
 
@@ -152,21 +155,24 @@ public sealed record NodeState(
     /// <summary>The next deadline of the node's role.</summary>
     internal MonotonicTime RoleDeadline => Role switch
     {
-        Role.Follower or Role.PreCandidate => ElectionDeadline,
+        Role.Follower => ElectionDeadline,
+        Role.PreCandidate preCandidate => MonotonicTime.Min(ElectionDeadline, preCandidate.RetryDeadline),
         Role.Candidate candidate => MonotonicTime.Min(ElectionDeadline, candidate.RetryDeadline),
         Role.Leader leader => MonotonicTime.Min(
-            leader.DeferralDeadline, MonotonicTime.Min(leader.HeartbeatDeadline, GetQuorumDeadline(leader))),
+            MonotonicTime.Min(leader.DeferralDeadline, LeaseHandover.GetDeadline(this)),
+            MonotonicTime.Min(leader.HeartbeatDeadline, GetQuorumDeadline(leader))),
         _ => throw Unreachable.Case(Role),
     };
 
     /// <summary>
-    /// The end of the leader lease. Until then, by this node's own clock, no other node can have been elected. None if the
+    /// The end of the leader lease. Until then, by this node's own clock, no other node can hold a lease. None if the
     /// node is not leader or holds no lease.
     /// </summary>
     /// <remarks>
     /// <para>
     /// §6.4.1. The lease counts from the start of the latest round that a quorum has answered. Each follower in that quorum
     /// received its message after the start of the round, and then votes for no candidate for the minimum election timeout.
+    /// If it votes early, the new leader has no lease for the rest of that time.
     /// </para>
     /// <para>
     /// There is no lease before a quorum has answered in this term. Nor is there one after the target of a leadership transfer
@@ -175,7 +181,7 @@ public sealed record NodeState(
     /// </para>
     /// </remarks>
     public Option<MonotonicTime> LeaseEnd =>
-        Role is Role.Leader { IsConfirmed: true } leader
+        Role is Role.Leader { IsConfirmed: true } leader && !LeaseHandover.DelaysLease(this)
         && (leader.Requests.LastTransferRound == Round.Zero || GetQuorumRound(leader) > leader.Requests.LastTransferRound)
             ? Some(leader.LastQuorumContact + GetLeaseDuration(leader))
             : None;
@@ -208,7 +214,10 @@ public sealed record NodeState(
     /// within the minimum election timeout, or may have received one just before it started.
     /// </summary>
     /// <remarks>§4.2.3. A leader that has lost its quorum steps down at <see cref="GetQuorumDeadline"/>.</remarks>
-    internal bool WithholdsVote => Role is Role.Leader || Now < LastLeaderContact + Settings.MinElectionTimeout || Now < PromiseEnd;
+    internal bool WithholdsVote => Role is Role.Leader || Now < WithholdingEnd;
+
+    /// <summary>When no lease relies on the node's last contact with a leader any more.</summary>
+    internal MonotonicTime WithholdingEnd => MonotonicTime.Max(LastLeaderContact + Settings.MinElectionTimeout, PromiseEnd);
 
     /// <summary>
     /// Whether the request belongs to a leadership transfer that the leader has not aborted. If so, the node may vote although

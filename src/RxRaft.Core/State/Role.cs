@@ -17,7 +17,14 @@ public abstract record Role
     /// <param name="Round">The round of the pre-vote. Replies to earlier rounds do not count.</param>
     /// <param name="Votes">For each node that has answered, whether it would grant its vote.</param>
     /// <param name="CampaignStart">When the pre-vote started.</param>
-    public sealed record PreCandidate(Round Round, Map<NodeId, bool> Votes, MonotonicTime CampaignStart) : Role;
+    public sealed record PreCandidate(Round Round, Map<NodeId, bool> Votes, MonotonicTime CampaignStart) : Role
+    {
+        /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
+        public bool IsEarly { get; init; }
+
+        /// <summary>When an early pre-candidate asks again; otherwise <see cref="MonotonicTime.Never"/>.</summary>
+        public MonotonicTime RetryDeadline { get; init; } = MonotonicTime.Never;
+    }
 
     /// <summary>A candidate in the election of the current term.</summary>
     /// <param name="Votes">
@@ -29,7 +36,11 @@ public abstract record Role
     /// The round of the leader's <see cref="RaftMessage.TimeoutNow"/>, if a leadership transfer started this election (§3.10).
     /// </param>
     public sealed record Candidate(
-        Map<NodeId, bool> Votes, MonotonicTime CampaignStart, MonotonicTime RetryDeadline, Option<Round> TransferRound = default) : Role;
+        Map<NodeId, bool> Votes, MonotonicTime CampaignStart, MonotonicTime RetryDeadline, Option<Round> TransferRound = default) : Role
+    {
+        /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
+        public bool IsEarly { get; init; }
+    }
 
     /// <summary>The leader of the current term.</summary>
     /// <param name="Followers">The progress of every other member.</param>

@@ -28,6 +28,7 @@ internal static class EventLogLevels
 
         Reason.StateMachineBehind or Reason.ObserverFailed => LogLevel.Warning,
 
+        Reason.LeaderRefusedConnection or Reason.OldLeaseAwaited => LogLevel.Information,
         Reason.Started or Reason.LeaderTimedOut or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaseGained
             or Reason.SteppedDown or Reason.LeaderRecognised or Reason.MembershipChangeStarted or Reason.MembershipChangeEnded
             or Reason.ConfigurationAppended or Reason.TransferStarted or Reason.TransferTargetNotified or Reason.TransferAccepted

@@ -86,6 +86,7 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     private void CountElection(Reason reason)
     {
         if (reason is Reason.LeaderTimedOut timeout) campaignReason = timeout.Leader.IsSome ? "leader_timeout" : "no_leader";
+        if (reason is Reason.LeaderRefusedConnection) campaignReason = "connection_refused";
         if (reason is Reason.CampaignUndecided) campaignReason = "undecided";
         if (reason is Reason.PreVoteStarted) metrics.CountPreVote(campaignReason);
         if (reason is Reason.ElectionStarted) metrics.CountElection(campaignReason);

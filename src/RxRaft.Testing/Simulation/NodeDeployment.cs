@@ -48,6 +48,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
         {
             MaxFeatureLevel = options.MaxFeatureLevel,
             FeatureLevelLimit = Settings.FeatureLevelLimit,
+            ServesLeaseReads = Settings.LeaseReads,
         };
     }
 }

@@ -61,6 +61,11 @@ internal static class JournalNames
         [(typeof(LeaderRequests), nameof(LeaderRequests.TransferRetryTimes))] = Map<NodeId, MonotonicTime>(),
         [(typeof(LeaderRequests), nameof(LeaderRequests.LevelCheck))] = null,
         [(typeof(NodeState), nameof(NodeState.IsShuttingDown))] = false,
+        [(typeof(NodeState), nameof(NodeState.Failover))] = null,
+        [(typeof(NodeInfo), nameof(NodeInfo.ServesLeaseReads))] = null,
+        [(typeof(Role.PreCandidate), nameof(Role.PreCandidate.IsEarly))] = false,
+        [(typeof(Role.PreCandidate), nameof(Role.PreCandidate.RetryDeadline))] = MonotonicTime.Never,
+        [(typeof(Role.Candidate), nameof(Role.Candidate.IsEarly))] = false,
         [(typeof(NodeState), nameof(NodeState.Space))] = SpaceState.Initial,
         [(typeof(Role.Leader), nameof(Role.Leader.FollowersShortOfSpace))] = Set<NodeId>(),
     };

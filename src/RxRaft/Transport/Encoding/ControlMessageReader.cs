@@ -57,15 +57,26 @@ internal static class ControlMessageReader
         : null;
 
     private static RaftMessage.PreVote FromProto(Proto.PreVote proto) =>
-        new(new(proto.Term), new(proto.Round), ReadPosition(proto.LastLog));
+        new(new(proto.Term), new(proto.Round), ReadPosition(proto.LastLog)) { IsEarly = proto.IsEarly };
 
     private static RaftMessage.PreVoteReply FromProto(Proto.PreVoteReply proto) =>
         new(new(proto.Term), new(proto.Round), proto.VoteGranted);
 
     private static RaftMessage.RequestVote FromProto(Proto.RequestVote proto) =>
-        new(new(proto.Term), ReadPosition(proto.LastLog), proto.HasTransferRound ? Some(new Round(proto.TransferRound)) : None);
+        new(new(proto.Term), ReadPosition(proto.LastLog), proto.HasTransferRound ? Some(new Round(proto.TransferRound)) : None)
+        {
+            IsEarly = proto.IsEarly,
+        };
 
-    private static RaftMessage.RequestVoteReply FromProto(Proto.RequestVoteReply proto) => new(new(proto.Term), proto.VoteGranted);
+    private static RaftMessage.RequestVoteReply FromProto(Proto.RequestVoteReply proto) =>
+        new(new(proto.Term), proto.VoteGranted) { Leases = ReadLeases(proto.Leases) };
+
+    private static LeaseReport? ReadLeases(Proto.LeaseReport? proto) =>
+        proto is null ? null
+        : proto.WithReads >= 0 && proto.WithReads <= proto.All && proto.All <= TimeSpan.TicksPerDay
+            ? new LeaseReport(new(proto.All), new(proto.WithReads))
+            : throw new InvalidFrameException(
+                $"A lease report has all {proto.All} and with_reads {proto.WithReads}: 0 <= with_reads <= all <= one day must hold");
 
     private static RaftMessage.InstallSnapshot FromProto(Proto.InstallSnapshot proto, in ReadOnlySequence<byte> attachment)
     {
@@ -87,7 +98,8 @@ internal static class ControlMessageReader
         return new(new(proto.Term), new(proto.Round), ReadPosition(proto.LastIncluded), proto.ReceivedBytes, proto.Installed);
     }
 
-    private static RaftMessage.TimeoutNow FromProto(Proto.TimeoutNow proto) => new(new(proto.Term), new(proto.Round));
+    private static RaftMessage.TimeoutNow FromProto(Proto.TimeoutNow proto) =>
+        new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases) ?? default };
 
     private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
         new(new(proto.Term), new(new(proto.Index), proto.Schema, proto.Value));

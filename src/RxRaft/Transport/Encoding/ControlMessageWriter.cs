@@ -37,16 +37,17 @@ internal static class ControlMessageWriter
         RaftMessage.DiscoverReply reply => ToProto(reply),
         RaftMessage.SenderRejected(var term, var cause, var subject) =>
             new Proto.SenderRejected { Term = term.Value, Cause = (int)cause, Subject = MetadataEncoding.ToProto(subject) },
-        RaftMessage.PreVote(var term, var round, var lastLog) =>
-            new Proto.PreVote { Term = term.Value, Round = round.Value, LastLog = ToProto(lastLog) },
+        RaftMessage.PreVote(var term, var round, var lastLog) request =>
+            new Proto.PreVote { Term = term.Value, Round = round.Value, LastLog = ToProto(lastLog), IsEarly = request.IsEarly },
         RaftMessage.PreVoteReply(var term, var round, var granted) =>
             new Proto.PreVoteReply { Term = term.Value, Round = round.Value, VoteGranted = granted },
         RaftMessage.RequestVote request => ToProto(request),
-        RaftMessage.RequestVoteReply(var term, var granted) =>
-            new Proto.RequestVoteReply { Term = term.Value, VoteGranted = granted },
+        RaftMessage.RequestVoteReply(var term, var granted) reply =>
+            new Proto.RequestVoteReply { Term = term.Value, VoteGranted = granted, Leases = ToProto(reply.Leases) },
         RaftMessage.InstallSnapshot chunk => ToProto(chunk),
         RaftMessage.InstallSnapshotReply reply => ToProto(reply),
-        RaftMessage.TimeoutNow(var term, var round) => new Proto.TimeoutNow { Term = term.Value, Round = round.Value },
+        RaftMessage.TimeoutNow(var term, var round) { Leases: var leases } =>
+            new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = leases == default ? null : ToProto(leases) },
         RaftMessage.ReportDigest(var term, var digest) =>
             new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
         RaftMessage.ReadIndex(var term, var round) => new Proto.ReadIndex { Term = term.Value, Round = round.Value },
@@ -56,9 +57,12 @@ internal static class ControlMessageWriter
         _ => throw Unreachable.Case(message),
     };
 
+    private static Proto.LeaseReport? ToProto(LeaseReport? report) =>
+        report is var (all, withReads) ? new() { All = all.Ticks, WithReads = withReads.Ticks } : null;
+
     private static Proto.RequestVote ToProto(RaftMessage.RequestVote request)
     {
-        var proto = new Proto.RequestVote { Term = request.Term.Value, LastLog = ToProto(request.LastLog) };
+        var proto = new Proto.RequestVote { Term = request.Term.Value, LastLog = ToProto(request.LastLog), IsEarly = request.IsEarly };
         request.TransferRound.IfSome(round => proto.TransferRound = round.Value);
         return proto;
     }

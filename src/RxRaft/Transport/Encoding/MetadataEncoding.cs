@@ -6,18 +6,23 @@ namespace RxRaft.Transport;
 /// <remarks>Reading throws <see cref="InvalidFrameException"/> if a value is missing or out of range.</remarks>
 internal static class MetadataEncoding
 {
-    public static Proto.NodeInfo ToProto(NodeInfo info) => new()
+    public static Proto.NodeInfo ToProto(NodeInfo info)
     {
-        ClusterIdentity    = info.Cluster.Value,
-        Disk               = info.Disk.Value,
-        StartCount         = info.StartCount,
-        StartId            = info.StartId,
-        LibraryLevel       = info.LibraryLevel,
-        ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
-        Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
-        MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
-        FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
-    };
+        var proto = new Proto.NodeInfo
+        {
+            ClusterIdentity    = info.Cluster.Value,
+            Disk               = info.Disk.Value,
+            StartCount         = info.StartCount,
+            StartId            = info.StartId,
+            LibraryLevel       = info.LibraryLevel,
+            ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
+            Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
+            MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
+            FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
+        };
+        if (info.ServesLeaseReads is { } servesLeaseReads) proto.ServesLeaseReads = servesLeaseReads;
+        return proto;
+    }
 
     public static NodeInfo FromProto(Proto.NodeInfo? proto) => proto is null
         ? throw new InvalidFrameException("A NodeInfo is missing")
@@ -27,6 +32,7 @@ internal static class MetadataEncoding
         {
             MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
+            ServesLeaseReads  = proto.HasServesLeaseReads ? proto.ServesLeaseReads : null,
         };
 
     public static Proto.ClusterMetadata ToProto(ClusterMetadata metadata)
