@@ -1,3 +1,5 @@
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
 using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Hosting;
@@ -23,8 +25,15 @@ internal sealed class StoreClock(StoreNode node) : ILeaderService
 
     public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
     {
+        // No timer runs while no key has a deadline. The states end when the node stops.
+        while (await node.Raft.AppliedStates.Any(applied => applied.State.NextDeadline.IsSome).ToTask(leadershipLost).ConfigureAwait(false))
+            await AdvanceWhileKeysExpireAsync(leadershipLost).ConfigureAwait(false);
+    }
+
+    private async Task AdvanceWhileKeysExpireAsync(CancellationToken leadershipLost)
+    {
         using var timer = new PeriodicTimer(CheckInterval);
-        while (await timer.WaitForNextTickAsync(leadershipLost).ConfigureAwait(false))
+        while (await timer.WaitForNextTickAsync(leadershipLost).ConfigureAwait(false) && node.LatestStore.NextDeadline.IsSome)
             if (NeedsUpdate(node.LatestStore, node.EstimateStoreTime()))
                 await node.Raft.TryProposeAsync(new ChangeBatch(GetTime(), Seq<Change>()), leadershipLost)
                     .ConfigureAwait(false);

@@ -11,7 +11,9 @@ namespace RxRaft;
 /// The timers of Rx's real schedulers, including EventLoopScheduler, fire on the thread pool, which may be late in a busy process. A leader
 /// whose lease ends a second late would still claim it after another leader has been elected.
 /// </remarks>
-internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, IDisposable
+/// <param name="name">The name of the thread.</param>
+/// <param name="bootTimer">If given, the thread sleeps on this timer. The scheduler disposes of it.</param>
+internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootTimer = null) : LocalScheduler, IDisposable
 {
     private readonly object gate = new();
     private readonly SchedulerQueue<TimeSpan> queue = new();
@@ -29,10 +31,10 @@ internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, ID
         {
             if (disposed) return Disposable.Empty;
 
-            var due = stopwatch.Elapsed + Scheduler.Normalize(dueTime);
+            var due = Elapsed + Scheduler.Normalize(dueTime);
             var item = new ScheduledItem<TimeSpan, TState>(this, state, action, due);
             queue.Enqueue(item);
-            if (due < asleepUntil) Monitor.Pulse(gate);     // otherwise the thread wakes in time by itself
+            if (due < asleepUntil) WakeAt(due);             // otherwise the thread wakes in time by itself
             if (thread is null)
             {
                 thread = new Thread(Run) { IsBackground = true, Name = name };
@@ -42,6 +44,9 @@ internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, ID
             return Disposable.Create(() => Cancel(item));
         }
     }
+
+    /// <summary>Whether delays include the time in which the machine is suspended.</summary>
+    public bool CountsSuspendedTime => bootTimer is not null;
 
     /// <summary>Whether the caller runs on this scheduler's thread.</summary>
     public bool IsCurrentThread => Thread.CurrentThread == thread;
@@ -54,10 +59,19 @@ internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, ID
     {
         lock (gate)
         {
+            if (disposed) return;
+
             disposed = true;
-            if (thread is null) completion.TrySetResult();
-            Monitor.Pulse(gate);
+            if (thread is null) Complete(); else WakeAt(TimeSpan.Zero);
         }
+    }
+
+    private TimeSpan Elapsed => CountsSuspendedTime ? NodeClock.GetTimeSinceBoot() : stopwatch.Elapsed;
+
+    private void WakeAt(TimeSpan due)
+    {
+        asleepUntil = due;
+        if (bootTimer is null) Monitor.Pulse(gate); else bootTimer.Set(due - Elapsed);
     }
 
     private void Cancel(ScheduledItem<TimeSpan> item)
@@ -73,6 +87,12 @@ internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, ID
             if (!item.IsCanceled) item.Invoke();
         }
 
+        Complete();
+    }
+
+    private void Complete()
+    {
+        bootTimer?.Dispose();
         completion.TrySetResult();
     }
 
@@ -84,7 +104,7 @@ internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, ID
             while (!disposed)
             {
                 var due = queue.Count == 0 ? TimeSpan.MaxValue : queue.Peek().DueTime;
-                var remaining = due - stopwatch.Elapsed;
+                var remaining = due - Elapsed;
                 if (remaining <= TimeSpan.Zero) return queue.Dequeue();
 
                 SleepUntil(due, remaining);
@@ -97,8 +117,15 @@ internal sealed class DedicatedThreadScheduler(string name) : LocalScheduler, ID
     private void SleepUntil(TimeSpan due, TimeSpan remaining)
     {
         asleepUntil = due;
-        if (due == TimeSpan.MaxValue) Monitor.Wait(gate);
-        else Monitor.Wait(gate, TimeSpan.FromMilliseconds(Math.Max(1, Math.Floor(remaining.TotalMilliseconds))));
+        if (bootTimer is not null)
+        {
+            bootTimer.Set(remaining);
+            Monitor.Exit(gate);
+            bootTimer.Wait();
+            Monitor.Enter(gate);
+        }
+        else if (due == TimeSpan.MaxValue) Monitor.Wait(gate);
+        else Monitor.Wait(gate, TimeSpan.FromMilliseconds(Math.Ceiling(remaining.TotalMilliseconds)));      // or it would wake twice
         asleepUntil = TimeSpan.MinValue;
     }
 }

@@ -58,7 +58,8 @@ internal sealed class ThreadPolicy : INodeThreads
     public ThreadPolicy(NodeId id, RequestQueue requests, IScheduler? stepScheduler = null, IScheduler? watchScheduler = null)
     {
         (this.requests, flushRequests) = (requests, requests.Flush);
-        (nodeThread, timerThread, snapshotThread) = (new($"raft {id}"), new($"raft {id} timers"), new($"raft {id} snapshots"));
+        (nodeThread, snapshotThread) = (new($"raft {id}"), new($"raft {id} snapshots"));
+        timerThread = new($"raft {id} timers", BootTimeTimer.TryCreate());
         stateMachineThread = new($"raft {id} state machine", RunOnStateMachineThread);
         continuationThread = new($"raft {id} continuations", RunOnContinuationThread);
         stateMachine = new(OnStateMachineWorkQueued);

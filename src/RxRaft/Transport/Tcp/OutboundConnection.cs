@@ -43,7 +43,18 @@ internal sealed class OutboundConnection(
     public TimeSpan Silence => Volatile.Read(ref silentIntervals) * options.KeepAliveInterval;
 
     /// <summary>Adds one <see cref="TcpTransportOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
-    public void CountInterval() => Interlocked.Increment(ref silentIntervals);
+    /// <remarks>Not while Pongs wait to be read: a busy thread pool in this process is no silence of the peer.</remarks>
+    public void CountInterval()
+    {
+        try
+        {
+            if (socket.Available == 0) Interlocked.Increment(ref silentIntervals);
+        }
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended, which WaitForCloseAsync reports.
+        }
+    }
 
     /// <summary>For how long the peer had received nothing on the previous connection, at the handshake of this one.</summary>
     public TimeSpan PreviousSilence => TimeSpan.FromMilliseconds(welcome.PreviousSilenceMs);

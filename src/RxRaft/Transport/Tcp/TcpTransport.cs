@@ -1,6 +1,7 @@
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
@@ -23,7 +24,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private readonly Subject<Seq<Input.Receive>> received = new();      // not synchronized: connections call it concurrently
     private readonly ConnectionListener listener;
     private readonly Timer checkTimer;
-    private readonly Timer keepAliveTimer;
+    private readonly DedicatedThreadScheduler keepAliveThread;          // a timer of the pool would wake three threads each time
     private volatile RemotePeer[] peers = [];                           // replaced as a whole
     private ulong clusterIdentity;
 
@@ -33,7 +34,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster) : null;
         listener     = new ConnectionListener(this.options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
         checkTimer   = new Timer(_ => CheckConnections());
-        keepAliveTimer = new Timer(_ => KeepConnectionsAlive());
+        keepAliveThread = new($"raft {options.NodeId} keep-alive");
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
     }
 
@@ -152,7 +153,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         await Task.WhenAll(peers.Select(peer => peer.DisposeAsync().AsTask())).ConfigureAwait(false);
         await listenerClosed.ConfigureAwait(false);
         await checkTimer.DisposeAsync().ConfigureAwait(false);
-        await keepAliveTimer.DisposeAsync().ConfigureAwait(false);
+        keepAliveThread.Dispose();
+        await keepAliveThread.Completion.ConfigureAwait(false);
         received.OnCompleted();
         monitor.Complete();
     }
@@ -173,7 +175,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         var shortestTimeout = Math.Min(options.HandshakeTimeout.TotalMilliseconds, options.FrameTimeout.TotalMilliseconds);
         var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
         checkTimer.Change(period, period);
-        keepAliveTimer.Change(options.KeepAliveInterval, Timeout.InfiniteTimeSpan);
+        keepAliveThread.Schedule(options.KeepAliveInterval, KeepConnectionsAlive);
         listener.StartAccepting();
     }
 
@@ -187,9 +189,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         listener.SendPongs();
         foreach (var peer in peers) peer.CheckAnswers();
 
-        // The calls of a periodic timer could pile up in a busy thread pool, and would then all count as silence of the peers.
-        lock (gate)
-            if (!stopping.IsCancellationRequested) keepAliveTimer.Change(options.KeepAliveInterval, Timeout.InfiniteTimeSpan);
+        // A periodic timer would make up for the calls that a pause has missed, and they would all count as silence of the peers.
+        keepAliveThread.Schedule(options.KeepAliveInterval, KeepConnectionsAlive);
     }
 
     private void CheckConnections()

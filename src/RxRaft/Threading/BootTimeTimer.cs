@@ -1,0 +1,48 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace RxRaft;
+
+/// <summary>A timer of Linux that counts the time in which the machine is suspended, like <see cref="NodeClock"/>. Thread-safe.</summary>
+/// <remarks>
+/// The timers of .NET do not. With them, a leader has to poll the clock for the end of its lease, which costs more processor time
+/// than everything else that an idle node does. See timerfd_create(2).
+/// </remarks>
+internal sealed class BootTimeTimer : IDisposable
+{
+    private const int BootTimeClock = 7, CloseOnExec = 0x80000;
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(1);
+
+    private readonly SafeFileHandle handle;
+
+    private BootTimeTimer(int descriptor) => handle = new(descriptor, ownsHandle: true);
+
+    /// <returns>Null if the system has no such timers, or no free handle.</returns>
+    public static BootTimeTimer? TryCreate() =>
+        OperatingSystem.IsLinux() && Create(BootTimeClock, CloseOnExec) is >= 0 and var descriptor ? new(descriptor) : null;
+
+    /// <summary>Replaces the time at which <see cref="Wait"/> returns, also for a thread that already waits.</summary>
+    public void Set(TimeSpan delay)
+    {
+        var (seconds, ticks) = Math.DivRem(Math.Clamp(delay.Ticks, 1, MaxDelay.Ticks), TimeSpan.TicksPerSecond);      // 0 would stop it
+        _ = SetTime(handle, 0, new(0, 0, (nint)seconds, (nint)(ticks * TimeSpan.NanosecondsPerTick)), 0);      // valid values cannot fail
+    }
+
+    /// <summary>Blocks until the timer expires. May return earlier.</summary>
+    public void Wait() => _ = Read(handle, out _, sizeof(ulong));
+
+    /// <inheritdoc/>
+    public void Dispose() => handle.Dispose();
+
+    [DllImport("libc", EntryPoint = "timerfd_create")]
+    private static extern int Create(int clockId, int flags);
+
+    [DllImport("libc", EntryPoint = "timerfd_settime")]
+    private static extern int SetTime(SafeFileHandle timer, int flags, in TimerSpec value, nint previous);
+
+    [DllImport("libc", EntryPoint = "read")]
+    private static extern nint Read(SafeFileHandle timer, out ulong expirations, nint count);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct TimerSpec(nint PeriodSeconds, nint PeriodNanoseconds, nint Seconds, nint Nanoseconds);
+}
