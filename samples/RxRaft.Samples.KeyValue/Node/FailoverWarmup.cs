@@ -66,6 +66,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
                     .FirstAsync().ToTask(timeout.Token).ConfigureAwait(false);
                 foreach (var node in nodes) await WriteAsync(node, timeout.Token).ConfigureAwait(false);
                 nodes.Remove(leader);
+                await transports.Single(transport => transport.NodeId == leader.Id).DisposeAsync().ConfigureAwait(false);
                 await leader.DisposeAsync().ConfigureAwait(false);
             }
 

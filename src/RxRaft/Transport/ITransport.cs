@@ -1,3 +1,5 @@
+using System.Reactive.Linq;
+
 namespace RxRaft.Transport;
 
 /// <summary>Sends the messages of one node to the other nodes, and delivers the messages that they send to it.</summary>
@@ -25,6 +27,16 @@ public interface ITransport
     /// not hold a lock that these methods take. Do not report connection errors here: an error halts the node.
     /// </remarks>
     IObservable<Seq<Input.Receive>> Received { get; }
+
+    /// <summary>
+    /// Nodes whose process has probably ended: an established connection to the node ended, and its address refused a new one.
+    /// Followers then replace a leader without waiting for their election timeout. By default it never emits.
+    /// </summary>
+    /// <remarks>
+    /// Only a hint: a wrong or missing one does not affect safety. Emit it after the last message from that node, because a later
+    /// message voids it, and never for a node that was not connected before. Threads and errors: as for <see cref="Received"/>.
+    /// </remarks>
+    IObservable<NodeId> RefusedConnections => Observable.Never<NodeId>();
 
     /// <summary>
     /// The maximum size of a message in bytes, in the format of raft.proto and including the frame header. Longer

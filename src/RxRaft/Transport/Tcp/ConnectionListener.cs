@@ -61,6 +61,12 @@ internal sealed class ConnectionListener(
         foreach (var connection in current) connection.Pongs.SendIfDue();
     }
 
+    /// <summary>Whether an admitted connection from a node is still being read.</summary>
+    public bool HasConnectionFrom(NodeId node)
+    {
+        lock (gate) return connectionsByPeer.ContainsKey(node);
+    }
+
     /// <summary>Closes the connection from a node that is no longer a peer.</summary>
     public void RemovePeer(NodeId node)
     {
@@ -113,6 +119,7 @@ internal sealed class ConnectionListener(
                     : $"A newer connection from {peer} replaced this one; if this repeats, two processes run as {peer}");
             connectionsByPeer[peer] = connection;
             connection.IsHandshaking = false;
+            remotePeer.Refusals.OnInboundOpened();
             remotePeer.ReconnectNow();                                  // the peer is running, so it can be reached
             return true;
         }
@@ -130,12 +137,16 @@ internal sealed class ConnectionListener(
 
     void IConnectionOwner.OnConnectionClosed(InboundConnection connection)
     {
+        RefusalDetector? refusals = null;
         lock (gate)
         {
             connections.Remove(connection);
             foreach (var (peer, current) in connectionsByPeer)
-                if (current == connection) connectionsByPeer.Remove(peer);
+                if (current == connection && connectionsByPeer.Remove(peer)) refusals = findPeer(peer)?.Refusals;
+            refusals?.OnInboundEnded();
         }
+
+        refusals?.ReportIfDue();
     }
 
     private async Task AcceptConnectionsAsync()

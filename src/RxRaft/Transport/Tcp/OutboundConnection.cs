@@ -110,17 +110,15 @@ internal sealed class OutboundConnection(
         try
         {
             var frame = new byte[HasKeepAlive ? KeepAlive.Pong.Length : 1];
-            while (true)
+            while (await Stream.ReadAtLeastAsync(frame, frame.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
+                == frame.Length)
             {
-                await Stream.ReadExactlyAsync(frame, cancellationToken).ConfigureAwait(false);
                 if (!KeepAlive.Pong.Span.SequenceEqual(frame))
                     return "The peer sent data after the handshake, which the protocol does not allow";
 
                 Volatile.Write(ref silentIntervals, 0);
             }
-        }
-        catch (EndOfStreamException)
-        {
+
             return abortReason ?? "The peer closed the connection";
         }
         catch (OperationCanceledException)

@@ -19,6 +19,7 @@ internal sealed class PeerConnector(
 {
     private const int MaxAttempts = 64;
     private const int MaxRememberedFailures = 16;
+    private const int MaxImmediateRetries = 2;
 
     private readonly SemaphoreSlim wakeUp = new(0);
     private readonly List<Attempt> attempts = [];                       // oldest first
@@ -30,9 +31,14 @@ internal sealed class PeerConnector(
     private int failures;
     private long handshakes;                                            // begun since the last connection
     private bool mustRetryNow;
+    private TimeSpan nextImmediateRedial;
+    private int immediateRetries;                                       // left, since the last connection ended
 
     // Known from the previous connection. Peers without keep-alive close a connection when the Hello of the next one arrives.
     private bool canOverlapHandshakes;
+
+    /// <summary>Called for each attempt that the address of the peer refuses.</summary>
+    public Action? OnRefused { get; init; }
 
     /// <summary>Ends the current delay between two attempts, because the peer is known to be running.</summary>
     public void RetryNow()
@@ -40,11 +46,15 @@ internal sealed class PeerConnector(
         if (!Interlocked.Exchange(ref mustRetryNow, true)) wakeUp.Release();
     }
 
-    /// <summary>Delays the next attempt. Only a connection that lasted resets the delay: the peer may close each new one at once.</summary>
+    /// <summary>Lets the next attempt start at once: it ends a short interruption, or shows that the peer's process has ended.</summary>
+    /// <remarks>The peer may close each new connection at once. Then the delay grows, until a connection has lasted.</remarks>
     public void OnConnectionEnded(TimeSpan lifetime)
     {
         if (lifetime > 2 * options.MaxReconnectDelay) failures = 0;
-        BackOff();
+        immediateRetries = 0;
+        if (clock.Elapsed < nextImmediateRedial) BackOff();
+        else (nextAttempt, immediateRetries) = (TimeSpan.Zero, MaxImmediateRetries);
+        nextImmediateRedial = clock.Elapsed + options.MaxReconnectDelay;
     }
 
     /// <summary>Tries to connect until an attempt succeeds.</summary>
@@ -148,6 +158,10 @@ internal sealed class PeerConnector(
     private void BackOff() => nextAttempt = clock.Elapsed + ReconnectDelay.Calculate(
         ++failures, options.MinReconnectDelay, options.MaxReconnectDelay, Random.Shared.NextDouble());
 
+    /// <summary>Whether an accepted connection ended. A dying process closes its sockets one by one, and may still be listening.</summary>
+    private static bool IsReset(Exception failure) =>
+        failure is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.NotConnected };
+
     /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
     private void OnFailure(Exception failure, bool hasReachedPeer)
     {
@@ -156,7 +170,10 @@ internal sealed class PeerConnector(
         var isNetworkFailure = failure is OperationCanceledException
             or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
             || (failure is IOException && canOverlapHandshakes && !hasReachedPeer);
-        if (!isNetworkFailure) BackOff();
+        if (failure is SocketException { SocketErrorCode: SocketError.ConnectionRefused }) OnRefused?.Invoke();
+        else if (immediateRetries > 0 && !hasReachedPeer && IsReset(failure))
+            (nextAttempt, immediateRetries) = (TimeSpan.Zero, immediateRetries - 1);
+        else if (!isNetworkFailure) BackOff();
 
         monitor.CountFailedAttempt();
         var (reason, detail) = failure switch

@@ -10,10 +10,11 @@ namespace RxRaft.Transport;
 /// network or a paused peer, where the old connection answers first and no message is lost.
 /// </remarks>
 internal sealed class RemotePeer(
-    TcpTransportOptions options, NodeId id, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor) : IAsyncDisposable
+    TcpTransportOptions options, NodeId id, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor, RefusalDetector refusals)
+    : IAsyncDisposable
 {
     private readonly Lock gate = new();
-    private readonly PeerConnector connector = new(options, id, address, tls, monitor);
+    private readonly PeerConnector connector = new(options, id, address, tls, monitor) { OnRefused = refusals.OnRefused };
     private readonly DropReporter dropReporter = new(id);
     private readonly CancellationTokenSource stopping = new();
     private Task connectLoop = Task.CompletedTask;
@@ -30,6 +31,9 @@ internal sealed class RemotePeer(
 
     /// <summary>The address of the peer.</summary>
     public EndPoint Address => address;
+
+    /// <summary>Notices that the process of the peer has ended.</summary>
+    public RefusalDetector Refusals => refusals;
 
     /// <summary>The messages that wait to be sent to the peer.</summary>
     public SendQueueSize SendQueueSize
@@ -175,6 +179,7 @@ internal sealed class RemotePeer(
         try
         {
             OnConnected(current);
+            refusals.OnOutboundOpened();
             monitor.ReportConnected(new(id, ConnectionDirection.Outbound, current.RemoteEndPoint, current.Version));
             detail = await current.WaitForCloseAsync(stopping.Token).ConfigureAwait(false);
         }
@@ -184,6 +189,7 @@ internal sealed class RemotePeer(
         }
 
         OnDisconnected();
+        refusals.OnOutboundEnded();
         current.Dispose();
         monitor.Report(new TransportEvent.Disconnected(id, ConnectionDirection.Outbound, detail));
     }

@@ -22,6 +22,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stopping = new();
     private readonly Subject<Seq<Input.Receive>> received = new();      // not synchronized: connections call it concurrently
+    private readonly Subject<NodeId> refused = new();                   // likewise
     private readonly ConnectionListener listener;
     private readonly Timer checkTimer;
     private readonly DedicatedThreadScheduler keepAliveThread;          // a timer of the pool would wake three threads each time
@@ -68,6 +69,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// further reads from the same peer.
     /// </summary>
     public IObservable<Seq<Input.Receive>> Received => received.AsObservable();
+
+    /// <inheritdoc/>
+    public IObservable<NodeId> RefusedConnections => refused.AsObservable();
 
     /// <summary>
     /// Changes in the connections, for logging. At most 100 per second, on any thread. A slow observer delays the transport.
@@ -118,7 +122,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
             ObjectDisposedException.ThrowIf(stopping.IsCancellationRequested, this);
             var previous = FindPeer(node);
             if (previous?.Address.Equals(address) == true) return;
-            var added = new RemotePeer(options, node, PrintableDnsEndPoint.FromEndPoint(address), tls, monitor);
+            var refusals = new RefusalDetector(() => PublishRefusal(node));
+            if (listener.HasConnectionFrom(node)) refusals.OnInboundOpened();
+            var added = new RemotePeer(options, node, PrintableDnsEndPoint.FromEndPoint(address), tls, monitor, refusals);
             peers = [.. peers.Where(peer => peer.Id != node), added];
             _ = previous?.DisposeAsync().AsTask();
             added.Start();
@@ -138,7 +144,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <summary>
     /// Closes all connections. Completes when the threads of the transport have ended, except the calling thread. An observer
-    /// of <see cref="Received"/> may block until then. An observer of <see cref="Events"/> must not block, but may await it.
+    /// of <see cref="Received"/> may block until then. Observers of the other streams must not block, but may await it.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -156,6 +162,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         keepAliveThread.Dispose();
         await keepAliveThread.Completion.ConfigureAwait(false);
         received.OnCompleted();
+        refused.OnCompleted();
         monitor.Complete();
     }
 
@@ -182,6 +189,19 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private void PublishReceived(Seq<Input.Receive> messages)
     {
         if (!stopping.IsCancellationRequested) received.OnNext(messages);
+    }
+
+    private void PublishRefusal(NodeId peer)
+    {
+        try
+        {
+            if (!stopping.IsCancellationRequested) refused.OnNext(peer);
+        }
+        catch (Exception failure)
+        {
+            // An exception of an observer must not end the attempts to connect.
+            monitor.Report(new TransportEvent.OperationFailed("report a refused connection", failure.Message));
+        }
     }
 
     private void KeepConnectionsAlive()

@@ -92,6 +92,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     /// such failure, and each delay is shortened randomly by up to half. Also the delay after a connection could not be accepted. Above 0,
     /// at most one hour; default: 50 ms.
     /// </summary>
+    /// <remarks>There is no delay after the end of a connection, unless another ended within <see cref="MaxReconnectDelay"/>.</remarks>
     public TimeSpan MinReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
