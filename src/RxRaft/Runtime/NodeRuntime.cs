@@ -18,7 +18,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> clientRequests = new();         // called from any thread; the input queue serializes them
     private readonly Subject<Input> reports = new();                // likewise
-    private readonly CancellationTokenSource stoppedSource = new();
+    private readonly RetryPauses retryPauses;
     private long rejectedMessageCount;
     private ClusterIdentity? announcedIdentity;
     private MonotonicTime lastStepAsLeader;
@@ -44,6 +44,7 @@ internal sealed class NodeRuntime : IDisposable
             .ObserveLease(now, Threads.Timers)
             .TakeUntil(transitions.LastOrDefaultAsync());           // a stopped node holds no lease
         LeaderWork = new LeaderWorkRunner(lease, Threads);
+        retryPauses = new RetryPauses(options.Settings.HeartbeatInterval, now, Threads.Timers, Threads.PauseTaskOptions);
     }
 
     public INodeThreads Threads { get; }
@@ -147,16 +148,13 @@ internal sealed class NodeRuntime : IDisposable
     }
 
     /// <summary>
-    /// Waits for a heartbeat interval, in which the cluster may elect a leader. Returns earlier if the node stops.
+    /// Waits for a heartbeat interval. Returns earlier if the node finds a leader, or stops.
     /// </summary>
     /// <exception cref="RaftRequestException">The deadline of the request has passed.</exception>
     public async Task WaitBeforeRetry(long deadline, CancellationToken cancellationToken)
     {
         RequestTimeouts.ThrowIfPassed(deadline);
-        var over = new TaskCompletionSource(Threads.PauseTaskOptions);
-        using var timer = Threads.Timers.Schedule(options.Settings.HeartbeatInterval, () => over.TrySetResult());
-        using var stop = stoppedSource.Token.Register(() => over.TrySetResult());       // thousands of clients may wait at the same time
-        await over.Task.WaitAsync(cancellationToken).ContinueInline();
+        await retryPauses.Wait(cancellationToken).ContinueInline();
         RequestTimeouts.ThrowIfPassed(deadline);
     }
 
@@ -227,7 +225,7 @@ internal sealed class NodeRuntime : IDisposable
 
         LeaderWork.Stop(reason);        // before the observers are notified: they may block or throw
         Requests.Close();
-        stoppedSource.Cancel();
+        retryPauses.Close();
         try
         {
             if (reason is null) transitions.OnCompleted(); else transitions.OnError(reason);
@@ -272,6 +270,7 @@ internal sealed class NodeRuntime : IDisposable
             AnnounceClusterIdentity(transition.State);
             options.Telemetry?.OnTransition(transition);
             transitions.OnNext(transition);
+            retryPauses.OnStep(transition.State);
         }
         catch (Exception failure)
         {
