@@ -54,10 +54,17 @@ internal sealed class DotNextCluster : IBenchmarkCluster
 
     private void AddNode(int port, Seq<int> ports)
     {
+        var (node, log) = CreateNode(port, ports, Path.Combine(directory.FullName, $"{port}"), electionMs: 1000);
+        logs.Add(log);
+        nodes.Add(node);
+    }
+
+    public static (RaftCluster Node, WriteAheadLog Log) CreateNode(int port, Seq<int> ports, string dataDirectory, int electionMs)
+    {
         var configuration = new RaftCluster.TcpConfiguration(new IPEndPoint(IPAddress.Loopback, port))
         {
-            LowerElectionTimeout = 1000,
-            UpperElectionTimeout = 2000,
+            LowerElectionTimeout = electionMs,
+            UpperElectionTimeout = 2 * electionMs,
             ColdStart = false,
             ConfigurationStorage = null,                                                    // in memory
         };
@@ -66,11 +73,8 @@ internal sealed class DotNextCluster : IBenchmarkCluster
         foreach (var member in ports) members.Add(new IPEndPoint(IPAddress.Loopback, member));
         members.Build();
 
-        var log = new WriteAheadLog(
-            new WriteAheadLog.Options { Location = Path.Combine(directory.FullName, $"{port}"), ChunkSize = 1 << 20 },
-            new EmptyStateMachine());
-        logs.Add(log);
-        nodes.Add(new RaftCluster(configuration) { AuditTrail = log });
+        var log = new WriteAheadLog(new WriteAheadLog.Options { Location = dataDirectory, ChunkSize = 1 << 20 }, new EmptyStateMachine());
+        return (new RaftCluster(configuration) { AuditTrail = log }, log);
     }
 
     private sealed class EmptyStateMachine : IStateMachine

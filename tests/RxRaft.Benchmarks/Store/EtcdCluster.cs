@@ -3,24 +3,26 @@ using System.Diagnostics;
 using System.Globalization;
 using System.IO;
 using System.Linq;
+using System.Net.Http;
+using System.Text.Json.Nodes;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three etcd processes with files on disk, and a driver in Go that uses etcd's own client.</summary>
-internal sealed class EtcdCluster : IDisposable
+/// <param name="electionMs">The minimum election timeout. The maximum is twice as long.</param>
+internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd")
 {
-    private const int NodeCount = 3;
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
+    private static readonly string Put = $$"""{"key":"a2V5","value":"{{Convert.ToBase64String(new byte[64])}}"}""";
 
-    private readonly string directory = Directory.CreateTempSubdirectory("rxraft-etcd-").FullName;
-    private readonly Seq<int> ports = FreePorts.GetPorts(2 * NodeCount);        // first for clients, then for the nodes
-    private readonly List<Process> nodes = [];
-
+    /// <summary>Builds the driver, and starts the nodes.</summary>
     public static async Task<EtcdCluster> StartAsync()
     {
         var cluster = new EtcdCluster();
         await cluster.BuildDriverAsync();
-        for (var i = 0; i < NodeCount; i++) cluster.StartNode(i);
+        cluster.StartNodes();
         return cluster;
     }
 
@@ -30,7 +32,7 @@ internal sealed class EtcdCluster : IDisposable
     /// <param name="duration">Duration of the measurement.</param>
     public async Task<Throughput> MeasureAsync(string test, int callers, TimeSpan duration)
     {
-        var endPoints = string.Join(',', Enumerable.Range(0, NodeCount).Select(i => $"127.0.0.1:{ports[i]}"));
+        var endPoints = string.Join(',', NodeIds.Select(id => $"127.0.0.1:{GetPort(id)}"));
         var leader    = (await RunDriverAsync("-endpoints", endPoints)).Trim();
         var length    = FormattableString.Invariant($"{duration.TotalSeconds}s");
         var result    = (await RunDriverAsync("-endpoints", leader, "-test", test, "-callers", $"{callers}", "-length", length))
@@ -38,13 +40,23 @@ internal sealed class EtcdCluster : IDisposable
         return new(result[0], result[1], result[2]);
     }
 
-    public void Dispose()
+    public override async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
+        await PostAsync(id, "kv/put", Put, cancellationToken) is not null;
+
+    public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
     {
-        nodes.ForEach(ExternalProgram.Kill);
-        Directory.Delete(directory, recursive: true);
+        var status = JsonNode.Parse(await PostAsync(id, "maintenance/status", "{}", cancellationToken) ?? throw new IOException())!;
+        return ($"{status["leader"]}" == $"{status["header"]!["member_id"]}", $"{status["leader"]} {status["raftIndex"]}");
     }
 
-    private string DriverPath => Path.Combine(directory, "driver");
+    protected override Process StartProcess(int id, string dataDirectory) => ExternalProgram.Start("etcd", "etcd-server", [
+        "--name", $"n{id}", "--data-dir", dataDirectory, "--log-level", "error", "--logger", "zap", "--log-outputs", $"{dataDirectory}.log",
+        "--election-timeout", $"{electionMs}", "--heartbeat-interval", $"{electionMs / 10}",
+        "--listen-client-urls", GetClientUrl(id), "--advertise-client-urls", GetClientUrl(id),
+        "--listen-peer-urls", GetPeerUrl(id), "--initial-advertise-peer-urls", GetPeerUrl(id), "--initial-cluster-state", "new",
+        "--initial-cluster", string.Join(',', NodeIds.Select(node => $"n{node}={GetPeerUrl(node)}"))]);
+
+    private string DriverPath => Path.Combine(RootDirectory, "driver");
 
     private Task<string> RunDriverAsync(params string[] args) => ExternalProgram.RunAsync(DriverPath, "", args);
 
@@ -57,21 +69,19 @@ internal sealed class EtcdCluster : IDisposable
                 ["GO111MODULE"] = "off",
                 ["GOPATH"] = "/usr/share/gocode",
                 ["GOFLAGS"] = "",
-                ["GOCACHE"] = Path.Combine(directory, "go"),
+                ["GOCACHE"] = Path.Combine(RootDirectory, "go"),
             });
     }
 
-    private void StartNode(int node)
+    /// <returns>Null if etcd answers with an error.</returns>
+    private async Task<string?> PostAsync(int id, string path, string json, CancellationToken cancellationToken)
     {
-        nodes.Add(ExternalProgram.Start("etcd", "etcd-server", [
-            "--name", $"n{node}", "--data-dir", Path.Combine(directory, $"n{node}"),
-            "--log-level", "error", "--logger", "zap", "--log-outputs", Path.Combine(directory, $"n{node}.log"),
-            "--listen-client-urls", GetClientUrl(node), "--advertise-client-urls", GetClientUrl(node),
-            "--listen-peer-urls", GetPeerUrl(node), "--initial-advertise-peer-urls", GetPeerUrl(node), "--initial-cluster-state", "new",
-            "--initial-cluster", string.Join(',', Enumerable.Range(0, NodeCount).Select(i => $"n{i}={GetPeerUrl(i)}"))]));
+        using var content = new StringContent(json);
+        using var reply = await Http.PostAsync(new Uri($"{GetClientUrl(id)}/v3/{path}"), content, cancellationToken);
+        return reply.IsSuccessStatusCode ? await reply.Content.ReadAsStringAsync(cancellationToken) : null;
     }
 
-    private string GetClientUrl(int node) => $"http://127.0.0.1:{ports[node]}";
+    private string GetClientUrl(int node) => $"http://127.0.0.1:{GetPort(node)}";
 
-    private string GetPeerUrl(int node) => $"http://127.0.0.1:{ports[NodeCount + node]}";
+    private string GetPeerUrl(int node) => $"http://127.0.0.1:{GetPeerPort(node)}";
 }

@@ -39,7 +39,8 @@ internal static class StoreThroughput
         var duration    = TimeSpan.FromSeconds(Arguments.GetNumber(arguments, "--secs", isQuick ? 2 : 4));
         var sampleCount = (int)Arguments.GetNumber(arguments, "--reps", isQuick ? 3 : 5);
         var callers     = (int)Arguments.GetNumber(arguments, "--callers", 64);
-        using var store = await StoreCluster.StartAsync();
+        using var store = new StoreCluster();
+        store.StartNodes();
         using var etcd  = arguments.Contains("--ours") ? null : await EtcdCluster.StartAsync();
 
         Console.WriteLine(

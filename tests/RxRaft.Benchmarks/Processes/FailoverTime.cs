@@ -1,0 +1,93 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Threading.Tasks;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>The time without a leader after the leader's process is killed, for the key-value sample, etcd and DotNext.</summary>
+/// <remarks>Each round kills the leaders one after the other, and then restarts them together: no start disturbs a measurement.</remarks>
+internal static class FailoverTime
+{
+    /// <param name="arguments">
+    /// <c>--quick</c>, or <c>--kills 100</c>. <c>--election-ms 150</c>: only this minimum timeout. <c>--ours</c>: without etcd and DotNext.
+    /// <c>--baseline FILE</c>: also another build of the sample. <c>--others-every 5</c>: the rounds in which the others take part.
+    /// </param>
+    public static async Task RunAsync(string[] arguments)
+    {
+        var kills = (int)Arguments.GetNumber(arguments, "--kills", arguments.Contains("--quick") ? 10 : 100);
+        var rows = CreateRows(arguments).ToList();
+        try
+        {
+            for (var round = 0; round < kills; round++)
+            {
+                var due = rows.FindAll(row => round % row.Every == 0);
+                foreach (var row in due) row.Cluster.StartNodes();
+                await Task.WhenAll(due.Select(WaitUntilReadyAsync));
+                foreach (var row in due) row.Kills.Add(await MeasureAsync(row.Cluster));
+                var times = due.Select(row => $"{row.Cluster.Name} {row.Kills[^1].FromClose:F0}");
+                Console.WriteLine($"{round + 1,3}: {string.Join(", ", times)}");
+            }
+        }
+        finally
+        {
+            foreach (var row in rows) row.Cluster.Dispose();
+        }
+
+        Console.WriteLine("Milliseconds until the next acknowledged write: median, 95 %, maximum");
+        Console.WriteLine($"{"",-9}{"timeout",10}{"kills",6}{"from sockets closing",24}{"from the kill",24}");
+        foreach (var row in rows)
+            Console.WriteLine($"{row.Cluster.Name,-9}{$"{row.ElectionMs}-{2 * row.ElectionMs}",10}{row.Kills.Count,6}"
+                + $"{Summarize(row.Kills.Select(kill => kill.FromClose)),24}{Summarize(row.Kills.Select(kill => kill.FromKill)),24}");
+    }
+
+    private static IEnumerable<Row> CreateRows(string[] arguments)
+    {
+        var every = (int)Math.Ceiling(Arguments.GetNumber(arguments, "--others-every", 5));     // waiting for timeouts takes long
+        int[] timeouts = (int)Arguments.GetNumber(arguments, "--election-ms", 0) is > 0 and var only ? [only] : [150, 1000];
+        foreach (var timeout in timeouts)
+        {
+            yield return new(new StoreCluster(timeout), timeout, Every: 1);
+            if (Arguments.GetText(arguments, "--baseline") is { } path) yield return new(new StoreCluster(timeout, path), timeout, every);
+            if (arguments.Contains("--ours")) continue;
+
+            yield return new(new EtcdCluster(timeout), timeout, every);
+            yield return new(new DotNextProcesses(timeout), timeout, every);
+        }
+    }
+
+    private static async Task WaitUntilReadyAsync(Row row)
+    {
+        // RxRaft votes early only once per maximum election timeout, and not within the minimum after a start.
+        var sinceKill = PauseAsync(2 * row.ElectionMs);
+        try
+        {
+            await row.Cluster.WaitForLeaderAsync();
+        }
+        catch (TimeoutException failure) when (row.Cluster is not StoreCluster)
+        {
+            Console.WriteLine($"{failure.Message}; continuing with a new cluster");
+            row.Cluster.Clear();
+            row.Cluster.StartNodes();
+            await row.Cluster.WaitForLeaderAsync();
+        }
+
+        await Task.WhenAll(sinceKill, PauseAsync(Math.Max(row.ElectionMs, 1_500)));         // a new process still compiles code
+
+        static async Task PauseAsync(int milliseconds) => await Observable.Timer(TimeSpan.FromMilliseconds(milliseconds));
+    }
+
+    private static async Task<LeaderKill> MeasureAsync(ProcessCluster cluster) =>
+        await LeaderKill.MeasureAsync(cluster) ?? await MeasureAsync(cluster);
+
+    private static string Summarize(IEnumerable<double> times)
+    {
+        var sorted = times.Order().ToList();
+        return $"{sorted[sorted.Count / 2],6:F0}{sorted[(int)Math.Ceiling(0.95 * sorted.Count) - 1],6:F0}{sorted[^1],6:F0}";
+    }
+
+    private sealed record Row(ProcessCluster Cluster, int ElectionMs, int Every)
+    {
+        public List<LeaderKill> Kills { get; } = [];
+    }
+}

@@ -1,0 +1,93 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.Linq;
+using System.Net;
+using System.Net.Sockets;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>The milliseconds until a write is acknowledged that was sent after the leader's end. Infinite if none is in 10 s.</summary>
+internal sealed record LeaderKill(double FromClose, double FromKill)
+{
+    private const int WritersPerNode = 4;
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>Kills the leader with SIGKILL while clients write at all nodes.</summary>
+    /// <returns>Null if another node became the leader before the kill. Then no node is killed.</returns>
+    public static async Task<LeaderKill?> MeasureAsync(ProcessCluster cluster)
+    {
+        var leader = await cluster.WaitForLeaderAsync();
+        using var toLeader = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await toLeader.ConnectAsync(IPAddress.Loopback, cluster.GetPort(leader));
+        using var stop = new CancellationTokenSource();
+        var isKilled = false;
+        var writes = ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, WritersPerNode)).Select(KeepWritingAsync).ToList();
+        try
+        {
+            await Observable.Timer(TimeSpan.FromMilliseconds(Random.Shared.Next(200, 300)));
+            if (!(await cluster.GetStatusAsync(leader, stop.Token)).IsLeader) return null;
+
+            // A thread of its own, so that the closing of the sockets is not noticed late.
+            var result = await Task.Factory.StartNew(Kill, stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            cluster.KillNode(leader);
+            return result;
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await Task.WhenAll(writes);
+        }
+
+        LeaderKill Kill()
+        {
+            var watch = Stopwatch.StartNew();
+            isKilled = true;
+            cluster.GetProcess(leader).Kill();
+            toLeader.Poll(MaxWait, SelectMode.SelectRead);
+            var closedAt = watch.Elapsed.TotalMilliseconds;
+            var acknowledgedAt = WaitForWrite(cluster, leader, watch, writes, stop.Token);
+            return new(acknowledgedAt - closedAt, acknowledgedAt);
+        }
+
+        async Task KeepWritingAsync(int id)
+        {
+            while (!stop.IsCancellationRequested && !(isKilled && id == leader))
+                if (!await TryWriteAsync(cluster, id, stop.Token)) await Observable.Timer(RetryInterval);
+        }
+    }
+
+    /// <summary>Starts new writes at intervals: etcd loses those that it forwards to the dead leader, and DotNext rejects them.</summary>
+    private static double WaitForWrite(
+        ProcessCluster cluster, int killed, Stopwatch watch, List<Task> writes, CancellationToken cancellationToken)
+    {
+        var acknowledged = new TaskCompletionSource<double>();
+        while (watch.Elapsed < MaxWait)
+        {
+            writes.AddRange(ProcessCluster.NodeIds.Where(id => id != killed).Select(WriteAsync));
+            if (acknowledged.Task.Wait(RetryInterval, cancellationToken)) return acknowledged.Task.Result;
+        }
+
+        return double.PositiveInfinity;
+
+        async Task WriteAsync(int id)
+        {
+            if (await TryWriteAsync(cluster, id, cancellationToken)) acknowledged.TrySetResult(watch.Elapsed.TotalMilliseconds);
+        }
+    }
+
+    private static async Task<bool> TryWriteAsync(ProcessCluster cluster, int id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await cluster.WriteAsync(id, cancellationToken);
+        }
+        catch (Exception failure) when (ProcessCluster.IsUnavailable(failure))
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.IO;
+using System.Linq;
+using System.Net.Http;
+using System.Net.Sockets;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Three node processes with files on disk, which can be killed and restarted.</summary>
+internal abstract class ProcessCluster(string name) : IDisposable
+{
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly string directory = Directory.CreateTempSubdirectory("rxraft-processes-").FullName;
+    private readonly Seq<int> ports = FreePorts.GetPorts(6);                    // first for the nodes, then for clients
+    private readonly Dictionary<int, Process> nodes = [];
+
+    public static IEnumerable<int> NodeIds => [1, 2, 3];
+
+    public string Name => name;
+
+    public LineClient Client { get; } = new();
+
+    /// <summary>A directory that is deleted with the cluster.</summary>
+    protected string RootDirectory => directory;
+
+    /// <summary>Whether an exception only means that a node is down, or cannot serve a request now.</summary>
+    public static bool IsUnavailable(Exception failure) =>
+        failure is IOException or SocketException or HttpRequestException or OperationCanceledException;
+
+    /// <summary>Returns the port of a node for clients.</summary>
+    public int GetPort(int id) => ports[2 + id];
+
+    public Process GetProcess(int id) => nodes[id];
+
+    /// <summary>Starts the nodes that are not running.</summary>
+    public void StartNodes()
+    {
+        foreach (var id in NodeIds.Where(id => !nodes.ContainsKey(id))) nodes[id] = StartProcess(id, Path.Combine(directory, $"{id}"));
+    }
+
+    public void KillNode(int id)
+    {
+        if (nodes.Remove(id, out var node)) ExternalProgram.Kill(node);
+        Client.Disconnect(GetPort(id));
+    }
+
+    /// <summary>Kills all nodes, and deletes their files.</summary>
+    public void Clear()
+    {
+        foreach (var id in NodeIds) KillNode(id);
+        foreach (var data in Directory.GetDirectories(directory)) Directory.Delete(data, recursive: true);
+    }
+
+    /// <summary>Waits until all nodes know the same leader and have the same entries.</summary>
+    /// <returns>The id of the leader.</returns>
+    /// <exception cref="TimeoutException">They do not.</exception>
+    public async Task<int> WaitForLeaderAsync()
+    {
+        using var timeout = new CancellationTokenSource(LeaderTimeout);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (; !timeout.IsCancellationRequested; await timer.WaitForNextTickAsync())
+        {
+            try
+            {
+                var all = await Task.WhenAll(NodeIds.Select(id => GetStatusAsync(id, timeout.Token)));
+                if (all.DistinctBy(node => node.View).Count() == 1 && NodeIds.Where(id => all[id - 1].IsLeader).ToList() is [var leader])
+                    return leader;
+            }
+            catch (Exception failure) when (IsUnavailable(failure))
+            {
+                // A node is still starting.
+            }
+        }
+
+        throw new TimeoutException($"{Name} has no leader, or a node is behind, after {LeaderTimeout}");
+    }
+
+    /// <summary>Writes 64 bytes at a node. Thread-safe.</summary>
+    /// <returns>Whether the write was acknowledged.</returns>
+    public virtual async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
+        await Client.SendAsync(GetPort(id), $"SET key {new string('x', 64)}", cancellationToken) == "+OK";
+
+    public void Dispose()
+    {
+        Clear();
+        Directory.Delete(directory, recursive: true);
+    }
+
+    protected int GetPeerPort(int id) => ports[id - 1];
+
+    protected abstract Process StartProcess(int id, string dataDirectory);
+
+    /// <returns>Whether the node is the leader; and its leader and log index, as any text.</returns>
+    public abstract Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken);
+}
