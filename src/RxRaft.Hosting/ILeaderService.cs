@@ -15,7 +15,7 @@ public interface ILeaderService
     /// seen, a former leader cannot do harm even if the service ignores its cancellation.
     /// </param>
     /// <param name="leadershipLost">
-    /// Cancelled before another node can become leader, provided that clocks drift at most by
+    /// Cancelled before the service starts on another node, provided that clocks drift at most by
     /// <see cref="RaftOptions.ClockDriftBound"/>, and when the host stops.
     /// </param>
     /// <returns>

@@ -201,7 +201,7 @@ public class RaftNode : IAsyncDisposable
     /// </summary>
     /// <param name="work">
     /// Gets the term and a token. The term is a fencing token: a store that remembers the highest one it has seen, and rejects lower ones,
-    /// is safe even from work that ignores its cancellation. The token is cancelled before another node can be elected, as long as
+    /// is safe even from work that ignores its cancellation. The token is cancelled before the work starts on another node, as long as
     /// <see cref="ProtocolSettings.ClockDriftBound"/> holds, and when this node stops.
     /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
@@ -214,6 +214,8 @@ public class RaftNode : IAsyncDisposable
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
     /// lease counts from the time when the heartbeats were sent. A leader that regains its lease in the same term starts the work again,
     /// with the same term, when the cancelled run has returned.
+    /// If connections to this node are refused, another may be elected and commit entries while the work still runs. The work of that
+    /// node then waits for the end of this lease.
     /// </remarks>
     public Task RunWhileLeaderAsync(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {

@@ -107,7 +107,7 @@ public class InvariantsTests
             () => Terms.AdoptTerm(follower, S2, T(3)),
             () => Terms.OnStaleMessage(follower, S2, Messages.Heartbeat(3)),
             () => PreVotePhase.OnElectionTimeout(Given.Leader()),
-            () => Election.StartTransferElection(Given.Follower(cluster: S1AsLearner), S2, R(1)),
+            () => Election.StartTransferElection(Given.Follower(cluster: S1AsLearner), S2, new(T(3), R(1))),
         };
 
         Assert.All(calls, call => Assert.Throws<InvariantViolationException>(() => call()));

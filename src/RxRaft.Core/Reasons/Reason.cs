@@ -92,7 +92,7 @@ public abstract record Reason
     public sealed record OldLeaseAwaited(TimeSpan LeaseDelay, TimeSpan CommitDelay) : Reason;
 
     /// <summary>
-    /// A quorum answered the leader for the first time in its term. Until the lease ends, no other node can be elected
+    /// A quorum has answered the new leader, and old leases are over. Until the lease ends, no other node can hold one
     /// (§6.4.1).
     /// </summary>
     public sealed record LeaseGained(NodeId Leader, Term Term) : Reason;

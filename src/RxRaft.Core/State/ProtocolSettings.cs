@@ -85,7 +85,7 @@ public sealed record ProtocolSettings(
         Seed: null);
 
     /// <summary>
-    /// The duration of a lease: after the start of a round that a quorum has answered, no other node can be elected for this
+    /// The duration of a lease: after the start of a round that a quorum has answered, no other node can hold one for this
     /// time.
     /// </summary>
     /// <remarks>

@@ -35,4 +35,7 @@ internal enum ActionKind
     /// rejecting node; the bits above are its term.
     /// </summary>
     RejectPreVote,
+
+    /// <summary>The node's leader refuses a connection. The argument is the index of the leader.</summary>
+    RefuseConnection,
 }

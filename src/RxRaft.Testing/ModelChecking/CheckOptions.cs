@@ -58,6 +58,13 @@ public sealed record CheckOptions
     /// </summary>
     public bool ModelPreVoteMessages { get; init; } = true;
 
+    /// <summary>Whether a follower can get <see cref="Input.ConnectionRefused"/> for its leader at any time. False by default.</summary>
+    /// <remarks>
+    /// Each counts as one of <see cref="Bounds.Timeouts"/>. The pre-votes of early elections are always messages. They prefer lower
+    /// ids, so there is no symmetry reduction.
+    /// </remarks>
+    public bool ModelRefusedConnections { get; init; }
+
     /// <summary>
     /// Checks liveness in one of this many states, chosen by fingerprint: without further faults, a leader must be elected
     /// and commit an entry within 1,000 inputs. 1 checks every state. By default 0: no state.

@@ -17,4 +17,7 @@ public enum DeadlineKind
 
     /// <summary>A leader has received no replies from a quorum for too long.</summary>
     QuorumContact,
+
+    /// <summary>A leader from an early election has waited long enough for the old lease.</summary>
+    OldLease,
 }

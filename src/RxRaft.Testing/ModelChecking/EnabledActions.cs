@@ -34,6 +34,7 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
         {
             TryExpireDeadlines(i, faultCounters);
             if (!options.ModelPreVoteMessages && (faultCounters & 0xFF) < bounds.Timeouts && !nodes[i].IsLeader) TryRejectPreVote(i);
+            if (options.ModelRefusedConnections && (faultCounters & 0xFF) < bounds.Timeouts) TryRefuseConnection(i);
             TryClientRequests(i, requestCounters);
             if ((faultCounters >> 16 & 0xFF) < bounds.Crashes)
                 successors.TryAction(new ModelAction(i, ActionKind.Crash, 0, false, -1), -1);
@@ -67,10 +68,17 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
                 DeadlineKind.Heartbeat or DeadlineKind.HeartbeatAndRequestTimeout => (faultCounters >> 8 & 0xFF) < bounds.Heartbeats,
                 DeadlineKind.VoteRequestRetry => faultCounters >> 24 < bounds.Duplicates,
                 DeadlineKind.QuorumContact => (faultCounters & 0xFF) < bounds.Timeouts,
+                DeadlineKind.OldLease => true,
                 _ => throw Unreachable.Case(deadline),
             };
             if (isWithinBounds) successors.TryAction(new ModelAction(node, ActionKind.ExpireDeadline, (int)deadline, false, -1), -1);
         }
+    }
+
+    private void TryRefuseConnection(int node)
+    {
+        if (nodes[node].State.Role is Role.Follower { LeaderId.Case: NodeId leader } && nodes[node].PersistedTerm < bounds.Terms)
+            successors.TryAction(new ModelAction(node, ActionKind.RefuseConnection, nodeRunner.Symmetry.IndexOf(leader), false, -1), -1);
     }
 
     /// <summary>Tries the rejection of a pre-vote by each node with a newer term.</summary>

@@ -8,11 +8,11 @@ internal static class MessageFingerprint
         fingerprint.AddNode(message.From).AddNode(message.To).AddWord(message.Body.Term.Value);
         return message.Body switch
         {
-            RaftMessage.PreVote m => fingerprint.AddWord(1UL).AddWord(m.Round.Value).AddPosition(m.LastLog),
+            RaftMessage.PreVote m => fingerprint.AddWord(m.IsEarly ? 14UL : 1UL).AddWord(m.Round.Value).AddPosition(m.LastLog),
             RaftMessage.PreVoteReply m => fingerprint.AddWord(2UL).AddWord(m.Round.Value).AddWord(m.VoteGranted),
-            RaftMessage.RequestVote m => fingerprint.AddWord(3UL).AddPosition(m.LastLog)
+            RaftMessage.RequestVote m => fingerprint.AddWord(m.IsEarly ? 15UL : 3UL).AddPosition(m.LastLog)
                 .AddWord(m.TransferRound.Match(round => round.Value + 1, () => 0UL)),
-            RaftMessage.RequestVoteReply m => fingerprint.AddWord(4UL).AddWord(m.VoteGranted),
+            RaftMessage.RequestVoteReply m => fingerprint.AddWord(4UL).AddWord(m.VoteGranted).Add(m.Leases),
             RaftMessage.AppendEntries m => fingerprint.AddWord(5UL).AddWord(m.Round.Value).AddPosition(m.PrevLog)
                 .AddWord(m.LeaderCommit.Value).AddOrdered(toSeq(m.Entries), static (builder, entry) => builder.Add(entry)),
             RaftMessage.AppendEntriesReply m => fingerprint.AddWord(6UL).AddWord(m.Round.Value).Add(m.Result),
@@ -20,7 +20,7 @@ internal static class MessageFingerprint
                 .AddWord(m.Offset).AddBytes(m.Data),
             RaftMessage.InstallSnapshotReply m => fingerprint.AddWord(8UL).AddWord(m.Round.Value).AddPosition(m.LastIncluded)
                 .AddWord(m.ReceivedBytes).AddWord(m.Installed),
-            RaftMessage.TimeoutNow m => fingerprint.AddWord(9UL).AddWord(m.Round.Value),
+            RaftMessage.TimeoutNow m => fingerprint.AddWord(9UL).AddWord(m.Round.Value).Add(m.Leases),
             RaftMessage.ReportDigest(_, var digest) =>
                 fingerprint.AddWord(29UL).AddWord(digest.Index.Value).AddWord(digest.Schema).AddWord(digest.Value),
             RaftMessage.ReadIndex m => fingerprint.AddWord(10UL).AddWord(m.Round.Value),
@@ -34,6 +34,9 @@ internal static class MessageFingerprint
             _ => throw Unreachable.Case(message.Body),
         };
     }
+
+    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, LeaseReport? leases) =>
+        leases is var (all, withReads) ? fingerprint.AddWord(all.Ticks).AddWord(withReads.Ticks) : fingerprint;
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, AppendResult result) => result switch
     {

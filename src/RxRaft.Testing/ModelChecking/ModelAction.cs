@@ -19,7 +19,7 @@ internal readonly record struct ModelAction(int Node, ActionKind Kind, int Argum
             var faultCounters = Kind switch
             {
                 ActionKind.ExpireDeadline when (DeadlineKind)Argument is DeadlineKind.Election or DeadlineKind.QuorumContact => 1u,
-                ActionKind.RejectPreVote => 1u,
+                ActionKind.RejectPreVote or ActionKind.RefuseConnection => 1u,
                 ActionKind.ExpireDeadline
                     when (DeadlineKind)Argument is DeadlineKind.Heartbeat or DeadlineKind.HeartbeatAndRequestTimeout => 1u << 8,
                 ActionKind.ExpireDeadline when (DeadlineKind)Argument == DeadlineKind.VoteRequestRetry => 1u << 24,

@@ -26,7 +26,10 @@ internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState stat
     public int LogLength { get; } = (int)state.Log.LastIndex.Value;
 
     /// <summary>The deadlines that can expire at the node.</summary>
-    public DeadlineKind[] Deadlines { get; } = GetDeadlines(state);
+    public DeadlineKind[] Deadlines { get; } =
+        state.Role is Role.Leader && LeaseHandover.DelaysLease(state)
+            ? [.. GetDeadlines(state), DeadlineKind.OldLease]
+            : GetDeadlines(state);
 
     private static DeadlineKind[] GetDeadlines(NodeState state) => state.Role switch
     {

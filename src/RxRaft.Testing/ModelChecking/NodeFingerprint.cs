@@ -14,6 +14,9 @@ internal static class NodeFingerprint
             .Add(state.Role)
             .AddWord(state.LastLeaderTerm.Value).AddWord(state.LastLeaderRound.Value).AddWord(state.Round.Value)
             .Add(state.Compaction).AddWord(state.AppliedSize - state.Compaction.SizeAtSnapshot).Add(state.ForwardedRequests);
+        if (state.Failover is { } failover)
+            fingerprint.AddNode(failover.LostLeader).AddWord(LeaseHandover.DelaysLease(state))
+                .AddWord(state.Role is Role.PreCandidate { IsEarly: true } or Role.Candidate { IsEarly: true });
         var isPersisted = ReferenceEquals(persistentState.Log, state.Log)
             && persistentState.CurrentTerm == state.CurrentTerm && persistentState.VotedFor.IsSameAs(state.VotedFor);
         return isPersisted ? fingerprint.AddWord(1UL) : fingerprint.Add(persistentState, state);

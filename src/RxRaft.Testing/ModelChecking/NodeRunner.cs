@@ -19,8 +19,8 @@ internal sealed class NodeRunner
     public NodeRunner(CheckOptions options)
     {
         this.options = options;
-        clockAbstraction = new ClockAbstraction(options.Settings, options.Bounds.Transfers > 0);
-        Symmetry = new NodeSymmetry(options.Nodes, options.UseSymmetryReduction);
+        clockAbstraction = new ClockAbstraction(options.Settings, options.Bounds.Transfers > 0, options.ModelRefusedConnections);
+        Symmetry = new NodeSymmetry(options.Nodes, options.UseSymmetryReduction && !options.ModelRefusedConnections);
         Symmetry.KeepPermutationsPreserving(FingerprintClusterDefinition);
         CommittedLogs = new CommittedLogProperties(
             Symmetry, options.InitialPersistentStates.Values.Fold(LogPosition.Zero, (latest, persistentState) =>
@@ -70,7 +70,8 @@ internal sealed class NodeRunner
     private StepRunner GrantPreVotes(StepRunner stepRunner)
     {
         foreach (var voter in options.ModelPreVoteMessages ? [] : Symmetry.Nodes)
-            if (stepRunner.State.Role is Role.PreCandidate preCandidate && voter != stepRunner.State.Self && stepRunner.Violation.IsNone)
+            if (stepRunner.State.Role is Role.PreCandidate { IsEarly: false } preCandidate
+                && voter != stepRunner.State.Self && stepRunner.Violation.IsNone)
                 stepRunner.ProcessInput(CreateReceive(
                     voter, CreateGrantedPreVote(stepRunner.State.CurrentTerm, preCandidate.Round), stepRunner.State.Now));
         return stepRunner;
@@ -97,6 +98,7 @@ internal sealed class NodeRunner
             messages[argument].Message.From, messages[argument].Message.Body, clockAbstraction.GetTime((MessageDelay)kind)),
         ActionKind.RejectPreVote => CreateReceive(
             CreatePreVoteRejection(argument).From, CreatePreVoteRejection(argument).Body, ClockAbstraction.ReferenceTime),
+        ActionKind.RefuseConnection => new Input.ConnectionRefused(Symmetry.Nodes[argument]) { At = ClockAbstraction.ReferenceTime },
         ActionKind.ExpireDeadline => new Input.Tick { At = clockAbstraction.GetTime((DeadlineKind)argument) },
         ActionKind.Propose => new Input.Propose(Seq1(CreateProposal(argument))) { At = ClockAbstraction.ReferenceTime },
         ActionKind.Read => new Input.Read(Seq1(CreateRequestId(argument))) { At = ClockAbstraction.ReferenceTime },
@@ -180,7 +182,7 @@ internal sealed class NodeRunner
         [.. stepRunner.CommittedEntries.Take(committedCount).Where(entry => entry.Index <= state.Log.Base.Index)];
 
     private bool IsDeliverable(InflightMessage message) =>
-        Symmetry.Contains(message.To) && (options.ModelPreVoteMessages || message.Body is not RaftMessage.PreVote);
+        Symmetry.Contains(message.To) && (options.ModelPreVoteMessages || message.Body is not RaftMessage.PreVote { IsEarly: false });
 
     private static int GetElectedTerm(NodeState before, NodeState after) =>
         after.Role is Role.Leader && (before.Role is not Role.Leader || before.CurrentTerm != after.CurrentTerm)

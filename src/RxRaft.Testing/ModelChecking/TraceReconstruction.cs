@@ -76,6 +76,7 @@ internal sealed class TraceReconstruction : ISuccessorVisitor
             ActionKind.RejectPreVote => new TraceStep.MessageDelivery(
                 node, nodeRunner.CreatePreVoteRejection(action.Argument, node), MessageDelay.InTime, IsDuplicated: false),
             ActionKind.ExpireDeadline => new TraceStep.DeadlineExpiry(node, (DeadlineKind)action.Argument),
+            ActionKind.RefuseConnection => new TraceStep.ConnectionRefusal(node, nodeRunner.Symmetry.Nodes[action.Argument]),
             ActionKind.Crash => new TraceStep.Crash(node),
             ActionKind.Propose or ActionKind.Read or ActionKind.ChangeMembership or ActionKind.TransferLeadership =>
                 new TraceStep.ClientRequest(node, nodeRunner.CreateInput(action.Kind, action.Argument)),

@@ -97,6 +97,7 @@ internal sealed class TraceReplay
             DeadlineKind.Heartbeat => "its heartbeats are due",
             DeadlineKind.HeartbeatAndRequestTimeout => "its heartbeats are due, and its pending change or transfer times out",
             DeadlineKind.QuorumContact => "no quorum has replied to it in time",
+            DeadlineKind.OldLease => "the lease of the old leader expires",
             _ => throw Unreachable.Case(expiry.Deadline),
         },
         TraceStep.ClientRequest request => request.Input switch
@@ -107,6 +108,7 @@ internal sealed class TraceReplay
             Input.TransferLeadership transfer => $"receives a request to transfer leadership to {transfer.Target}",
             _ => $"receives a request: {request.Input}",
         },
+        TraceStep.ConnectionRefusal refusal => $"its connection to {refusal.Leader} is refused",
         TraceStep.Crash => "crashes and restarts",
         _ => throw Unreachable.Case(step),
     };

@@ -28,6 +28,9 @@ public abstract record TraceStep(NodeId Node)
     /// <param name="Input">A proposal, a read, a membership change or a leadership transfer.</param>
     public sealed record ClientRequest(NodeId Node, Input Input) : TraceStep(Node);
 
+    /// <summary>The node's leader refuses a connection.</summary>
+    public sealed record ConnectionRefusal(NodeId Node, NodeId Leader) : TraceStep(Node);
+
     /// <summary>The node crashes between two steps, and restarts with its persistent state.</summary>
     /// <remarks>The duration of the outage does not matter: a node that is down equals a node that takes no steps.</remarks>
     public sealed record Crash(NodeId Node) : TraceStep(Node);

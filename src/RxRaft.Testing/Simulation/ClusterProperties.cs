@@ -10,6 +10,8 @@ namespace RxRaft.Testing;
 internal sealed class ClusterProperties(IClusterView cluster)
 {
     private Map<Term, NodeId> leaders = [];
+    private Term lastTakeover;          // the latest term whose leader has stopped waiting for old leases, or never had to
+    private Term lastCommitTerm;        // the latest term whose leader has committed entries
     private Map<(NodeId, Term), NodeId> votes = [];
     private Set<(NodeId, Term)> candidates = [];
     private readonly Dictionary<NodeId, NodeInfo> lastSenders = [];
@@ -39,6 +41,8 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 if (!ReferenceEquals(before.Log, transition.State.Log)) CheckLogChange(before, transition.State);
                 if (transition.State.CommitIndex > before.CommitIndex) CheckStateMachineSafety(transition.State, after: before.CommitIndex);
                 if (transition.State.Role is Role.Leader && before.Role is not Role.Leader) CheckNewLeader(transition.State);
+                if (HasTakenOver(transition.State) && !HasTakenOver(before)) CheckLeaseSafety(transition.State);
+                if (before.Role is Role.Leader && transition.State.CommitIndex > before.CommitIndex) CheckLeaseReads(transition.State);
                 if (!transition.State.LeaseEnd.Equals(before.LeaseEnd)) CheckLeaseExtension(transition.State);
                 break;
 
@@ -64,7 +68,6 @@ internal sealed class ClusterProperties(IClusterView cluster)
     {
         CheckElectionSafety(leader);
         CheckLeaderCompleteness(leader);
-        CheckLeaseSafety(leader);
     }
 
     /// <summary>Election Safety: at most one leader can be elected in a given term (§3.4).</summary>
@@ -181,22 +184,41 @@ internal sealed class ClusterProperties(IClusterView cluster)
             lastCommitted[node.CurrentTerm] = entry;
     }
 
-    /// <summary>No node gains or extends a lease after another node was elected in a newer term (§6.4.1).</summary>
+    /// <summary>No node gains or extends a lease after another node has taken over in a newer term (§6.4.1).</summary>
     private void CheckLeaseExtension(NodeState holder)
     {
         if (!holder.LeaseEnd.Exists(end => cluster.GetRemainingTime(holder.Self, end) > TimeSpan.Zero)) return;
 
-        Require("Lease Safety", leaders.Keys.ForAll(term => term <= holder.CurrentTerm),
+        Require("Lease Safety", lastTakeover <= holder.CurrentTerm,
             () => $"{holder.Self} holds a lease in {holder.CurrentTerm}, though a newer term has a leader");
+        Require("Lease Safety", HasTakenOver(holder), () => $"{holder.Self} holds a lease while it waits for an old one");
+        Require("Lease Read Safety", !holder.Settings.LeaseReads || lastCommitTerm <= holder.CurrentTerm,
+            () => $"{holder.Self} serves lease reads in {holder.CurrentTerm}, though {lastCommitTerm} has committed entries");
     }
 
-    /// <summary>While a leader holds its lease, no other node is elected in a newer term (§6.4.1).</summary>
+    /// <summary>While a leader holds its lease, no other node takes over in a newer term (§6.4.1).</summary>
     /// <remarks>A paused node may process its election late, when a newer term already has a leader. That is allowed.</remarks>
     private void CheckLeaseSafety(NodeState elected)
     {
         var holders = cluster.LeaseHolders.Filter(other => other != elected.Self);
         Require("Lease Safety", holders.IsEmpty || leaders.Keys.Exists(term => term > elected.CurrentTerm),
-            () => $"{elected.Self} was elected in {elected.CurrentTerm} while {holders[0]} held its lease");
+            () => $"{elected.Self} took over in {elected.CurrentTerm} while {holders[0]} held its lease");
+        if (elected.CurrentTerm > lastTakeover) lastTakeover = elected.CurrentTerm;
+    }
+
+    /// <summary>A leader takes over when it is elected; after an early election, when it stops waiting for old leases.</summary>
+    private static bool HasTakenOver(NodeState node) => node.Role is Role.Leader && !LeaseHandover.DelaysLease(node);
+
+    /// <summary>While a leader serves lease reads, nothing is committed in a newer term.</summary>
+    private void CheckLeaseReads(NodeState committer)
+    {
+        var term = committer.Log.PositionAt(committer.CommitIndex).Term;
+        if (term <= lastCommitTerm) return;
+
+        lastCommitTerm = term;
+        var readers = cluster.LeaseHolders.Map(cluster.GetState).Filter(holder => holder.Settings.LeaseReads && holder.CurrentTerm < term);
+        Require("Lease Read Safety", readers.IsEmpty,
+            () => $"{committer.Self} committed entries in {term} while {readers[0].Self} served lease reads");
     }
 
     private void CheckDurableBeforeSent(NodeState from, NodeId to, RaftMessage message, PersistentState durable) =>

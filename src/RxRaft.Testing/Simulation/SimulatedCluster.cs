@@ -142,8 +142,16 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Starts a node that is not running, for the first time or again, from its durable state.</summary>
     public void Restart(NodeId node) => nodesById[node].Start();
 
-    /// <summary>Crashes a running node. It loses everything that is not durable.</summary>
+    /// <summary>Crashes the machine of a running node. It loses everything that is not durable, and is silent.</summary>
     public void Crash(NodeId node) => nodesById[node].Crash();
+
+    /// <summary>Like <see cref="Crash"/>, but only the process ends: its machine refuses the connections that reach it.</summary>
+    public void Kill(NodeId node)
+    {
+        Crash(node);
+        foreach (var peer in RunningNodes.Filter(peer => Network.IsLinkUp(peer, node) && Network.IsLinkUp(node, peer)))
+            Network.RefuseConnection(peer, node);
+    }
 
     /// <summary>
     /// Crashes the node that reaches a point, in the middle of its step. Only one point is active at a time. A point that has

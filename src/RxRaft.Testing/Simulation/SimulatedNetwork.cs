@@ -11,6 +11,7 @@ public sealed class SimulatedNetwork
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random;
     private readonly Map<NodeId, Subject<Input.Receive>> inboxes;
+    private readonly Subject<(NodeId Client, NodeId Server)> refusals = new();
     private readonly Action<SimulationEvent> publishEvent;
     private Set<(NodeId From, NodeId To)> cutLinks = [];
     private Set<NodeId> isolatedNodes = [];
@@ -54,6 +55,16 @@ public sealed class SimulatedNetwork
 
     /// <summary>Restores all links and ends the isolation of all nodes.</summary>
     public void HealAll() => UpdateLinks([], [], "all links restored");
+
+    /// <summary>Ends the connection from one node to another and refuses a new one, as an ended process or a proxy does.</summary>
+    /// <param name="from">Gets <see cref="Input.ConnectionRefused"/>, after the messages that are in flight to it in order.</param>
+    /// <param name="to">May be running. Its messages still pass, unless the link is cut, too.</param>
+    public void RefuseConnection(NodeId from, NodeId to)
+    {
+        var latency = random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
+        var untilLastMessage = lastArrivals.Find((to, from)).IfNone(TimeSpan.Zero) - stopwatch.Elapsed;
+        scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals.OnNext((from, to)));
+    }
 
     internal ITransport CreateTransport(NodeId node) => new NodeTransport(this, node);
 
@@ -130,6 +141,9 @@ public sealed class SimulatedNetwork
         public NodeId NodeId => self;
 
         public IObservable<Seq<Input.Receive>> Received => network.inboxes[self].Select(Seq1);
+
+        public IObservable<NodeId> RefusedConnections =>
+            network.refusals.Where(refusal => refusal.Client == self).Select(refusal => refusal.Server);
 
         public bool IsKnownNode(NodeId node) => network.inboxes.ContainsKey(node);
 

@@ -30,10 +30,11 @@ public static class Transcript
         RaftMessage.Discover m => m.ListedMembers.IsEmpty ? ", restarted" : $", listed {m.ListedMembers}",
         RaftMessage.DiscoverReply m => m.IsBlank ? ", blank" : $", cluster {m.Sender?.Cluster}",
         RaftMessage.SenderRejected m => $", {m.Cause}",
-        RaftMessage.PreVote m => $" {m.Round}, last log entry {m.LastLog}",
+        RaftMessage.PreVote m => $" {m.Round}, last log entry {m.LastLog}{(m.IsEarly ? ", early" : "")}",
         RaftMessage.PreVoteReply m => $" {m.Round}, {DescribeVote(m.VoteGranted)}",
-        RaftMessage.RequestVote m => $", last log entry {m.LastLog}{(m.TransferRound.IsSome ? ", for a leadership transfer" : "")}",
-        RaftMessage.RequestVoteReply m => $", {DescribeVote(m.VoteGranted)}",
+        RaftMessage.RequestVote m =>
+            $", last log entry {m.LastLog}{(m.TransferRound.IsSome ? ", for a leadership transfer" : m.IsEarly ? ", early" : "")}",
+        RaftMessage.RequestVoteReply m => $", {DescribeVote(m.VoteGranted)}{DescribeLeases(m.Leases ?? default)}",
         RaftMessage.AppendEntries m =>
             $" {m.Round}, after {m.PrevLog}, {TextFormat.EntryCount((ulong)m.Entries.Count)}, commit index {m.LeaderCommit}",
         RaftMessage.AppendEntriesReply m => $" {m.Round}, {Describe(m.Result)}",
@@ -41,7 +42,7 @@ public static class Transcript
             $" {m.Round}, up to {m.Snapshot.LastIncluded}, {m.Data.Length} of {m.Snapshot.Size} bytes at offset {m.Offset}",
         RaftMessage.InstallSnapshotReply m =>
             $" {m.Round}, up to {m.LastIncluded}, {(m.Installed ? "installed" : $"{m.ReceivedBytes} bytes received")}",
-        RaftMessage.TimeoutNow m => $" {m.Round}",
+        RaftMessage.TimeoutNow m => $" {m.Round}{DescribeLeases(m.Leases)}",
         RaftMessage.ReportDigest m => TextFormat.Invariant($" {m.Digest.Value:x16} at {m.Digest.Index}"),
         RaftMessage.ReadIndex m => $" {m.Round}",
         RaftMessage.ReadIndexReply m => $" {m.Round}, {m.Index.Match(index => $"commit index {index}", "not available")}",
@@ -67,6 +68,10 @@ public static class Transcript
         SimulationEvent.Sent or SimulationEvent.Lost or SimulationEvent.Delivered => [],
         _ => throw Unreachable.Case(currentEvent),
     };
+
+    private static string DescribeLeases(LeaseReport leases) => leases == default
+        ? ""
+        : $", old leases {TextFormat.Milliseconds(leases.All)}, with reads {TextFormat.Milliseconds(leases.WithReads)}";
 
     private static string DescribeVote(bool isGranted) => isGranted ? "granted" : "rejected";
 

@@ -16,7 +16,7 @@ internal static class Lease
     private static readonly TimeSpan ClockCheckInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
-    /// Emits the term in which this node is the leader and no other node can have been elected; none while that is not certain.
+    /// Emits the term in which this node is the leader and no other node can hold a lease; none while that is not certain.
     /// </summary>
     /// <param name="transitions">The steps of the node.</param>
     /// <param name="now">The node's clock.</param>

@@ -2,7 +2,7 @@ using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Tests;
 
-/// <summary>§6.4.1: the lease of a leader. Until it ends, no other node can be elected.</summary>
+/// <summary>§6.4.1: the lease of a leader. Until it ends, no other node can hold one.</summary>
 public class LeaseTests
 {
     [Fact]

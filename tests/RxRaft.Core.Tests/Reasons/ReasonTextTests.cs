@@ -44,6 +44,8 @@ public class ReasonTextTests
         { new VoteCounted(S5, Granted: false), "Vote from S5: rejected" },
         { new ElectionWon(S3, T(4), Nodes(S3, S1, S5), Ms(12)), "Election won by S3 in T4: votes from S3 S1 S5 after 12.0 ms" },
         { new LeaseGained(S3, T(4)), "Lease gained by S3 in T4: a quorum has answered" },
+        { new LeaderRefusedConnection(S3), "The leader S3 has refused a connection" },
+        { new OldLeaseAwaited(Ms(120), Ms(0)), "An old lease may still be valid: no lease for 120.0 ms, no commit for 0.0 ms" },
         {
             new SteppedDown(S3, T(4), new StepDownCause.NewerTerm(T(6), S1)),
             "S3 stepped down as leader of T4: S1 has the newer term T6"
@@ -117,6 +119,7 @@ public class ReasonTextTests
         { new VoteRejectionCause.LeaderAlive(S2, Ms(31.5)), "leader S2 is alive, last contact 31.5 ms ago" },
         { new VoteRejectionCause.JustStarted(Ms(31.5)), "this node started only 31.5 ms ago" },
         { new VoteRejectionCause.NeverJoined(), "this node has never joined a cluster" },
+        { new VoteRejectionCause.LowerIdPreferred(S1), "S1 has an equal log and a lower id" },
         { new StepDownCause.NewerTerm(T(6), S1), "S1 has the newer term T6" },
         { new StepDownCause.QuorumLost(Ms(300)), "no quorum answered for 300.0 ms" },
         { new StepDownCause.Removed(), "it is no longer a voter" },

@@ -8,6 +8,12 @@ public sealed class ModelCheckerTests
 {
     private static readonly Bounds OneElection = new() { Terms = 1, Timeouts = 1, Proposals = 0 };
     private static readonly Bounds TwoTerms = new() { InFlight = 3 };
+    private static readonly CheckOptions WithRefusals = new()
+    {
+        Bounds = new() { Timeouts = 3, Proposals = 0, InFlight = 2 },
+        ModelPreVoteMessages = false,
+        ModelRefusedConnections = true,
+    };
 
     [Fact]
     public void One_election_of_three_nodes_has_no_violation() => AssertExhaustive(53, 11, new() { Bounds = OneElection });
@@ -34,6 +40,29 @@ public sealed class ModelCheckerTests
     [Fact]
     public void Two_terms_with_a_duplicated_message_have_no_violation() =>
         AssertExhaustive(68_012, 19, new() { Bounds = TwoTerms with { Duplicates = 1 }, ModelPreVoteMessages = false });
+
+    [Fact]
+    public void Refused_connections_have_no_violation() => AssertExhaustive(1, 1, WithRefusals);
+
+    [Fact]
+    public void Early_vote_for_an_outdated_log_is_found_and_replayed()
+    {
+        var options = WithRefusals with { Step = IgnoreLogOfEarlyCandidate, Bounds = WithRefusals.Bounds with { Proposals = 1 } };
+
+        var found = Assert.Single(ModelChecker.Run(options).Counterexample);
+
+        Assert.Equal("Leader Completeness", found.Property);
+        Assert.Contains("is refused", found.Trace.ToTranscript(), StringComparison.Ordinal);
+
+        static Transition IgnoreLogOfEarlyCandidate(NodeState state, Input input) => Raft.Step(state, input switch
+        {
+            Input.Receive(_, RaftMessage.PreVote { IsEarly: true } request) receive =>
+                receive with { Message = request with { LastLog = state.LastLog } },
+            Input.Receive(_, RaftMessage.RequestVote { IsEarly: true } request) receive =>
+                receive with { Message = request with { LastLog = state.LastLog } },
+            _ => input,
+        });
+    }
 
     [Fact]
     public void Leadership_transfer_has_no_violation() =>

@@ -10,12 +10,31 @@ namespace RxRaft.Tests;
 public sealed class LeaderLeaseTests
 {
     [Fact]
-    public void Leader_work_is_cancelled_before_another_node_is_elected()
+    public void Leader_work_is_cancelled_before_an_ordinary_election_ends()
     {
         var terms = 0;
         for (var seed = 1UL; seed <= 100; seed++) terms += RunWithLeaderWork(seed).TermCount;
 
         Assert.True(terms > 300, $"only {terms} terms in which work ran");
+    }
+
+    [Fact]
+    public void Leader_work_is_cancelled_before_it_starts_at_an_early_leader()
+    {
+        var work = new LeaderWork();
+        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(3, seed: 1), new TestScheduler());
+        work.Attach(cluster, allowsEarlyElections: true);
+        cluster.Start().RunFor(TimeSpan.FromSeconds(1));
+        var old = cluster.Leaders[0];
+
+        cluster.Network.IsolateNode(old);
+        foreach (var node in cluster.Nodes) cluster.Network.RefuseConnection(node, old);
+
+        cluster.RunFor(TimeSpan.FromMilliseconds(30));
+        Assert.Equal((2, 1), (cluster.Leaders.Count, work.TermCount));
+        cluster.RunFor(TimeSpan.FromMilliseconds(130));
+        Assert.Equal(2, work.TermCount);
+        Assert.Empty(work.Overlaps);
     }
 
     [Fact]
@@ -136,7 +155,7 @@ public sealed class LeaderLeaseTests
     private static LeaderWork RunWithLeaderWork(ulong seed)
     {
         var work = new LeaderWork();
-        using var cluster = RandomFaults.RunCluster(Raft.Step, seed, prepare: work.Attach);
+        using var cluster = RandomFaults.RunCluster(Raft.Step, seed, prepare: created => work.Attach(created, allowsEarlyElections: false));
         cluster.Violation.IfSome(violation => throw violation);
         Assert.Empty(work.Overlaps);
         return work;
@@ -153,7 +172,7 @@ public sealed class LeaderLeaseTests
 
         public List<string> Overlaps { get; } = [];
 
-        public void Attach(SimulatedCluster cluster)
+        public void Attach(SimulatedCluster cluster, bool allowsEarlyElections)
         {
             cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started => cluster[started.Node].RunWhileLeaderAsync(
                 (term, leadershipLost) =>
@@ -165,6 +184,8 @@ public sealed class LeaderLeaseTests
                     leadershipLost.Register(cancelled.SetResult);
                     return cancelled.Task;
                 }));
+            if (allowsEarlyElections) return;
+
             cluster.Events.OfType<SimulationEvent.Stepped>()
                 .Where(stepped => stepped.Transition.State.Role is Role.Leader && stepped.StateBefore.Role is not Role.Leader)
                 .Subscribe(elected => RecordOverlaps(cluster, elected.Node));

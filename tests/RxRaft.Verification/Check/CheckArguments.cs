@@ -31,6 +31,7 @@ internal static class CheckArguments
                            on or off (off)
           --heal N         check in one of N states that the cluster recovers (0: in none)
           --pre-votes B    pre-vote messages can be delayed and lost like other messages: on or off (on)
+          --refusals B     leaders can refuse connections, each of which counts as one of --timeouts: on or off (off)
           --idle B         also deliver the replies that Raft ignores: on or off (off)
           --symmetry B     treat states that differ only in a permutation of the nodes as one: on or off (on)
           --workers N      number of threads (one for each core)
@@ -70,6 +71,7 @@ internal static class CheckArguments
             Settings = options.Settings with { Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1 } },     // one entry each
         },
         ["--pre-votes"]  = (options, n) => options with { ModelPreVoteMessages = n == 1 },
+        ["--refusals"]   = (options, n) => options with { ModelRefusedConnections = n == 1 },
     };
 
     /// <summary>The names of all options.</summary>
@@ -86,7 +88,7 @@ internal static class CheckArguments
             if (i + 1 == args.Count) return $"{name} needs a value";
 
             var text = args[i + 1];
-            if (name is "--symmetry" or "--pre-votes" or "--idle" or "--figure-8")
+            if (name is "--symmetry" or "--pre-votes" or "--idle" or "--figure-8" or "--refusals")
             {
                 if (text is not ("on" or "off")) return $"{name} is {text}: it must be on or off";
                 options = set(options, text == "on" ? 1 : 0);

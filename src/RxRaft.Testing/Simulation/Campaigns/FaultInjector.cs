@@ -74,6 +74,9 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
             actions += Seq<Action<NodeId>>(ChangeDiskSpace, ChangeDiskSpace, _ => cluster.Nodes.Iter(ChangeDiskSpace), _ => FreeDisks());
         if (faultKinds.FrozenStateMachines)
             actions += Seq<Action<NodeId>>(FreezeIfRunning, _ => cluster.Leader.IfSome(FreezeIfRunning));
+        if (faultKinds.RefusedConnections)
+            actions += Seq<Action<NodeId>>(
+                _ => cluster.Leader.IfSome(KillAndRestart), _ => RefuseConnections(share: 0.6), _ => RefuseConnections(share: 1));
         if (faultKinds.Pauses)
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
         if (faultKinds.StorageLosses)
@@ -84,6 +87,32 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
     private void CrashIfRunning(NodeId node)
     {
         if (cluster.IsRunning(node)) cluster.Crash(node);
+    }
+
+    private void KillAndRestart(NodeId node)
+    {
+        cluster.Kill(node);
+        cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)));
+        cluster.Restart(node);
+    }
+
+    /// <summary>Up to three times, a proxy in front of the current leader refuses a share of the nodes for a while.</summary>
+    private void RefuseConnections(double share)
+    {
+        var network = cluster.Network;
+        for (var remaining = 1 + random.NextInt(3); remaining > 0 && cluster.Leader.Case is NodeId leader; remaining--)
+        {
+            var refused = cluster.Nodes.Filter(node => node != leader && random.NextBool(share)).Strict();
+            var links = refused.Bind(node => Seq((From: node, To: leader), (From: leader, To: node)))
+                .Filter(link => network.IsLinkUp(link.From, link.To) && random.NextBool(0.9)).Strict();
+            foreach (var (from, to) in links) network.CutLink(from, to);
+            foreach (var node in refused) network.RefuseConnection(node, leader);
+
+            cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)));
+            if (faultKinds.MembershipChanges || faultKinds.LeadershipTransfers) RunOperatorAction();    // while the old lease lasts
+            cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
+            foreach (var (from, to) in links) network.HealLink(from, to);
+        }
     }
 
     private void ScheduleCrash() => cluster.CrashAt(new CrashPoint(

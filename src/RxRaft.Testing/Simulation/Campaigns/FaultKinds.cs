@@ -19,6 +19,9 @@ public sealed record FaultKinds
     /// <summary>Nodes crash between the effects of a step, or during a write.</summary>
     public bool MidStepCrashes { get; init; }
 
+    /// <summary>Leaders refuse connections: because they are killed, or behind a faulty proxy for some or all nodes, repeatedly.</summary>
+    public bool RefusedConnections { get; init; }
+
     /// <summary>The processes of nodes are paused.</summary>
     public bool Pauses { get; init; }
 
@@ -66,6 +69,7 @@ public sealed record FaultKinds
                 (RestoredBackups, "restored backups"), (Upgrades, "upgrades"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
             (Suspends, "suspends"), (FullDisks, "full disks"), (FrozenStateMachines, "frozen state machines"),
+                (RefusedConnections, "refused connections"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))
             .Filter(kind => kind.IsEnabled).Map(kind => kind.Name).Strict();

@@ -139,6 +139,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             Suspends            = random.NextBool(0.25),
             FullDisks           = random.NextBool(0.25),
             FrozenStateMachines = random.NextBool(0.15),
+            RefusedConnections  = random.NextBool(0.35),
         };
     }
 

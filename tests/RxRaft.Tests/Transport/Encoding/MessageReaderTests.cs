@@ -91,6 +91,8 @@ public sealed class MessageReaderTests
             new Forward { Proposals = new() { RunKind = { 0 }, RunLength = { 1 } } });
         AssertRejected("run_kind has 1 values, run_length 1 and run_term 1: run_length must have 1 and run_term 0", Kind.Forward,
             new Forward { Proposals = new() { RunKind = { 1 }, RunLength = { 1 }, RunTerm = { 1 } } });
+        AssertRejected("A lease report has all 1 and with_reads 2: 0 <= with_reads <= all <= one day must hold", Kind.TimeoutNow,
+            new TimeoutNow { Leases = new() { All = 1, WithReads = 2 } });
         AssertRejected("TimeoutNow has an attachment of 3 bytes: it must have none", Kind.TimeoutNow, new TimeoutNow(), 1, 2, 3);
         AssertRejected("AppendEntriesReply has an attachment of 1 bytes: it must have none", Kind.AppendEntriesReply,
             new AppendEntriesReply(), 1);

@@ -34,6 +34,7 @@ internal static class GeneratedMessages
             {
                 MaxFeatureLevel = level - 1,
                 FeatureLevelLimit = usesOther ? level : null,
+                ServesLeaseReads = level % 2 == 0 ? usesOther : null,
             });
 
     private static readonly Gen<ClusterMetadata> Metadata = Gen.OneOf(
@@ -117,16 +118,18 @@ internal static class GeneratedMessages
         Gen.Select(Term, Gen.Enum<SenderRejectionCause>(), Sender, (term, cause, subject) =>
             (RaftMessage)new SenderRejected(term, cause, subject)),
         Append, Append, Append, SnapshotChunk,
-        Gen.Select(Term, Round, Position, (term, round, lastLog) => (RaftMessage)new PreVote(term, round, lastLog)),
+        Gen.Select(Term, Round, Position, Gen.Bool, (term, round, lastLog, isEarly) =>
+            (RaftMessage)new PreVote(term, round, lastLog) { IsEarly = isEarly }),
         Gen.Select(Term, Round, Gen.Bool, (term, round, isGranted) => (RaftMessage)new PreVoteReply(term, round, isGranted)),
         Gen.Select(Term, Position, Gen.Bool, Round, (term, lastLog, isTransfer, round) =>
-            (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None)),
-        Gen.Select(Term, Gen.Bool, (term, isGranted) => (RaftMessage)new RequestVoteReply(term, isGranted)),
+            (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None) { IsEarly = round.Value % 2 == 1 }),
+        Gen.Select(Term, Gen.Bool, Leases, (term, isGranted, leases) =>
+            (RaftMessage)new RequestVoteReply(term, isGranted) { Leases = isGranted ? leases : null }),
         Gen.Select(Term, Round, Result, Gen.Bool, Position, Gen.Enum<StateMachineLoad>(), (term, round, result, isShort, applied, load) =>
             (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort, Applied = new(applied.Index, load) }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
-        Gen.Select(Term, Round, (term, round) => (RaftMessage)new TimeoutNow(term, round)),
+        Gen.Select(Term, Round, Leases, (term, round, leases) => (RaftMessage)new TimeoutNow(term, round) { Leases = leases }),
         Gen.Select(Term, Index, Number, Number, (term, index, schema, value) =>
             (RaftMessage)new ReportDigest(term, new(index, schema, value))),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new ReadIndex(term, round)),
@@ -146,4 +149,7 @@ internal static class GeneratedMessages
                 && chunk.Snapshot.Configuration.Metadata == otherChunk.Snapshot.Configuration.Metadata
             : left == right
                 && (left as DiscoverReply)?.FirstConfiguration.Metadata == (right as DiscoverReply)?.FirstConfiguration.Metadata;
+
+    private static Gen<LeaseReport> Leases => Gen.Select(Gen.Int[0, 2], Gen.Int[0, 2], (withReads, more) =>
+        new LeaseReport(TimeSpan.FromHours(6 * (withReads + more)), TimeSpan.FromHours(6 * withReads)));
 }
