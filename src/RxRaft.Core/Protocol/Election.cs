@@ -151,6 +151,7 @@ internal static class Election
     private static Transition SendVoteRequests(NodeState state, Seq<NodeId> voters)
     {
         var candidate = (Candidate)state.Role;
-        return state.SendToAll(voters, new RequestVote(state.CurrentTerm, state.LastLog, candidate.TransferRound) { IsEarly = candidate.IsEarly });
+        var request = new RequestVote(state.CurrentTerm, state.LastLog, candidate.TransferRound) { IsEarly = candidate.IsEarly };
+        return state.SendToAll(voters, request);
     }
 }

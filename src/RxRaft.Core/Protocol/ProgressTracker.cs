@@ -22,7 +22,21 @@ internal static class ProgressTracker
     public static FollowerProgress ReplicateAfter(NodeState state, FollowerProgress follower, LogIndex matchIndex) =>
         matchIndex < state.Log.Base.Index
             ? SnapshotInstallation.StartInstall(state, follower)
-            : new FollowerProgress.Replicate(follower.LastAnsweredRound, matchIndex, matchIndex.Next);
+            : new FollowerProgress.Replicate(follower.LastAnsweredRound, matchIndex, matchIndex.Next)
+            {
+                AwaitedCommitIndex = GetAwaitedDuringProbe(follower),
+            };
+
+    /// <summary>Does <see cref="Replication.SetAwaitedCommitIndex"/> for a follower that is being probed.</summary>
+    /// <remarks>Not without <see cref="NodeState.Failover"/>, so that the journals of older versions replay unchanged.</remarks>
+    public static NodeState SetAwaitedDuringProbe(NodeState state, NodeId follower, LogIndex index)
+    {
+        if (state is not { Failover: not null, Role: Role.Leader leader }) return state;
+        if (leader.Followers.Find(follower).Case is not FollowerProgress.Probe probe) return state;
+
+        var updated = probe with { AwaitedCommitIndex = LogIndex.Max(index, probe.AwaitedCommitIndex) };
+        return state with { Role = leader with { Followers = leader.Followers.SetItem(follower, updated) } };
+    }
 
     /// <summary>Updates the progress with the result of an AppendEntries request.</summary>
     public static FollowerProgress ApplyReply(NodeState state, FollowerProgress follower, AppendEntriesReply reply)
@@ -106,6 +120,12 @@ internal static class ProgressTracker
         return previous < state.Log.Base.Index
             ? SnapshotInstallation.StartInstall(state, follower)
             : new FollowerProgress.Probe(
-                follower.LastAnsweredRound, follower.MatchIndex, previous.Next, ProbeRound: state.Round.Next);
+                follower.LastAnsweredRound, follower.MatchIndex, previous.Next, ProbeRound: state.Round.Next)
+            {
+                AwaitedCommitIndex = GetAwaitedDuringProbe(follower),
+            };
     }
+
+    private static LogIndex GetAwaitedDuringProbe(FollowerProgress follower) =>
+        follower is FollowerProgress.Probe probe ? probe.AwaitedCommitIndex : LogIndex.Zero;
 }

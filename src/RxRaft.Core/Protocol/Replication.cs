@@ -62,7 +62,7 @@ internal static class Replication
                         follower, progress with { AwaitedCommitIndex = LogIndex.Max(index, progress.AwaitedCommitIndex) }),
                 },
             }
-            : state;
+            : ProgressTracker.SetAwaitedDuringProbe(state, follower, index);
 
     /// <summary>Updates the follower's progress, and counts the reply as contact with the follower.</summary>
     /// <param name="state">A node in the reply's term.</param>

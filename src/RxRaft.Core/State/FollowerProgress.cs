@@ -30,7 +30,11 @@ public abstract record FollowerProgress
     /// </param>
     /// <param name="ProbeRound">The round that checks this index. Replies to earlier rounds do not apply to it.</param>
     public sealed record Probe(Round LastAnsweredRound, LogIndex MatchIndex, LogIndex NextIndex, Round ProbeRound)
-        : FollowerProgress(LastAnsweredRound, MatchIndex);
+        : FollowerProgress(LastAnsweredRound, MatchIndex)
+    {
+        /// <summary>Becomes <see cref="Replicate.AwaitedCommitIndex"/>. After a failover, requests arrive before the logs match.</summary>
+        public LogIndex AwaitedCommitIndex { get; init; }
+    }
 
     /// <summary>The logs match, and the leader sends new entries.</summary>
     /// <param name="LastAnsweredRound">See <see cref="FollowerProgress.LastAnsweredRound"/>.</param>

@@ -84,7 +84,8 @@ internal static class NodeFingerprint
         fingerprint.AddWord(progress.LastAnsweredRound.Value).AddWord(progress.MatchIndex.Value);
         return progress switch
         {
-            FollowerProgress.Probe probe => fingerprint.AddWord(1UL).AddWord(probe.NextIndex.Value).AddWord(probe.ProbeRound.Value),
+            FollowerProgress.Probe probe => fingerprint.AddWord(1UL).AddWord(probe.NextIndex.Value).AddWord(probe.ProbeRound.Value)
+                .AddWord(probe.AwaitedCommitIndex.Value),
             FollowerProgress.Replicate replicate => fingerprint.AddWord(2UL).AddWord(replicate.NextIndex.Value)
                 .AddOrdered(replicate.InflightAppends, static (builder, sent) => builder.AddWord(sent.LastIndex.Value).AddWord(sent.Size))
                 .AddWord(replicate.SentCommitIndex.Value).AddWord(replicate.AwaitedCommitIndex.Value),

@@ -42,7 +42,7 @@ public sealed class ModelCheckerTests
         AssertExhaustive(68_012, 19, new() { Bounds = TwoTerms with { Duplicates = 1 }, ModelPreVoteMessages = false });
 
     [Fact]
-    public void Refused_connections_have_no_violation() => AssertExhaustive(1, 1, WithRefusals);
+    public void Refused_connections_have_no_violation() => AssertExhaustive(71_107, 22, WithRefusals);
 
     [Fact]
     public void Early_vote_for_an_outdated_log_is_found_and_replayed()

@@ -100,6 +100,7 @@ public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random,
     private void RefuseConnections(double share)
     {
         var network = cluster.Network;
+        cluster.RunUntil(current => current.Leader.Exists(node => current.GetState(node).LeaseEnd.IsSome), TimeSpan.FromSeconds(1));
         for (var remaining = 1 + random.NextInt(3); remaining > 0 && cluster.Leader.Case is NodeId leader; remaining--)
         {
             var refused = cluster.Nodes.Filter(node => node != leader && random.NextBool(share)).Strict();

@@ -66,6 +66,7 @@ internal static class JournalNames
         [(typeof(Role.PreCandidate), nameof(Role.PreCandidate.IsEarly))] = false,
         [(typeof(Role.PreCandidate), nameof(Role.PreCandidate.RetryDeadline))] = MonotonicTime.Never,
         [(typeof(Role.Candidate), nameof(Role.Candidate.IsEarly))] = false,
+        [(typeof(FollowerProgress.Probe), nameof(FollowerProgress.Probe.AwaitedCommitIndex))] = LogIndex.Zero,
         [(typeof(NodeState), nameof(NodeState.Space))] = SpaceState.Initial,
         [(typeof(Role.Leader), nameof(Role.Leader.FollowersShortOfSpace))] = Set<NodeId>(),
     };
