@@ -52,6 +52,8 @@ internal static class ProgressTracker
             AppendResult.Overloaded => answered,
             AppendResult.Conflict(var hint) => OnConflict(state, answered, reply.Round, hint),
             AppendResult.NeverJoined when answered is FollowerProgress.Install => answered,
+            // The rest of a window whose first append was refused. A new window for each such reply would multiply the messages.
+            AppendResult.NeverJoined when answered is FollowerProgress.Probe probe && reply.Round < probe.ProbeRound => answered,
             AppendResult.NeverJoined => ReplicateAfter(state, answered, LogIndex.Zero),
             AppendResult.StaleTerm => answered,         // answers a request of an earlier term: no information
             _ => throw Unreachable.Case(reply.Result),

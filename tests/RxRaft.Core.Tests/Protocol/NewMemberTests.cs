@@ -214,4 +214,18 @@ public class NewMemberTests
 
         Assert.Equal(new AppendResult.Success(Index(3)), after.Reply<AppendEntriesReply>().Result);
     }
+
+    [Fact]
+    public void Blank_learner_that_refuses_entries_gets_no_more_before_the_next_heartbeat()
+    {
+        var settings = Given.SettingsWith(new() { MaxAppendBytes = 1 });
+        var leader = Given.Leader(cluster: WithLearners(3, S4), settings: settings).Propose(10, 10).State;
+        var window = Reply(leader.Round, new AppendResult.NeverJoined()).AppendsTo(S4);
+        Reply(window[0].Round, new AppendResult.Overloaded(Index(0)));
+
+        Assert.Empty(Reply(window[1].Round, new AppendResult.NeverJoined()).AppendsTo(S4));
+
+        Transition Reply(Round round, AppendResult result) =>
+            leader.Receive(S4, new RaftMessage.AppendEntriesReply(T(4), round, result)).Into(out leader);
+    }
 }
