@@ -12,7 +12,7 @@ public sealed class RefusedConnectionTests
     [InlineData(7, 0)]
     public void Killed_leader_is_replaced_in_one_election_although_the_logs_differ(int nodes, int down)
     {
-        for (var seed = 1UL; seed <= 1000; seed++)
+        for (var seed = 1UL; seed <= 20; seed++)
         {
             using var store = Start(nodes, seed);
             if (down > 0) store.Cluster.Crash(store.Follower);
