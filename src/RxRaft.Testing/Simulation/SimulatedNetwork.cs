@@ -11,7 +11,7 @@ public sealed class SimulatedNetwork
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random;
     private readonly Map<NodeId, Subject<Input.Receive>> inboxes;
-    private readonly Subject<(NodeId Client, NodeId Server)> refusals = new();
+    private readonly Map<NodeId, Subject<NodeId>> refusals;
     private readonly Action<SimulationEvent> publishEvent;
     private Set<(NodeId From, NodeId To)> cutLinks = [];
     private Set<NodeId> isolatedNodes = [];
@@ -24,6 +24,7 @@ public sealed class SimulatedNetwork
         (this.scheduler, this.stopwatch, this.random, this.publishEvent) = (scheduler, stopwatch, random, publishEvent);
         Faults = faults;
         inboxes = toMap(nodes.Map(node => (node, new Subject<Input.Receive>())).Strict());
+        refusals = toMap(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
     }
 
     /// <summary>Latency and random faults. A change applies to messages that are sent after it.</summary>
@@ -63,7 +64,7 @@ public sealed class SimulatedNetwork
     {
         var latency = random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
         var untilLastMessage = lastArrivals.Find((to, from)).IfNone(TimeSpan.Zero) - stopwatch.Elapsed;
-        scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals.OnNext((from, to)));
+        scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals[from].OnNext(to));
     }
 
     internal ITransport CreateTransport(NodeId node) => new NodeTransport(this, node);
@@ -142,8 +143,7 @@ public sealed class SimulatedNetwork
 
         public IObservable<Seq<Input.Receive>> Received => network.inboxes[self].Select(Seq1);
 
-        public IObservable<NodeId> RefusedConnections =>
-            network.refusals.Where(refusal => refusal.Client == self).Select(refusal => refusal.Server);
+        public IObservable<NodeId> RefusedConnections => network.refusals[self];
 
         public bool IsKnownNode(NodeId node) => network.inboxes.ContainsKey(node);
 
