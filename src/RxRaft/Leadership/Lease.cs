@@ -10,7 +10,7 @@ internal static class Lease
     private static readonly Option<Term> NotHeld = None;
 
     /// <summary>
-    /// Timers stand still while the machine is suspended. So the clock is read this often, and leader work is cancelled at most
+    /// Most timers stand still while the machine is suspended. So the clock is read this often, and leader work is cancelled at most
     /// this long after the machine has woken up.
     /// </summary>
     private static readonly TimeSpan ClockCheckInterval = TimeSpan.FromMilliseconds(10);
@@ -41,10 +41,10 @@ internal static class Lease
 
     // Reads the clock again, because the observer of the lease may have taken some time.
     private static IObservable<Option<Term>> NotHeldAfter(MonotonicTime end, Func<MonotonicTime> now, IScheduler timers) =>
-        Observable.Create<Option<Term>>(observer => timers.Schedule(GetNextCheck(end - now()), checkAgainAfter =>
+        Observable.Create<Option<Term>>(observer => timers.Schedule(GetNextCheck(end - now(), timers), checkAgainAfter =>
         {
             var remaining = end - now();
-            if (remaining > TimeSpan.Zero) checkAgainAfter(GetNextCheck(remaining));
+            if (remaining > TimeSpan.Zero) checkAgainAfter(GetNextCheck(remaining, timers));
             else
             {
                 observer.OnNext(NotHeld);
@@ -52,5 +52,6 @@ internal static class Lease
             }
         }));
 
-    private static TimeSpan GetNextCheck(TimeSpan remaining) => remaining < ClockCheckInterval ? remaining : ClockCheckInterval;
+    private static TimeSpan GetNextCheck(TimeSpan remaining, IScheduler timers) =>
+        remaining < ClockCheckInterval || timers is DedicatedThreadScheduler { CountsSuspendedTime: true } ? remaining : ClockCheckInterval;
 }
