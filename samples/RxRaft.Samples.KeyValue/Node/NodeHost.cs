@@ -58,6 +58,10 @@ internal static class NodeHost
         raft.Limits             = options.Settings.Limits;
         raft.Snapshots          = options.Settings.Snapshots;
 
+        // More frequent checks of the connections would be most of the work of an idle node.
+        if (raft.Transport.KeepAliveInterval < options.Settings.HeartbeatInterval)
+            raft.Transport.KeepAliveInterval = options.Settings.HeartbeatInterval;
+
         // Nodes with a parent all stop together, so that no node is left to take over.
         raft.TransferLeadershipOnShutdown = !options.StopsWithParent;
         raft.LeadershipTransferTimeout    = 2 * options.Settings.MaxElectionTimeout;

@@ -15,9 +15,8 @@ internal sealed record StoreOptions(
 
     public static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Settings with election timeouts of 150 to 300 ms.</summary>
-    public static readonly ProtocolSettings DefaultSettings = CreateSettings(
-        ProtocolSettings.Default.MinElectionTimeout, ProtocolSettings.Default.MaxElectionTimeout);
+    /// <summary>Settings with election timeouts of 1 to 2 s. A leader whose process ends is replaced without waiting for them.</summary>
+    public static readonly ProtocolSettings DefaultSettings = CreateSettings(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
 
     /// <summary>Name of the cluster. Nodes reject connections from other clusters.</summary>
     public ClusterId Cluster { get; init; } = DefaultCluster;
@@ -59,7 +58,7 @@ internal sealed record StoreOptions(
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = maxElectionTimeout,
-            HeartbeatInterval  = minElectionTimeout / 6,    // also the retry delay of a proposal whose leader failed
+            HeartbeatInterval  = minElectionTimeout / 4,
             Limits             = Limits.Default with { MaxCommandBytes = 2 << 20 },     // above the largest request
             Snapshots          = new() { Entries = 100_000, Bytes = 64 << 20 },         // takes about a second to load
         };

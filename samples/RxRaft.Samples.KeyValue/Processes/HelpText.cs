@@ -21,8 +21,8 @@ internal static class HelpText
                                     connect. The environment variable RXRAFT_KV_PASSWORD does the same, and hides it
                                     from the list of processes.
           --timeout <ms>            How long a request waits for a leader, and for its result. Default: 5000.
-          --election-ms <min>-<max> Election timeout; heartbeats are sent at a sixth of the minimum. Must be the same
-                                    at every node. Default: 150-300.
+          --election-ms <min>-<max> Election timeout; heartbeats are sent at a quarter of the minimum. Must be the same
+                                    at every node. Default: 1000-2000.
           --lease-reads             The leader reads without a round to a quorum. This relies on clocks that run at
                                     the same rate.
           --log <level>             Writes a log to standard error: trace, debug, information, warning, error or
