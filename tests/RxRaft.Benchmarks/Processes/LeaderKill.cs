@@ -23,7 +23,11 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
         var leader = await cluster.WaitForLeaderAsync();
         using var toLeader = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await toLeader.ConnectAsync(IPAddress.Loopback, cluster.GetPort(leader));
-        using var stop = new CancellationTokenSource();
+        using var stop = new CancellationTokenSource(3 * MaxWait);
+
+        // Opens the connections for the later writes, which is no part of a fail-over.
+        await Task.WhenAll(ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, 3 * WritersPerNode))
+            .Select(id => TryWriteAsync(cluster, id, stop.Token)));
         var isKilled = false;
         var writes = ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, WritersPerNode)).Select(KeepWritingAsync).ToList();
         try

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.IO;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -13,6 +12,7 @@ internal sealed class LineClient
 {
     private readonly ConcurrentDictionary<int, ConcurrentQueue<Socket>> unused = [];
 
+    /// <returns>Empty if the connection ends before the reply.</returns>
     public async Task<string> SendAsync(int port, string request, CancellationToken cancellationToken)
     {
         var pool = unused.GetOrAdd(port, _ => []);
@@ -22,11 +22,20 @@ internal sealed class LineClient
             if (!socket.Connected) await socket.ConnectAsync(IPAddress.Loopback, port, cancellationToken);
             await socket.SendAsync(Encoding.ASCII.GetBytes($"{request}\r\n"), cancellationToken);
             var (buffer, reply) = (new byte[128], "");
+            using var cancellation = cancellationToken.Register(socket.Dispose);
             while (!reply.EndsWith('\n'))
-                reply += await socket.ReceiveAsync(buffer, cancellationToken) is > 0 and var count
-                    ? Encoding.ASCII.GetString(buffer, 0, count)
-                    : throw new EndOfStreamException();
-            pool.Enqueue(socket);
+            {
+                var count = await ReceiveAsync(socket, buffer);
+                if (count == 0)
+                {
+                    socket.Dispose();
+                    return "";
+                }
+
+                reply += Encoding.ASCII.GetString(buffer, 0, count);
+            }
+
+            if (cancellation.Unregister() || !cancellationToken.CanBeCanceled) pool.Enqueue(socket);
             return reply.TrimEnd();
         }
         catch (Exception)
@@ -42,5 +51,16 @@ internal sealed class LineClient
         if (!unused.TryRemove(port, out var pool)) return;
 
         foreach (var socket in pool) socket.Dispose();
+    }
+
+    /// <summary>Returns 0 after an error. The exceptions of a few connections would take a core for much of a fail-over.</summary>
+    private static async Task<int> ReceiveAsync(Socket socket, byte[] buffer)
+    {
+        var completed = new TaskCompletionSource();
+        using var operation = new SocketAsyncEventArgs();
+        operation.SetBuffer(buffer);
+        operation.Completed += (_, _) => completed.SetResult();
+        if (socket.ReceiveAsync(operation)) await completed.Task;
+        return operation.SocketError == SocketError.Success ? operation.BytesTransferred : 0;
     }
 }

@@ -29,7 +29,7 @@ internal abstract class ProcessCluster(string name) : IDisposable
 
     /// <summary>Whether an exception only means that a node is down, or cannot serve a request now.</summary>
     public static bool IsUnavailable(Exception failure) =>
-        failure is IOException or SocketException or HttpRequestException or OperationCanceledException;
+        failure is IOException or SocketException or HttpRequestException or OperationCanceledException or ObjectDisposedException;
 
     /// <summary>Returns the port of a node for clients.</summary>
     public int GetPort(int id) => ports[2 + id];
