@@ -20,6 +20,9 @@ internal sealed class StateMachineMonitor(
     private const int StalledSamples = 2 * SamplesPerSecond;
     private const int MaxRecoverySamples = 10 * SamplesPerSecond;
 
+    /// <summary>Samples left out each time after a whole window without work. They would be a third of an idle node's cost.</summary>
+    private const int SkippedIdleSamples = 3;
+
     /// <summary>A load that only the leader has, such as reads, would otherwise move the leadership every few seconds.</summary>
     private const int SaturationMemorySamples = 60 * SamplesPerSecond;
 
@@ -33,6 +36,8 @@ internal sealed class StateMachineMonitor(
     private uint lateSamples;
     private long now;
     private long lastProgress;
+    private long lastWork;
+    private int skippedSamples;
     private long blockedUntil;
     private long busyUntil;
 
@@ -41,9 +46,13 @@ internal sealed class StateMachineMonitor(
     public IObservable<Input> Run(IScheduler scheduler) => Observable.Create<Input>(observer =>
         scheduler.Schedule(StateMachineStatus.Initial, SampleInterval, (previous, scheduleNext) =>
         {
+            (now, lastProgress) = (now + skippedSamples, lastProgress + skippedSamples);
             var status = TakeSample();
             if (status != previous) observer.OnNext(new Input.StateMachineMeasured(status));
-            scheduleNext(status, SampleInterval);       // a periodic timer would make up for the samples that a pause has missed
+            
+            // A periodic timer would make up for the samples that a pause has missed.
+            skippedSamples = now - lastWork > WindowSamples ? SkippedIdleSamples : 0;
+            scheduleNext(status, (1 + skippedSamples) * SampleInterval);
         }));
 
     private StateMachineStatus TakeSample()
@@ -54,6 +63,7 @@ internal sealed class StateMachineMonitor(
         busySamples = (busySamples << 1) | (isBusy ? 1u : 0);
         lateSamples = (lateSamples << 1) | (current.CompletedCount < queuedEarlier ? 1u : 0);
         if (!isBusy || current != position) lastProgress = now;
+        if (isBusy || current != position) lastWork = now;
         (queuedEarlier, position) = (queuedCount, current);
 
         // A command that is slow everywhere ends first at some node. That must not make this node a better leader.

@@ -40,6 +40,17 @@ public sealed class StateMachineMonitorTests
         Assert.True(firstStall.IsNone);
     }
 
+    [Fact]
+    public void Idle_state_machine_is_sampled_about_four_times_per_second()
+    {
+        var scheduler = new CountingScheduler();
+        using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler).Subscribe();
+
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(100));
+
+        Assert.InRange(scheduler.Count, 400, 450);
+    }
+
     private void Start(IScheduler background)
     {
         progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
@@ -52,5 +63,16 @@ public sealed class StateMachineMonitorTests
     {
         progress.OnStarted(activity, new(index));
         clock.AdvanceBy(TimeSpan.FromSeconds(seconds));
+    }
+
+    private sealed class CountingScheduler : HistoricalScheduler
+    {
+        public int Count { get; private set; }
+
+        public override IDisposable ScheduleAbsolute<T>(T state, DateTimeOffset dueTime, Func<IScheduler, T, IDisposable> action)
+        {
+            Count++;
+            return base.ScheduleAbsolute(state, dueTime, action);
+        }
     }
 }
