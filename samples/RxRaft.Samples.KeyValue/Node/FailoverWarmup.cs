@@ -16,8 +16,10 @@ namespace RxRaft.Samples.KeyValue;
 internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    // Long enough that the early election, which is still being compiled, comes before an ordinary one.
     private static readonly ProtocolSettings FastElections =
-        StoreOptions.CreateSettings(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(120));
+        StoreOptions.CreateSettings(TimeSpan.FromMilliseconds(200), TimeSpan.FromMilliseconds(300));
 
     /// <summary>Waits until the real cluster has a leader, because its first election is more urgent.</summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -35,7 +37,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
         await RunAsync(stoppingToken).ConfigureAwait(false);
     }
 
-    /// <summary>Starts three nodes and stops the leader, after some writes, until one node is left.</summary>
+    /// <summary>Starts three nodes and, after some writes, ends the leader while writes are on their way to it.</summary>
     /// <param name="createTransport">Creates the transport of a node. By default it listens on a free port of loopback.</param>
     /// <returns>False if the warm-up failed or was cancelled. Then the first real failover takes longer, nothing else.</returns>
     public static async Task<bool> RunAsync(
@@ -60,16 +62,15 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
                 Storage              = new InMemoryStorage(),
                 Settings             = FastElections,
             }, new StoreStateMachine())));
-            while (nodes.Count > 1)
-            {
-                var leader = await nodes.Select(node => node.Role.OfType<Role.Leader>().Select(_ => node)).Merge()
-                    .FirstAsync().ToTask(timeout.Token).ConfigureAwait(false);
-                foreach (var node in nodes) await WriteAsync(node, timeout.Token).ConfigureAwait(false);
-                nodes.Remove(leader);
-                await transports.Single(transport => transport.NodeId == leader.Id).DisposeAsync().ConfigureAwait(false);
-                await leader.DisposeAsync().ConfigureAwait(false);
-            }
-
+            await Task.WhenAll(nodes.Select(node => WriteAsync(node, timeout.Token))).ConfigureAwait(false);
+            await Observable.Timer(FastElections.HeartbeatInterval).ToTask(timeout.Token).ConfigureAwait(false);    // the logs become equal
+            var leader = await nodes.Select(node => node.Role.OfType<Role.Leader>().Select(_ => node)).Merge()
+                .FirstAsync().ToTask(timeout.Token).ConfigureAwait(false);
+            nodes.Remove(leader);
+            await leader.DisposeAsync().ConfigureAwait(false);
+            var retriedWrites = Task.WhenAll(nodes.Select(node => WriteAsync(node, timeout.Token)));
+            await transports.Single(transport => transport.NodeId == leader.Id).DisposeAsync().ConfigureAwait(false);
+            await retriedWrites.ConfigureAwait(false);
             return true;
         }
         catch (Exception)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
@@ -16,6 +17,8 @@ namespace RxRaft.Transport;
 /// </remarks>
 public sealed class TcpTransport : ITransport, IAsyncDisposable
 {
+    private static bool hasPreparedStackTraces;
+
     private readonly TcpTransportOptions options;
     private readonly TlsAuthenticator? tls;
     private readonly TransportMonitor monitor = new();
@@ -213,11 +216,21 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         keepAliveThread.Schedule(options.KeepAliveInterval, KeepConnectionsAlive);
     }
 
+    /// <summary>
+    /// .NET gives the error of an asynchronous socket operation a stack trace with line numbers. The first one takes 20 ms to load
+    /// the code that reads symbols, and must not be the one that tells of the leader's end.
+    /// </summary>
+    private static void PrepareStackTraces()
+    {
+        if (!Interlocked.Exchange(ref hasPreparedStackTraces, true)) _ = new StackTrace(fNeedFileInfo: true).ToString();
+    }
+
     private void CheckConnections()
     {
         var now = Environment.TickCount64;
         listener.CheckDeadlines(now);
         foreach (var peer in peers) peer.CheckSendProgress(now);
         monitor.ReportSuppressedEvents();
+        PrepareStackTraces();                                           // here it does not delay the start
     }
 }
