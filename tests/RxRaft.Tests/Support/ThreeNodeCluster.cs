@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Threading.Tasks;
 using Microsoft.Reactive.Testing;
 
@@ -14,6 +15,7 @@ internal sealed class ThreeNodeCluster
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
     private readonly System.Collections.Generic.HashSet<NodeId> isolatedNodes = [];
     private readonly System.Collections.Generic.HashSet<NodeId> nodesWithHungStorage = [];
+    private readonly Subject<NodeId> refusals = new();
     private readonly ClusterConfiguration initialConfiguration = ClusterConfiguration.Of(1, 2, 3);
     private readonly ProtocolSettings settings;
     private readonly TimeSpan? requestTimeout;
@@ -89,6 +91,13 @@ internal sealed class ThreeNodeCluster
 
     public void Reconnect(RaftNode node) => isolatedNodes.Remove(node.Id);
 
+    /// <summary>Isolates a node, and lets all transports report that it refuses connections.</summary>
+    public void RefuseConnections(RaftNode node)
+    {
+        Isolate(node);
+        refusals.OnNext(node.Id);
+    }
+
     /// <summary>Further writes of the node never complete, and never fail.</summary>
     public void HangStorage(RaftNode node) => nodesWithHungStorage.Add(node.Id);
 
@@ -140,13 +149,15 @@ internal sealed class ThreeNodeCluster
     }
 
     private LossyTransport Connect(NodeId id) =>
-        new(Network.Connect(id), other => isolatedNodes.Contains(id) || isolatedNodes.Contains(other));
+        new(Network.Connect(id), other => isolatedNodes.Contains(id) || isolatedNodes.Contains(other), refusals);
 
-    private sealed class LossyTransport(ITransport transport, Func<NodeId, bool> isIsolated) : ITransport
+    private sealed class LossyTransport(ITransport transport, Func<NodeId, bool> isIsolated, IObservable<NodeId> refusals) : ITransport
     {
         public NodeId NodeId => transport.NodeId;
 
         public IObservable<Seq<Input.Receive>> Received => transport.Received;
+
+        public IObservable<NodeId> RefusedConnections => refusals;
 
         public bool IsKnownNode(NodeId node) => transport.IsKnownNode(node);
 

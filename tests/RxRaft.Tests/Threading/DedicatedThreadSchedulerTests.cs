@@ -42,10 +42,12 @@ public sealed class DedicatedThreadSchedulerTests
         }
     }
 
-    [Fact]
-    public async Task Timer_does_not_fire_early()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Timer_does_not_fire_early(bool useBootTime)
     {
-        using var scheduler = new DedicatedThreadScheduler("test");
+        using var scheduler = new DedicatedThreadScheduler("test", useBootTime ? BootTimeTimer.TryCreate() : null);
         var stopwatch = scheduler.StartStopwatch();
         var firedAt = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -54,10 +56,12 @@ public sealed class DedicatedThreadSchedulerTests
         Assert.True(await firedAt.Task.WaitAsync(Timeout) >= TimeSpan.FromMilliseconds(24.9));
     }
 
-    [Fact]
-    public async Task Sleeping_thread_is_woken_for_work_with_an_earlier_due_time()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Sleeping_thread_is_woken_for_work_with_an_earlier_due_time(bool useBootTime)
     {
-        using var scheduler = new DedicatedThreadScheduler("test");
+        using var scheduler = new DedicatedThreadScheduler("test", useBootTime ? BootTimeTimer.TryCreate() : null);
         var asleep = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var fired  = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO;
 using System.Reactive.Concurrency;
+using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -23,5 +24,14 @@ public sealed class NodeClockTests
         var uptime = double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
 
         Assert.InRange(NodeClock.GetTimeSinceBoot().TotalSeconds, uptime - 0.01, double.MaxValue);
+    }
+
+    [Fact]
+    public async Task Lease_timers_on_Linux_count_suspended_time()
+    {
+        var threads = RaftNodeThreads.ForScheduler(Scheduler.Default);
+        await threads.StopThreads();
+
+        Assert.Equal(OperatingSystem.IsLinux(), threads.Timers is DedicatedThreadScheduler { CountsSuspendedTime: true });
     }
 }

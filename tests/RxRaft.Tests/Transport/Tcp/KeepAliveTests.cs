@@ -214,6 +214,24 @@ public sealed class KeepAliveTests
         Assert.Empty(node.RaisedEvents.OfType<TransportEvent.Disconnected>());
     }
 
+    [Fact]
+    public async Task Pongs_that_this_process_has_not_read_yet_are_no_silence()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        var socket = SocketExtensions.CreateFor(server.LocalEndpoint);
+        var options = CreateOptions(S1) with { HandshakeTimeout = Never, Platform = new() { CreateSocket = _ => socket } };
+        using var connection = new OutboundConnection(options, S2, server.LocalEndpoint, null);
+        await connection.OpenAsync(options.Platform.Resolve, default);
+        using var peer = await server.AcceptSocketAsync();
+        await peer.SendAsync(KeepAlive.Pong);
+        await WaitUntil(() => socket.Available > 0);
+
+        connection.CountInterval();
+
+        Assert.Equal(TimeSpan.Zero, connection.Silence);
+    }
+
     [Theory]
     [InlineData(0, 0, 400)]
     [InlineData(300, 0, 1_000)]

@@ -1,0 +1,42 @@
+using System.Reactive.Concurrency;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+/// <summary>Clients do not pause longer than the cluster needs for a new leader.</summary>
+public sealed class RetryPausesTests
+{
+    [Fact]
+    public void Commands_are_applied_within_milliseconds_after_the_leader_refuses_connections()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        foreach (var node in cluster.Followers) cluster.GetResult(node.ProposeAsync("before"));
+        cluster.AdvanceBy(1_000);
+        cluster.Isolate(cluster.Leader);
+        var results = cluster.Followers.Map(node => node.ProposeAsync("lost")).Strict();
+        cluster.AdvanceBy(1);
+
+        cluster.RefuseConnections(cluster.Leader);
+
+        cluster.RunUntil(() => results.ForAll(result => result.IsCompletedSuccessfully), "both answers", seconds: 0.005);
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(7, 8)]
+    [InlineData(1_000, 50)]
+    public void Pause_is_short_only_while_the_leader_is_new(int leaderKnownFor, int expected)
+    {
+        var clock = new HistoricalScheduler();
+        var watch = clock.StartStopwatch();
+        var pauses = new RetryPauses(
+            TimeSpan.FromMilliseconds(50), () => MonotonicTime.Zero + watch.Elapsed, clock, TaskCreationOptions.None);
+        pauses.OnStep(ThreeNodeCluster.StartWithLeader().Follower.State);
+        clock.AdvanceBy(TimeSpan.FromMilliseconds(leaderKnownFor));
+
+        var pause = pauses.Wait(default);
+        clock.Start();
+
+        Assert.Equal((true, leaderKnownFor + expected), (pause.IsCompleted, watch.Elapsed.TotalMilliseconds));
+    }
+}
