@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Linq;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Benchmarks;
@@ -72,7 +73,13 @@ internal static class FailoverTime
             await row.Cluster.WaitForLeaderAsync();
         }
 
-        await Task.WhenAll(sinceKill, PauseAsync(Math.Max(row.ElectionMs, 1_500)));         // a new process still compiles code
+        var sinceStart = PauseAsync(Math.Max(row.ElectionMs, 2_000));
+
+        // Without some writes now, a new process would begin to optimize their code just when the leader is killed.
+        using var warmUp = new CancellationTokenSource(TimeSpan.FromSeconds(1.5));
+        while (!warmUp.IsCancellationRequested)
+            await Task.WhenAll([PauseAsync(10), .. ProcessCluster.NodeIds.Select(id => row.Cluster.TryWriteAsync(id, warmUp.Token))]);
+        await Task.WhenAll(sinceKill, sinceStart);
 
         static async Task PauseAsync(int milliseconds) => await Observable.Timer(TimeSpan.FromMilliseconds(milliseconds));
     }

@@ -27,7 +27,7 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
 
         // Opens the connections for the later writes, which is no part of a fail-over.
         await Task.WhenAll(ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, 3 * WritersPerNode))
-            .Select(id => TryWriteAsync(cluster, id, stop.Token)));
+            .Select(id => cluster.TryWriteAsync(id, stop.Token)));
         var isKilled = false;
         var writes = ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, WritersPerNode)).Select(KeepWritingAsync).ToList();
         try
@@ -60,7 +60,7 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
         async Task KeepWritingAsync(int id)
         {
             while (!stop.IsCancellationRequested && !(isKilled && id == leader))
-                if (!await TryWriteAsync(cluster, id, stop.Token)) await Observable.Timer(RetryInterval);
+                if (!await cluster.TryWriteAsync(id, stop.Token)) await Observable.Timer(RetryInterval);
         }
     }
 
@@ -79,19 +79,7 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
 
         async Task WriteAsync(int id)
         {
-            if (await TryWriteAsync(cluster, id, cancellationToken)) acknowledged.TrySetResult(watch.Elapsed.TotalMilliseconds);
-        }
-    }
-
-    private static async Task<bool> TryWriteAsync(ProcessCluster cluster, int id, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await cluster.WriteAsync(id, cancellationToken);
-        }
-        catch (Exception failure) when (ProcessCluster.IsUnavailable(failure))
-        {
-            return false;
+            if (await cluster.TryWriteAsync(id, cancellationToken)) acknowledged.TrySetResult(watch.Elapsed.TotalMilliseconds);
         }
     }
 }

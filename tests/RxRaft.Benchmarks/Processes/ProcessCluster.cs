@@ -28,7 +28,7 @@ internal abstract class ProcessCluster(string name) : IDisposable
     protected string RootDirectory => directory;
 
     /// <summary>Whether an exception only means that a node is down, or cannot serve a request now.</summary>
-    public static bool IsUnavailable(Exception failure) =>
+    private static bool IsUnavailable(Exception failure) =>
         failure is IOException or SocketException or HttpRequestException or OperationCanceledException or ObjectDisposedException;
 
     /// <summary>Returns the port of a node for clients.</summary>
@@ -83,6 +83,19 @@ internal abstract class ProcessCluster(string name) : IDisposable
     /// <returns>Whether the write was acknowledged.</returns>
     public virtual async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
         await Client.SendAsync(GetPort(id), $"SET key {new string('x', 64)}", cancellationToken) == "+OK";
+
+    /// <summary>Like <see cref="WriteAsync"/>, but also returns false if the node is down or the caller cancels.</summary>
+    public async Task<bool> TryWriteAsync(int id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await WriteAsync(id, cancellationToken);
+        }
+        catch (Exception failure) when (IsUnavailable(failure))
+        {
+            return false;
+        }
+    }
 
     public void Dispose()
     {
