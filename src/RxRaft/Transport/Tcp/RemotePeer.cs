@@ -125,13 +125,11 @@ internal sealed class RemotePeer(
             await closed.ConfigureAwait(false);
 
             recentReplacements = next is not null && current.Age < options.UnresponsivePeerTimeout ? recentReplacements + 1 : 0;
-            if (next is not null)
-            {
-                // The peer need not wait for the next heartbeat. Repeating these messages does no harm.
-                lock (gate)
-                    if (latestMessage is RaftMessage.AppendEntries or RaftMessage.AppendEntriesReply) pendingMessage ??= latestMessage;
-                continue;
-            }
+
+            // The peer need not wait for the next heartbeat. Repeating these messages does no harm.
+            lock (gate)
+                if (latestMessage is RaftMessage.AppendEntries or RaftMessage.AppendEntriesReply) pendingMessage ??= latestMessage;
+            if (next is not null) continue;
 
             connector.OnConnectionEnded(current.Age);
             next = await connector.ConnectAsync(() => true, stopping.Token).ConfigureAwait(false);

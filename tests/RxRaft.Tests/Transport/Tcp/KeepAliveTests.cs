@@ -44,6 +44,18 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    public async Task Latest_heartbeat_is_repeated_after_the_connection_was_closed()
+    {
+        await using var link = await Link.Connect();
+        link.Sender.Send(S2, Heartbeat);
+        await link.Receiver.WaitForMessage(Heartbeat);
+
+        link.Relay.FirstClient!.Socket.Shutdown(SocketShutdown.Both);
+
+        await WaitUntil(() => link.Receiver.ReceivedMessages.Count > 1);
+    }
+
+    [Fact]
     public async Task Hanging_handshake_does_not_delay_the_next_attempt()
     {
         await using var link = await Link.Connect();
