@@ -58,7 +58,7 @@ internal sealed record StoreOptions(
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = maxElectionTimeout,
-            HeartbeatInterval  = minElectionTimeout / 4,
+            HeartbeatInterval  = minElectionTimeout / (minElectionTimeout.TotalSeconds < 1 ? 6 : 4),    // short timeouts need more margin
             Limits             = Limits.Default with { MaxCommandBytes = 2 << 20 },     // above the largest request
             Snapshots          = new() { Entries = 100_000, Bytes = 64 << 20 },         // takes about a second to load
         };

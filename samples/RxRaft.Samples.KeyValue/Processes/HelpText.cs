@@ -21,7 +21,7 @@ internal static class HelpText
                                     connect. The environment variable RXRAFT_KV_PASSWORD does the same, and hides it
                                     from the list of processes.
           --timeout <ms>            How long a request waits for a leader, and for its result. Default: 5000.
-          --election-ms <min>-<max> Election timeout; heartbeats are sent at a quarter of the minimum. Must be the same
+          --election-ms <min>-<max> Election timeout; its minimum is four to six heartbeat intervals. Must be the same
                                     at every node. Default: 1000-2000.
           --lease-reads             The leader reads without a round to a quorum. This relies on clocks that run at
                                     the same rate.

@@ -85,7 +85,7 @@ public sealed class FileStorage : IStorage, IDisposable
 
     /// <inheritdoc/>
     public IObservable<DiskSpace> DiskSpace => Observable.Using(
-        () => new Timer(_ => engine.PollDiskSpace(), null, SpacePollInterval, SpacePollInterval),
+        () => new DedicatedThreadScheduler("raft disk space").Repeat(SpacePollInterval, () => engine.PollDiskSpace()),
         _ => engine.SpaceMonitor.Reports);
 
     /// <inheritdoc/>

@@ -45,6 +45,19 @@ internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootT
         }
     }
 
+    /// <summary>Runs an action after each pause, until the scheduler is disposed of. Does not make up for missed runs.</summary>
+    /// <remarks>A timer of the thread pool would wake three threads for each run, and some of them several times.</remarks>
+    /// <returns>This scheduler.</returns>
+    public DedicatedThreadScheduler Repeat(TimeSpan pause, Action action)
+    {
+        this.Schedule(pause, () =>
+        {
+            action();
+            Repeat(pause, action);
+        });
+        return this;
+    }
+
     /// <summary>Whether delays include the time in which the machine is suspended.</summary>
     public bool CountsSuspendedTime => bootTimer is not null;
 

@@ -11,7 +11,7 @@ internal static class IdleCost
 {
     private const int Keys = 1_000_000, KeysPerWrite = 500;
 
-    /// <param name="arguments"><c>--secs 30</c>: duration of the measurement, and of the wait before it while .NET optimizes code.</param>
+    /// <param name="arguments"><c>--secs 30</c>: duration of the measurement. .NET gets twice as long before, to optimize code.</param>
     public static async Task RunAsync(string[] arguments)
     {
         var duration = TimeSpan.FromSeconds(Arguments.GetNumber(arguments, "--secs", 30));
@@ -39,7 +39,7 @@ internal static class IdleCost
     {
         cluster.StartNodes();
         await cluster.WaitForLeaderAsync();
-        await Observable.Timer(duration);
+        await Observable.Timer(2 * duration);
         var before = GetTimes();
         await Observable.Timer(duration);
         var after = GetTimes();

@@ -52,8 +52,10 @@ public sealed class RaftMetricsTests
         Assert.DoesNotContain("leader_timeout", GetReasons(preVotes));
     }
 
-    [Fact]
-    public async Task Pre_vote_after_the_loss_of_a_leader_has_the_reason_leader_timeout()
+    [Theory]
+    [InlineData(true, "leader_timeout")]
+    [InlineData(false, "connection_refused")]
+    public async Task Pre_vote_after_the_loss_of_a_leader_names_the_reason(bool isSilent, string reason)
     {
         await using var hosts = TestHosts.Create(
             3, (builder, raft) => builder.Services.AddRaft(raft), ("TransferLeadershipOnShutdown", "false"));
@@ -61,10 +63,12 @@ public sealed class RaftMetricsTests
         foreach (var id in hosts.Ids) await hosts[id].StartAsync();
         var leader = await hosts.WaitForLeader();
 
+        if (isSilent)
+            foreach (var id in hosts.Ids) hosts.GetService<TcpTransport>(id).RemovePeer(leader);
         await hosts[leader].StopAsync();
         await hosts.WaitForLeader(leader);
 
-        Assert.Contains("leader_timeout", GetReasons(preVotes));
+        Assert.Contains(reason, GetReasons(preVotes));
     }
 
     [Fact]

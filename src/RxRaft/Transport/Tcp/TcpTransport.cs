@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
-using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
@@ -27,8 +26,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private readonly Subject<Seq<Input.Receive>> received = new();      // not synchronized: connections call it concurrently
     private readonly Subject<NodeId> refused = new();                   // likewise
     private readonly ConnectionListener listener;
-    private readonly Timer checkTimer;
-    private readonly DedicatedThreadScheduler keepAliveThread;          // a timer of the pool would wake three threads each time
+    private readonly DedicatedThreadScheduler checkThread;
+    private readonly DedicatedThreadScheduler keepAliveThread;          // separate, so that no observer of events delays Pongs
     private volatile RemotePeer[] peers = [];                           // replaced as a whole
     private ulong clusterIdentity;
 
@@ -37,7 +36,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         this.options = options with { GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)) };
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster) : null;
         listener     = new ConnectionListener(this.options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
-        checkTimer   = new Timer(_ => CheckConnections());
+        checkThread  = new($"raft {options.NodeId} connection checks");
         keepAliveThread = new($"raft {options.NodeId} keep-alive");
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
     }
@@ -161,9 +160,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         var listenerClosed = listener.CloseAsync();
         await Task.WhenAll(peers.Select(peer => peer.DisposeAsync().AsTask())).ConfigureAwait(false);
         await listenerClosed.ConfigureAwait(false);
-        await checkTimer.DisposeAsync().ConfigureAwait(false);
+        checkThread.Dispose();
         keepAliveThread.Dispose();
-        await keepAliveThread.Completion.ConfigureAwait(false);
+        await Task.WhenAll(checkThread.Completion, keepAliveThread.Completion).ConfigureAwait(false);
         received.OnCompleted();
         refused.OnCompleted();
         monitor.Complete();
@@ -184,8 +183,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
         var shortestTimeout = Math.Min(options.HandshakeTimeout.TotalMilliseconds, options.FrameTimeout.TotalMilliseconds);
         var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
-        checkTimer.Change(period, period);
-        keepAliveThread.Schedule(options.KeepAliveInterval, KeepConnectionsAlive);
+        checkThread.Repeat(period, CheckConnections);
+        keepAliveThread.Repeat(options.KeepAliveInterval, KeepConnectionsAlive);
         listener.StartAccepting();
     }
 
@@ -211,9 +210,6 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     {
         listener.SendPongs();
         foreach (var peer in peers) peer.CheckAnswers();
-
-        // A periodic timer would make up for the calls that a pause has missed, and they would all count as silence of the peers.
-        keepAliveThread.Schedule(options.KeepAliveInterval, KeepConnectionsAlive);
     }
 
     /// <summary>
