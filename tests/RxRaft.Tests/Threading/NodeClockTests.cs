@@ -29,8 +29,8 @@ public sealed class NodeClockTests
     [Fact]
     public async Task Lease_timers_on_Linux_count_suspended_time()
     {
-        var threads = RaftNodeThreads.ForScheduler(Scheduler.Default);
-        await threads.StopThreads();
+        var threads = new ThreadPolicy(new NodeId(1), new());
+        await threads.StopAsync();
 
         Assert.Equal(OperatingSystem.IsLinux(), threads.Timers is DedicatedThreadScheduler { CountsSuspendedTime: true });
     }
