@@ -52,7 +52,9 @@ internal sealed class ClusterProcess(Process process) : IDisposable
     private (double PerSecond, double Bytes) Request(string request)
     {
         process.StandardInput.WriteLine(request);
-        var answer = process.StandardOutput.ReadLine()?.Split(' ') ?? throw new InvalidOperationException("The measured process has ended");
+        var line = process.StandardOutput.ReadLineAsync();
+        if (!line.Wait(TimeSpan.FromMinutes(1))) process.Kill();
+        var answer = line.Result?.Split(' ') ?? throw new InvalidOperationException($"The measured process has not answered '{request}'");
         return (double.Parse(answer[0], CultureInfo.InvariantCulture), double.Parse(answer[2], CultureInfo.InvariantCulture));
     }
 }
