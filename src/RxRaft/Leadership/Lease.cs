@@ -1,4 +1,5 @@
 using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
 
 namespace RxRaft;
@@ -41,10 +42,27 @@ internal static class Lease
 
     // Reads the clock again, because the observer of the lease may have taken some time.
     private static IObservable<Option<Term>> NotHeldAfter(MonotonicTime end, Func<MonotonicTime> now, IScheduler timers) =>
-        Observable.Create<Option<Term>>(observer => timers.Schedule(GetNextCheck(end - now(), timers), checkAgainAfter =>
+        timers is DedicatedThreadScheduler { CountsSuspendedTime: true } thread
+            ? Observable.Create<Option<Term>>(observer => SleepUntil(end, now, thread, observer))
+            : PollUntil(end, now, timers);
+
+    // Reads the thread's clock first. A pause between the two readings, as for a garbage collection, then makes the timer early, not late.
+    private static IDisposable SleepUntil(
+        MonotonicTime end, Func<MonotonicTime> now, DedicatedThreadScheduler thread, IObserver<Option<Term>> observer) =>
+        thread.ScheduleAt(end, thread.Elapsed + (end - now()), (_, _) =>
+        {
+            if (now() < end) return SleepUntil(end, now, thread, observer);
+
+            observer.OnNext(NotHeld);
+            observer.OnCompleted();
+            return Disposable.Empty;
+        });
+
+    private static IObservable<Option<Term>> PollUntil(MonotonicTime end, Func<MonotonicTime> now, IScheduler timers) =>
+        Observable.Create<Option<Term>>(observer => timers.Schedule(GetNextCheck(end - now()), checkAgainAfter =>
         {
             var remaining = end - now();
-            if (remaining > TimeSpan.Zero) checkAgainAfter(GetNextCheck(remaining, timers));
+            if (remaining > TimeSpan.Zero) checkAgainAfter(GetNextCheck(remaining));
             else
             {
                 observer.OnNext(NotHeld);
@@ -52,6 +70,5 @@ internal static class Lease
             }
         }));
 
-    private static TimeSpan GetNextCheck(TimeSpan remaining, IScheduler timers) =>
-        remaining < ClockCheckInterval || timers is DedicatedThreadScheduler { CountsSuspendedTime: true } ? remaining : ClockCheckInterval;
+    private static TimeSpan GetNextCheck(TimeSpan remaining) => remaining < ClockCheckInterval ? remaining : ClockCheckInterval;
 }

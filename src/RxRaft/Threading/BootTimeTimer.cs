@@ -10,8 +10,8 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class BootTimeTimer : IDisposable
 {
-    private const int BootTimeClock = 7, CloseOnExec = 0x80000;
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(1);
+    private const int BootTimeClock = 7, CloseOnExec = 0x80000, AbsoluteTime = 1;
+    private static readonly TimeSpan MaxTime = TimeSpan.FromSeconds(int.MaxValue);
 
     private readonly SafeFileHandle handle;
 
@@ -22,10 +22,11 @@ internal sealed class BootTimeTimer : IDisposable
         OperatingSystem.IsLinux() && Create(BootTimeClock, CloseOnExec) is >= 0 and var descriptor ? new(descriptor) : null;
 
     /// <summary>Replaces the time at which <see cref="Wait"/> returns, also for a thread that already waits.</summary>
-    public void Set(TimeSpan delay)
+    /// <param name="due">A value of <see cref="NodeClock.GetTimeSinceBoot"/>.</param>
+    public void Set(TimeSpan due)
     {
-        var (seconds, ticks) = Math.DivRem(Math.Clamp(delay.Ticks, 1, MaxDelay.Ticks), TimeSpan.TicksPerSecond);      // 0 would stop it
-        _ = SetTime(handle, 0, new(0, 0, (nint)seconds, (nint)(ticks * TimeSpan.NanosecondsPerTick)), 0);      // valid values cannot fail
+        var (seconds, ticks) = Math.DivRem(Math.Clamp(due.Ticks, 1, MaxTime.Ticks), TimeSpan.TicksPerSecond);      // 0 would stop it
+        _ = SetTime(handle, AbsoluteTime, new(0, 0, (nint)seconds, (nint)(ticks * TimeSpan.NanosecondsPerTick)), 0);      // cannot fail
     }
 
     /// <summary>Blocks until the timer expires. May return earlier.</summary>

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <summary>A scheduler that runs all work and timers on one thread of its own, one at a time.</summary>
 /// <remarks>
 /// The timers of Rx's real schedulers, including EventLoopScheduler, fire on the thread pool, which may be late in a busy process. A leader
-/// whose lease ends a second late would still claim it after another leader has been elected.
+/// whose lease ends a second late would still claim it after the lease of another leader has begun.
 /// </remarks>
 /// <param name="name">The name of the thread.</param>
 /// <param name="bootTimer">If given, the thread sleeps on this timer. The scheduler disposes of it.</param>
@@ -25,13 +25,16 @@ internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootT
 
     /// <inheritdoc/>
     public override IDisposable Schedule<TState>(
-        TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
+        TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action) =>
+        ScheduleAt(state, Elapsed + Scheduler.Normalize(dueTime), action);
+
+    /// <summary>Runs an action when <see cref="Elapsed"/> reaches a time. Unlike a delay, that stays right if the caller pauses.</summary>
+    public IDisposable ScheduleAt<TState>(TState state, TimeSpan due, Func<IScheduler, TState, IDisposable> action)
     {
         lock (gate)
         {
             if (disposed) return Disposable.Empty;
 
-            var due = Elapsed + Scheduler.Normalize(dueTime);
             var item = new ScheduledItem<TimeSpan, TState>(this, state, action, due);
             queue.Enqueue(item);
             if (due < asleepUntil) WakeAt(due);             // otherwise the thread wakes in time by itself
@@ -79,12 +82,13 @@ internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootT
         }
     }
 
-    private TimeSpan Elapsed => CountsSuspendedTime ? NodeClock.GetTimeSinceBoot() : stopwatch.Elapsed;
+    /// <summary>The time on this scheduler's clock.</summary>
+    public TimeSpan Elapsed => CountsSuspendedTime ? NodeClock.GetTimeSinceBoot() : stopwatch.Elapsed;
 
     private void WakeAt(TimeSpan due)
     {
         asleepUntil = due;
-        if (bootTimer is null) Monitor.Pulse(gate); else bootTimer.Set(due - Elapsed);
+        if (bootTimer is null) Monitor.Pulse(gate); else bootTimer.Set(due);
     }
 
     private void Cancel(ScheduledItem<TimeSpan> item)
@@ -132,7 +136,7 @@ internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootT
         asleepUntil = due;
         if (bootTimer is not null)
         {
-            bootTimer.Set(remaining);
+            bootTimer.Set(due);
             Monitor.Exit(gate);
             bootTimer.Wait();
             Monitor.Enter(gate);
