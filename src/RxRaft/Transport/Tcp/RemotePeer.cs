@@ -126,9 +126,11 @@ internal sealed class RemotePeer(
 
             recentReplacements = next is not null && current.Age < options.UnresponsivePeerTimeout ? recentReplacements + 1 : 0;
 
-            // The peer need not wait for the next heartbeat. Repeating these messages does no harm.
+            // The peer need not wait for the next heartbeat. Only once: if connections keep ending, the last heartbeat of a leader that
+            // hangs or was removed would otherwise prevent every election.
             lock (gate)
-                if (latestMessage is RaftMessage.AppendEntries or RaftMessage.AppendEntriesReply) pendingMessage ??= latestMessage;
+                if (latestMessage is RaftMessage.AppendEntries or RaftMessage.AppendEntriesReply)
+                    (pendingMessage, latestMessage) = (pendingMessage ?? latestMessage, null);
             if (next is not null) continue;
 
             connector.OnConnectionEnded(current.Age);

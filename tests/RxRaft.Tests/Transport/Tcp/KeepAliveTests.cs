@@ -56,6 +56,28 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    public async Task Heartbeat_is_repeated_only_once()
+    {
+        await using var sender = Start(S1);
+        var (address, received) = (FreePorts.GetEndPoint(), 0);
+        var marker = new RaftMessage.ReadIndex(new(1), new(1));
+        sender.Transport.AddPeer(S2, address);
+        sender.Send(S2, Heartbeat);
+
+        for (var connection = 1; connection <= 3; connection++)
+        {
+            await using var receiver = Start(S2, address.Port);
+            receiver.Transport.AddPeer(S1, sender.Transport.LocalEndPoint);
+            await sender.WaitForConnection(S2, times: connection);
+            if (connection == 3) sender.Send(S2, marker);
+            await receiver.WaitForMessage(connection == 3 ? marker : Heartbeat);
+            received += receiver.ReceivedMessages.Count(input => input.Message is RaftMessage.AppendEntries);
+        }
+
+        Assert.Equal(2, received);
+    }
+
+    [Fact]
     public async Task Hanging_handshake_does_not_delay_the_next_attempt()
     {
         await using var link = await Link.Connect();
