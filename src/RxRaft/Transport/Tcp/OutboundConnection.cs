@@ -74,10 +74,13 @@ internal sealed class OutboundConnection(
     {
         using var timeout = StartTimeout(cancellationToken);
         var connecting = address is DnsEndPoint name
-            ? socket.ConnectAsync(await resolve(name).WaitAsync(timeout.Token).ConfigureAwait(false), name.Port, timeout.Token)
+            ? socket.ConnectAsync(RepeatFirst(await resolve(name).WaitAsync(timeout.Token).ConfigureAwait(false)), name.Port, timeout.Token)
             : socket.ConnectAsync(address, timeout.Token);
         await connecting.ConfigureAwait(false);
         RemoteEndPoint = socket.RemoteEndPoint ?? address;
+
+        // .NET reports only the error of the last address, and a lookup puts those without a route last. That would hide a refusal.
+        static IPAddress[] RepeatFirst(IPAddress[] addresses) => addresses.Length > 1 ? [.. addresses, addresses[0]] : addresses;
     }
 
     /// <summary>Performs the handshake.</summary>

@@ -55,6 +55,21 @@ public sealed class RefusedConnectionTests
     }
 
     [Fact]
+    public async Task Refusal_is_reported_although_the_last_address_of_the_host_has_no_route()
+    {
+        IPAddress[] addresses = [IPAddress.Loopback, IPAddress.Parse("224.0.0.1")];     // TCP has no route to a multicast address
+        await using var node = Start(Eager with { AllowPlaintext = true, Platform = new() { Resolve = _ => Task.FromResult(addresses) } });
+        using var subscription = node.Transport.RefusedConnections.Subscribe(reports.Enqueue);
+        var port = FreePorts.GetEndPoint().Port;
+        node.Transport.AddPeer(S2, new DnsEndPoint("peer", port));
+
+        await using (StartPeer(CreateOptions(S2, port))) await node.WaitForConnection(S2);
+        await WaitForFailedAttempts(node);
+
+        Assert.Equal([S2], reports);
+    }
+
+    [Fact]
     public async Task Refused_first_connection_is_not_reported()
     {
         await using var node = Start(Eager);
