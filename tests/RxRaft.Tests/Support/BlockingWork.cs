@@ -26,9 +26,6 @@ internal sealed class BlockingWork : IDisposable
 
     public void Release() => released.Set();
 
-    public void Dispose()
-    {
-        started.Dispose();
-        released.Dispose();
-    }
+    /// <summary>Releases the work. Keeps the events: its thread may not wait yet, and an exception there would end the process.</summary>
+    public void Dispose() => Release();
 }
