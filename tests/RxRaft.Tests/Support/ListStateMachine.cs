@@ -32,7 +32,7 @@ internal sealed class ListStateMachine : IStateMachine<Arr<string>, string, int>
             : CannotReadSnapshots ? throw new InvalidOperationException("unreadable snapshot")
             : toArray(text.Split('\n')));
 
-    public ISerializer<string> CommandSerializer { get; } = new TextSerializer<string>(
+    public ISerializer<string> CommandSerializer { get; init; } = new TextSerializer<string>(
         command => command == UnserializableCommand ? throw new InvalidOperationException(UnserializableCommand) : command,
         text => text == UndeserializableCommand ? throw new InvalidOperationException(UndeserializableCommand) : text);
 

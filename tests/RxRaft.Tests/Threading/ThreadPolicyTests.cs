@@ -216,6 +216,20 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
         command.Release();
     }
 
+    /// <remarks>A request must time out even if a step blocks the node's thread, which runs the checks.</remarks>
+    [Fact]
+    public async Task Client_that_another_thread_answers_does_not_wait_for_the_state_machine()
+    {
+        using var command = new BlockingWork();
+        var probe = new Probe();
+        policy.StateMachine.Schedule(command.Run);
+        command.WaitUntilStarted();
+
+        policy.RunContinuation(probe);
+
+        Assert.Equal(ContinuationThread, await probe.ThreadName);
+    }
+
     [Fact]
     public async Task Clients_behind_a_slow_one_use_the_thread_pool_until_it_returns()
     {
