@@ -22,32 +22,23 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>After this time no attempt may start: the cluster may have forgotten the key of a request at another node.</summary>
     public MonotonicTime? RetryEnd { get; init; }
 
-    /// <summary>Serializes a command into an empty buffer. <see cref="Bytes"/> is valid until that is used again.</summary>
+    /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key, ArrayBufferWriter<byte> buffer)
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key, RequestQueue queue)
     {
+        (var buffer, spareBuffer) = (spareBuffer ?? new(), null);       // the serializer may itself propose a command
         stateMachine.CommandSerializer.Serialize(command, buffer);
-        var bytes = buffer.WrittenMemory;
+        var bytes = queue.Store(buffer.WrittenSpan);                    // before it is deserialized: the value may keep its bytes
+        buffer.ResetWrittenCount();
+        if (buffer.Capacity <= MaxSpareBufferBytes) spareBuffer = buffer;
+
         stateMachine.CommandSerializer.Deserialize(bytes);
         var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command));
         return level <= stateMachine.MaxFeatureLevel
             ? new(bytes, level, key)
             : throw new InvalidOperationException(
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
-    }
-
-    /// <summary>Returns an empty buffer that nothing else uses, even if a serializer itself proposes a command.</summary>
-    public static ArrayBufferWriter<byte> TakeBuffer()
-    {
-        (var buffer, spareBuffer) = (spareBuffer, null);
-        return buffer ?? new();
-    }
-
-    public static void ReturnBuffer(ArrayBufferWriter<byte> buffer)
-    {
-        buffer.ResetWrittenCount();
-        if (buffer.Capacity <= MaxSpareBufferBytes) spareBuffer = buffer;
     }
 
     public static IdempotencyKey CreateKey(string text, ProtocolSettings settings) => new(

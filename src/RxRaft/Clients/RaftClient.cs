@@ -50,13 +50,11 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     {
         try
         {
-            var buffer = PreparedCommand.TakeBuffer();
-            var prepared = PreparedCommand.Create(stateMachine, command, key: null, buffer);
-            if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(command, null, CancellationToken.None);
+            var prepared = Prepare(command, key: null);
+            if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(prepared, null, CancellationToken.None);
 
-            var firstAttempt = new FirstAttempt<TResult>(session, runtime.RequestTimeouts.CreateDeadline(), this);
-            runtime.RequestQueue.Add(firstAttempt, buffer.WrittenSpan);
-            PreparedCommand.ReturnBuffer(buffer);
+            var firstAttempt = new FirstAttempt<TResult>(session, prepared.Deadline, this);
+            runtime.RequestQueue.Add(firstAttempt, prepared.Bytes);
             runtime.Threads.OnRequestQueued();
             return firstAttempt.Task;
         }
@@ -191,18 +189,12 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
                 : new RequestOutcome.Rejected($"{state.Self} is no longer a member of the cluster ({state.Configuration})"));
     }
 
-    private PreparedCommand Prepare(TCommand command, IdempotencyKey? key)
-    {
-        var buffer = PreparedCommand.TakeBuffer();
-        var prepared = PreparedCommand.Create(stateMachine, command, key, buffer) with
+    private PreparedCommand Prepare(TCommand command, IdempotencyKey? key) =>
+        PreparedCommand.Create(stateMachine, command, key, runtime.RequestQueue) with
         {
-            Bytes = buffer.WrittenSpan.ToArray(),
             Deadline = runtime.RequestTimeouts.CreateDeadline(),
             RetryEnd = key is null ? null : runtime.Now + key.Lifetime / 2,
         };
-        PreparedCommand.ReturnBuffer(buffer);
-        return prepared;
-    }
 
     /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>
     private Task<RequestOutcome<ClientSession>> GetSessionFor(PreparedCommand command, CancellationToken cancellationToken) =>

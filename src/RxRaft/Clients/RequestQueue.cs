@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Reactive.Subjects;
+using System.Runtime.InteropServices;
 using System.Threading;
 
 namespace RxRaft;
@@ -16,8 +17,9 @@ internal sealed class RequestQueue
     private readonly ISubject<Input> inputs = new Subject<Input>();
     private readonly List<Proposal> proposals = [];
     private readonly List<RequestId> reads = [];
-    private readonly List<int> packedStarts = [];       // of the commands in the block that follow the last proposal
+    private readonly List<int> packedStarts = [];       // of the commands that follow the last proposal, all in one block
     private RequestId? nextPackedRequest;
+    private ArraySegment<byte> lastPacked;
     private byte[] block = [];
     private int blockLength;
     private volatile bool isEmpty = true;
@@ -29,20 +31,27 @@ internal sealed class RequestQueue
     /// <summary>Counts the clients that have not continued yet, whether or not their requests are still in this queue.</summary>
     public SharedCounter WaitingClients { get; } = new();
 
+    private int PackedEnd => lastPacked.Offset + lastPacked.Count;
+
+    /// <summary>Copies a serialized command to memory that never changes. Only neighbours in that memory can be packed.</summary>
+    public ReadOnlyMemory<byte> Store(ReadOnlySpan<byte> command)
+    {
+        if (command.Length <= MaxPackedBytes) lock (gate) return CopyToBlock(command);
+
+        var large = GC.AllocateUninitializedArray<byte>(command.Length);
+        command.CopyTo(large);
+        return large;
+    }
+
     /// <summary>Numbers a new command, registers it as pending, and adds it. All in one lock, so that the numbers are in order.</summary>
     /// <param name="attempt">Its first attempt.</param>
-    /// <param name="command">The serialized command. It is copied.</param>
-    public void Add<TResult>(FirstAttempt<TResult> attempt, ReadOnlySpan<byte> command)
+    /// <param name="bytes">The result of <see cref="Store"/>.</param>
+    public void Add<TResult>(FirstAttempt<TResult> attempt, ReadOnlyMemory<byte> bytes)
     {
-        var large = command.Length > MaxPackedBytes ? GC.AllocateUninitializedArray<byte>(command.Length) : null;
-        if (large is not null) command.CopyTo(large);
-
         lock (gate)
         {
             var request = attempt.Session.CreateRequestId();
-            var isPacked = TryStartPacked(request, command.Length);
-            var bytes = large is null ? CopyToBlock(command) : large;
-            if (!isPacked) proposals.Add(new(new Payload.Command(request, attempt.Session.FirstUnanswered, bytes)));
+            if (!TryPack(request, bytes)) proposals.Add(new(new Payload.Command(request, attempt.Session.FirstUnanswered, bytes)));
             attempt.Register(request.Sequence, bytes);
         }
     }
@@ -53,7 +62,7 @@ internal sealed class RequestQueue
         lock (gate)
         {
             var command = payload is Payload.Command { Key: null } withoutKey ? withoutKey : null;
-            if (TryStartPacked(command?.Request, payload.Size)) CopyToBlock(command!.Bytes.Span); else proposals.Add(new(payload));
+            if (!TryPack(command?.Request, command?.Bytes ?? default)) proposals.Add(new(payload));
         }
     }
 
@@ -83,14 +92,15 @@ internal sealed class RequestQueue
         }
     }
 
-    /// <summary>Begins a proposal, and returns whether it is packed behind the previous one. Then copy it to the block.</summary>
+    /// <summary>Begins a proposal, and returns whether it is packed behind the previous one. If not, add it to the proposals.</summary>
     /// <param name="request">Null unless the proposal is a command without a key.</param>
-    /// <param name="length">Of the command, in bytes.</param>
-    private bool TryStartPacked(RequestId? request, int length)
+    /// <param name="command">The serialized command.</param>
+    private bool TryPack(RequestId? request, ReadOnlyMemory<byte> command)
     {
-        var isPacked = request is not null && request == nextPackedRequest && length <= MaxPackedBytes
-            && (packedStarts.Count == 0 || length <= block.Length - blockLength);
-        if (isPacked) packedStarts.Add(length <= block.Length - blockLength ? blockLength : 0); else EndPacked();
+        var isPacked = MemoryMarshal.TryGetArray(command, out var bytes) && bytes.Count <= MaxPackedBytes
+            && request is not null && request == nextPackedRequest
+            && (packedStarts.Count == 0 || (bytes.Array == lastPacked.Array && bytes.Offset == PackedEnd));
+        if (isPacked) packedStarts.Add((lastPacked = bytes).Offset); else EndPacked();
 
         nextPackedRequest = request is var (session, sequence) ? new(session, sequence + 1) : null;
         isEmpty = false;
@@ -101,7 +111,7 @@ internal sealed class RequestQueue
     {
         if (packedStarts.Count == 0) return;
 
-        proposals[^1] = proposals[^1] with { Packed = new(block, (int[])[.. packedStarts, blockLength]) };
+        proposals[^1] = proposals[^1] with { Packed = new(lastPacked.Array!, (int[])[.. packedStarts, PackedEnd]) };
         packedStarts.Clear();
     }
 

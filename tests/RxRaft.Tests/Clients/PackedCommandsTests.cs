@@ -147,7 +147,11 @@ public sealed class PackedCommandsTests
     {
         var (queue, proposals) = (new RequestQueue(), Seq<Proposal>());
         queue.Inputs.Subscribe(input => proposals = ((Input.Propose)input).Proposals);
-        payloads.ForEach(queue.Add);
+        foreach (var (number, payload) in payloads.Index())
+        {
+            if (number % 100 == 50) queue.Store([1, 2, 3]);     // the command of another thread, or one that cannot be deserialized
+            queue.Add(payload is Payload.Command command ? command with { Bytes = queue.Store(command.Bytes.Span) } : payload);
+        }
         queue.Flush();
         return proposals;
     }
