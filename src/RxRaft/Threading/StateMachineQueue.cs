@@ -11,13 +11,13 @@ internal sealed class StateMachineQueue(Action onQueued) : LocalScheduler
 {
     private readonly ConcurrentQueue<ScheduledItem<int>> items = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int isRunning;
+    private int runningThread;      // its managed id; 0 if there is none, -1 after closing
     private volatile bool isClosing;
 
-    public bool IsRunning => Volatile.Read(ref isRunning) == 1;
+    public bool IsRunningOnCurrentThread => runningThread == Environment.CurrentManagedThreadId;
 
     /// <summary>Whether work is queued, and no thread runs any.</summary>
-    public bool NeedsThread => !IsRunning && !items.IsEmpty;
+    public bool NeedsThread => Volatile.Read(ref runningThread) == 0 && !items.IsEmpty;
 
     public override IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
     {
@@ -31,7 +31,7 @@ internal sealed class StateMachineQueue(Action onQueued) : LocalScheduler
     /// <summary>Runs the next work item, unless another thread runs one. Check <see cref="NeedsThread"/> afterwards.</summary>
     public void RunNext()
     {
-        if (Interlocked.Exchange(ref isRunning, 1) == 1) return;
+        if (Interlocked.CompareExchange(ref runningThread, Environment.CurrentManagedThreadId, 0) != 0) return;
 
         try
         {
@@ -39,7 +39,7 @@ internal sealed class StateMachineQueue(Action onQueued) : LocalScheduler
         }
         finally
         {
-            Interlocked.Exchange(ref isRunning, 0);
+            Interlocked.Exchange(ref runningThread, 0);
             if (isClosing) _ = Close();
         }
     }
@@ -48,7 +48,7 @@ internal sealed class StateMachineQueue(Action onQueued) : LocalScheduler
     public Task Close()
     {
         isClosing = true;
-        if (Interlocked.Exchange(ref isRunning, 1) == 0) closed.TrySetResult();
+        if (Interlocked.CompareExchange(ref runningThread, -1, 0) == 0) closed.TrySetResult();
         return closed.Task;
     }
 }

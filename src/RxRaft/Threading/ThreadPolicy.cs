@@ -106,7 +106,7 @@ internal sealed class ThreadPolicy : INodeThreads
 
         continuations.Enqueue(continuation);
         watch.Start();
-        if (!stateMachine.IsRunning || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
+        if (!stateMachine.IsRunningOnCurrentThread || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
     }
 
     public void CancelLeaderWork(CancellationTokenSource source) => _ = source.CancelAsync();
