@@ -112,7 +112,6 @@ internal sealed class PendingRequestTable
     {
         public RequestId Request => default;
         public IPendingRequest? Next { get; set; }
-        public bool IsProposal => false;
         public void Answer(RequestOutcome outcome) { }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class RequestQueue
     private const int MaxPackedBytes = BlockSize / 8;
 
     private readonly Lock gate = new();
-    private readonly ISubject<Input> inputs = new Subject<Input>();
+    private readonly ISubject<Input> inputs = Subject.Synchronize(new Subject<Input>());
     private readonly List<Proposal> proposals = [];
     private readonly List<RequestId> reads = [];
     private readonly List<int> packedStarts = [];       // of the commands that follow the last proposal, all in one block

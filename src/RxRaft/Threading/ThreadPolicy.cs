@@ -24,7 +24,7 @@ namespace RxRaft;
 /// </code>
 /// The benchmark page shows what each of these rules gains.
 /// </remarks>
-internal sealed class ThreadPolicy : INodeThreads
+internal sealed class ThreadPolicy : INodeThreads, IAsyncDisposable
 {
     /// <summary>After this many clients, the node processes what they have requested, so that the other nodes have work, too.</summary>
     private const int MaxContinuationsPerTurn = 512;
@@ -50,6 +50,7 @@ internal sealed class ThreadPolicy : INodeThreads
     private long continuationsStalledAt = -1;
     private volatile int remainingReaderPause;
     private volatile bool isStopped;
+    private bool isFlushInPool;
 
     /// <param name="id">For the names of the threads.</param>
     /// <param name="requests">The requests that wait for a step.</param>
@@ -92,7 +93,9 @@ internal sealed class ThreadPolicy : INodeThreads
 
     public void OnRequestQueued()
     {
-        if (HasSingleClient || IsContinuationThreadBlocked) FlushRequests(); else continuationThread.Wake();
+        if (HasSingleClient) FlushRequests();
+        else if (!IsContinuationThreadBlocked) continuationThread.Wake();
+        else if (!Interlocked.Exchange(ref isFlushInPool, true)) ThreadPool.UnsafeQueueUserWorkItem(FlushInPool, null);
         watch.Start();
     }
 
@@ -152,10 +155,18 @@ internal sealed class ThreadPolicy : INodeThreads
         await Task.WhenAll(nodeThread.Completion, timerThread.Completion).ConfigureAwait(false);
     }
 
+    public ValueTask DisposeAsync() => new(StopAsync());
+
     private void FlushRequests()
     {
         // From within the input queue, so that the step starts only after the flush has released its lock.
         if (InputQueue is InputQueue queue) queue.RunExclusively(flushRequests); else requests.Flush();
+    }
+
+    private void FlushInPool(object? state)
+    {
+        Interlocked.Exchange(ref isFlushInPool, false);
+        FlushRequests();
     }
 
     private void OnStateMachineWorkQueued()

@@ -99,7 +99,5 @@ public sealed class PendingRequestTableTests
     {
         public RequestId Request { get; } = new(new SessionId((ulong)session), (ulong)sequence);
         public IPendingRequest? Next { get; set; }
-        public bool IsProposal => false;
-        public void Answer(RequestOutcome outcome) { }
     }
 }

@@ -245,6 +245,22 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
         await EventuallyRunsOn(ContinuationThread, policy.RunContinuation);
     }
 
+    /// <remarks>A program that continues there and never returns must not cost each later request a step of its own.</remarks>
+    [Fact]
+    public async Task Requests_wait_for_the_thread_pool_while_a_client_keeps_the_continuation_thread()
+    {
+        using var slow = BlockContinuationThread();
+        requests.WaitingClients.Add(2);
+        Continue(() => { });
+        checks.Run(2);
+
+        await Read(() => Propose(1));
+
+        Assert.True(SpinWait.SpinUntil(() => !steps.IsEmpty, Timeout));
+        Assert.NotEqual(Reader, Assert.Single(steps).Thread);
+        slow.Release();
+    }
+
     [Fact]
     public async Task Idle_node_schedules_no_checks()
     {
