@@ -19,8 +19,6 @@ internal sealed class FirstAttempt<TResult>(ClientSession session, long deadline
 
     public RequestId Request => new(session.Id, sequence);
 
-    public IPendingRequest? Next { get; set; }
-
     public long Deadline => deadline;
 
     /// <summary>Adds this attempt to the pending requests, with the number and the bytes that a retry must repeat.</summary>

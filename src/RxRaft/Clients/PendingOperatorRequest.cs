@@ -11,8 +11,6 @@ internal sealed class PendingOperatorRequest(RequestId request, PendingRequests 
 
     public RequestId Request => request;
 
-    public IPendingRequest? Next { get; set; }
-
     public Task<RequestOutcome> Completion => completion.Task;
 
     public void Answer(RequestOutcome outcome)

@@ -9,9 +9,6 @@ internal interface IPendingRequest
     /// <summary>The id of the request.</summary>
     RequestId Request { get; }
 
-    /// <summary>The next request in the same bucket of the <see cref="PendingRequestTable"/>. Only the table uses it.</summary>
-    IPendingRequest? Next { get; set; }
-
     /// <summary>The tick of <see cref="RequestTimeouts"/> at which the request ends without an answer.</summary>
     long Deadline => RequestTimeouts.Never;
 
@@ -29,8 +26,6 @@ internal class PendingRequest<T>(RequestId request, long deadline, PendingReques
     private object? outcomeOrException;
 
     public RequestId Request => request;
-
-    public IPendingRequest? Next { get; set; }
 
     public long Deadline => Volatile.Read(ref deadline);
 

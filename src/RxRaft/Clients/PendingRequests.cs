@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Threading;
 
 namespace RxRaft;
@@ -11,7 +13,8 @@ namespace RxRaft;
 /// <param name="waitingClients">Kept up to date for the <see cref="ThreadPolicy"/>.</param>
 internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuation, SharedCounter? waitingClients = null)
 {
-    private readonly PendingRequestTable table = new();
+    private readonly Lock gate = new();
+    private readonly Dictionary<RequestId, IPendingRequest> table = [];
     private readonly SharedCounter waitingClients = waitingClients ?? new();
     private volatile bool closed;
 
@@ -37,13 +40,15 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     public TPending Add<TPending>(TPending pending) where TPending : IPendingRequest
     {
         waitingClients.Add(1);     // first, because nothing is answered while the count is 0
-        if (!table.TryAdd(pending))
+        bool isAdded;
+        lock (gate) isAdded = table.TryAdd(pending.Request, pending);
+        if (!isAdded)
         {
             DecrementCount();
             throw new InvalidOperationException($"Request {pending.Request} is already pending");
         }
 
-        // `Close` may already have emptied this part of the hash table.
+        // `Close` may already have emptied the table.
         if (closed) Answer(pending.Request, new RequestOutcome.Unknown());
         return pending;
     }
@@ -51,27 +56,31 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <summary>Removes a request because its caller no longer waits. It may still be executed.</summary>
     public void Forget(RequestId request)
     {
-        if (table.Remove<IPendingRequest>(request) is not null) DecrementCount();
+        if (Remove<IPendingRequest>(request) is not null) DecrementCount();
     }
 
     /// <summary>Called when a client continues with its answer, or gives up.</summary>
     public void DecrementCount() => waitingClients.Add(-1);
 
     /// <summary>Answers a request with an outcome from the node.</summary>
-    public void Answer(RequestId request, RequestOutcome outcome) => table.Remove<IPendingRequest>(request)?.Answer(outcome);
+    public void Answer(RequestId request, RequestOutcome outcome) => Remove<IPendingRequest>(request)?.Answer(outcome);
 
     /// <summary>Answers a request with an outcome from the state machine.</summary>
     /// <remarks>
     /// Ignores a pending request with another result type: the outcome is for a request from before a restart that had the same id.
     /// </remarks>
     public void Answer<T>(RequestId request, RequestOutcome<T> outcome) =>
-        table.Remove<PendingRequest<T>>(request)?.Answer(outcome);
+        Remove<PendingRequest<T>>(request)?.Answer(outcome);
 
     /// <inheritdoc cref="Answer{T}(RequestId, RequestOutcome{T})"/>
     public void AnswerCommand<T>(RequestId request, CommandOutcome<T> outcome)
     {
-        if (table.Remove<FirstAttempt<T>>(request) is { } attempt) attempt.Answer(outcome);
-        else table.Remove<PendingRequest<T>>(request)?.Answer(outcome.ToOutcome());
+        IPendingRequest? pending;
+        lock (gate)
+            if (table.Remove(request, out pending) && pending is not (FirstAttempt<T> or PendingRequest<T>)) table.Add(request, pending);
+
+        if (pending is FirstAttempt<T> attempt) attempt.Answer(outcome);
+        else (pending as PendingRequest<T>)?.Answer(outcome.ToOutcome());
     }
 
     /// <summary>Answers the requests whose deadline is at or before a tick.</summary>
@@ -80,17 +89,28 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
         if (Count == 0) return;
 
         RequestOutcome? outcome = null;
-        foreach (var request in table.FindOverdue(tick)) Answer(request, outcome ??= createOutcome());
+        foreach (var request in FindOverdue(tick)) Answer(request, outcome ??= createOutcome());
     }
 
     /// <summary>Completes a read with the current state.</summary>
     public void CompleteRead<TState>(RequestId request, TState state) =>
-        table.Remove<IPendingRead<TState>>(request)?.Read(state);
+        Remove<IPendingRead<TState>>(request)?.Read(state);
 
     /// <summary>Completes all pending and later requests with an unknown outcome, because the node stops.</summary>
     public void Close()
     {
         closed = true;
-        foreach (var pending in table.RemoveAll()) pending.Answer(new RequestOutcome.Unknown());
+        foreach (var request in FindOverdue(RequestTimeouts.Never)) Answer(request, new RequestOutcome.Unknown());
+    }
+
+    /// <summary>Removes and returns a request if it is pending and of the given type. Only one caller gets it.</summary>
+    private TPending? Remove<TPending>(RequestId request) where TPending : class
+    {
+        lock (gate) return table.TryGetValue(request, out var found) && found is TPending pending && table.Remove(request) ? pending : null;
+    }
+
+    private List<RequestId> FindOverdue(long tick)
+    {
+        lock (gate) return [.. table.Values.Where(pending => pending.Deadline <= tick).Select(pending => pending.Request)];
     }
 }
