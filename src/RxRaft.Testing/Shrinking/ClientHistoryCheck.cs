@@ -70,8 +70,8 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             {
                 case ScheduleEvent.NodeStart or ScheduleEvent.NodeCrash: ResetNode(scheduleEvent.Node); break;
                 case ScheduleEvent.ClientRequest { Input: Input.Propose(var proposals) }:
-                RecordRequests(scheduleEvent, Proposal.Unpack(proposals));
-                break;
+                    RecordRequests(scheduleEvent, Proposal.Unpack(proposals));
+                    break;
                 case ScheduleEvent.ClientRequest { Input: Input.Read(var requests) }: RecordRequests(scheduleEvent, requests); break;
                 case ScheduleEvent.ApplyCompletion: CompleteWork(scheduleEvent.Node, scheduleEvent.At); break;
             }

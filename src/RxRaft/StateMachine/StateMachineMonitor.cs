@@ -49,7 +49,7 @@ internal sealed class StateMachineMonitor(
             (now, lastProgress) = (now + skippedSamples, lastProgress + skippedSamples);
             var status = TakeSample();
             if (status != previous) observer.OnNext(new Input.StateMachineMeasured(status));
-            
+
             // A periodic timer would make up for the samples that a pause has missed.
             skippedSamples = now - lastWork > WindowSamples ? SkippedIdleSamples : 0;
             scheduleNext(status, (1 + skippedSamples) * SampleInterval);

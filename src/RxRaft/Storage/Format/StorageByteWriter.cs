@@ -60,7 +60,7 @@ internal sealed class StorageByteWriter
             throw new InvalidOperationException($"Cannot add {count} bytes to {Length} bytes: the maximum is {System.Array.MaxLength}");
 
         var capacity = Math.Max(2L * bytes.Length, (long)Length + count);
-        Resize( (int)Math.Min(System.Array.MaxLength, capacity));
+        Resize((int)Math.Min(System.Array.MaxLength, capacity));
     }
 
     private void Resize(int capacity)

@@ -82,7 +82,7 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     private void EnsureFreeSpace(int sizeHint)
     {
         var needed = Count + Math.Max(sizeHint, MinFreeSpace);
-        if (needed > bytes.Length) Resize( Math.Max(needed, 2 * bytes.Length));
+        if (needed > bytes.Length) Resize(Math.Max(needed, 2 * bytes.Length));
     }
 
     // With large commands the buffer grows and shrinks all the time. New arrays would each time need a full garbage collection.
