@@ -67,8 +67,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// it is proposed; if the serializer throws, the caller gets the exception, and nothing was proposed.
     /// </para>
     /// <para>
-    /// Code after the <c>await</c> runs on a thread that the node does not need. If it takes long, other waiting callers continue on the
-    /// thread pool. In virtual time it runs at once, on the scheduler. See also
+    /// Code after the <c>await</c> usually runs on a thread of the node. If it takes long, other threads take over the other work of that
+    /// thread. In virtual time it runs at once, on the scheduler. See also
     /// <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>.
     /// </para>
     /// </remarks>

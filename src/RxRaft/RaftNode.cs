@@ -214,8 +214,8 @@ public class RaftNode : IAsyncDisposable
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
     /// lease counts from the time when the heartbeats were sent. A leader that regains its lease in the same term starts the work again,
     /// with the same term, when the cancelled run has returned.
-    /// If connections to this node are refused, another may be elected and commit entries while the work still runs. The work of that
-    /// node then waits for the end of this lease.
+    /// If connections to this node are refused, another node may be elected and commit entries while the work still runs. The work of
+    /// that node then waits for the end of this lease.
     /// </remarks>
     public Task RunWhileLeaderAsync(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {

@@ -52,7 +52,7 @@ internal static class EarlyElection
     /// <summary>Whether the node may grant a pre-vote although it has recently had contact with a leader.</summary>
     public static bool Allows(NodeState state, PreVote request) => request.IsEarly && HasLostLeaderBefore(state, request.Term.Next);
 
-    /// <summary>The same for a vote. Only an early candidate waits for the old lease, and an older version is never one.</summary>
+    /// <summary>Whether the node may vote early. The request must be early, too: other candidates ignore the old lease.</summary>
     public static bool Allows(NodeState state, RequestVote request) => request.IsEarly && HasLostLeaderBefore(state, request.Term);
 
     /// <summary>Records an early vote, for this node or another.</summary>

@@ -196,7 +196,7 @@ public sealed record NodeState(
     /// <summary>Returns the time at which a leader steps down unless a quorum answers a round (§6.2).</summary>
     /// <remarks>
     /// The maximum election timeout after the last quorum contact. About then, every follower without a leader has started a
-    /// campaign. The lease ends earlier, before any follower may vote for another candidate.
+    /// campaign. The lease ends earlier, before any follower may vote in an ordinary election.
     /// </remarks>
     internal MonotonicTime GetQuorumDeadline(Role.Leader leader) => leader.LastQuorumContact + Settings.MaxElectionTimeout;
 

@@ -6,10 +6,10 @@ namespace RxRaft;
 
 /// <summary>The requests of clients at this node that have no answer yet.</summary>
 /// <remarks>
-/// Thread-safe. Clients add requests from any thread. The node's steps and the state machine answer them on their own threads.
+/// Thread-safe. Clients add requests from any thread. The node's steps and the state machine answer them, also on any thread.
 /// <see cref="RunContinuation"/> decides which thread then runs the client's code.
 /// </remarks>
-/// <param name="runContinuation">Runs the code of an answered client: in virtual time at once, otherwise on another thread.</param>
+/// <param name="runContinuation">Runs the code of an answered client: in virtual time at once, otherwise usually later.</param>
 /// <param name="waitingClients">Kept up to date for the <see cref="ThreadPolicy"/>.</param>
 internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuation, SharedCounter? waitingClients = null)
 {

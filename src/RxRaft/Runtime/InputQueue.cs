@@ -15,7 +15,7 @@ namespace RxRaft;
 /// than a step.
 /// </remarks>
 /// <param name="timeSlice">How long a thread drains the queue before it leaves the rest to <paramref name="nextThread"/>.</param>
-/// <param name="nextThread">A thread that is never late.</param>
+/// <param name="nextThread">The node's own thread, which does not depend on the thread pool.</param>
 internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : IInputQueue
 {
     private readonly ConcurrentQueue<object> queuedItems = new([new ReceivedMessages([], null)]);  // an empty item for Open() to drain

@@ -20,7 +20,7 @@ internal sealed class StateMachineMonitor(
     private const int StalledSamples = 2 * SamplesPerSecond;
     private const int MaxRecoverySamples = 10 * SamplesPerSecond;
 
-    /// <summary>Samples left out each time after a whole window without work. They would be a third of an idle node's cost.</summary>
+    /// <summary>Samples skipped between two others, after a window without work. Saves a third of an idle node's cost.</summary>
     private const int SkippedIdleSamples = 3;
 
     /// <summary>A load that only the leader has, such as reads, would otherwise move the leadership every few seconds.</summary>

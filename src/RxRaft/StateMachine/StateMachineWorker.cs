@@ -13,7 +13,7 @@ namespace RxRaft;
 /// <param name="requests">The clients that wait for results.</param>
 /// <param name="states">Publishes every state with the index of its entry, and completes when the node ends.</param>
 /// <param name="scheduler">
-/// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that has just run the node's steps.
+/// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that reads a connection.
 /// </param>
 /// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
 internal sealed class StateMachineWorker<TState, TCommand, TResult>(

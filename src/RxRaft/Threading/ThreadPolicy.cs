@@ -114,7 +114,7 @@ internal sealed class ThreadPolicy : INodeThreads, IAsyncDisposable
 
     public void CancelLeaderWork(CancellationTokenSource source) => _ = source.CancelAsync();
 
-    /// <summary>Runs the state machine, and then the code of a single client, on a reader that has left all steps.</summary>
+    /// <summary>Runs the state machine, and then the code of a single client, on a reader that is no longer within a step.</summary>
     /// <returns>False if another thread has taken over its connection.</returns>
     public bool RunOnReader(ReaderThread reader)
     {
@@ -197,7 +197,7 @@ internal sealed class ThreadPolicy : INodeThreads, IAsyncDisposable
         if (!continuations.IsEmpty) continuationThread.Wake();
     }
 
-    /// <summary>Gives all waiting work to its own thread.</summary>
+    /// <summary>Wakes each thread that has waiting work. Moves blocked continuations to the thread pool.</summary>
     private void WakeThreads()
     {
         if (stateMachine.NeedsThread) stateMachineThread.Wake();

@@ -43,7 +43,7 @@ internal sealed class OutboundConnection(
     public TimeSpan Silence => Volatile.Read(ref silentIntervals) * options.KeepAliveInterval;
 
     /// <summary>Adds one <see cref="TcpTransportOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
-    /// <remarks>Not while Pongs wait to be read: a busy thread pool in this process is no silence of the peer.</remarks>
+    /// <remarks>Not while Pongs wait to be read: a busy thread pool in this process does not mean that the peer is silent.</remarks>
     public void CountInterval()
     {
         try

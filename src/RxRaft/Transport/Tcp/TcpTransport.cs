@@ -214,7 +214,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <summary>
     /// .NET gives the error of an asynchronous socket operation a stack trace with line numbers. The first one takes 20 ms to load
-    /// the code that reads symbols, and must not be the one that tells of the leader's end.
+    /// the code that reads symbols, and must not be the one that reports the loss of the leader.
     /// </summary>
     private static void PrepareStackTraces()
     {
