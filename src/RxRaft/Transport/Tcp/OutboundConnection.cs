@@ -79,7 +79,8 @@ internal sealed class OutboundConnection(
         await connecting.ConfigureAwait(false);
         RemoteEndPoint = socket.RemoteEndPoint ?? address;
 
-        // .NET reports only the error of the last address, and a lookup puts those without a route last. That would hide a refusal.
+        // .NET 10 reports only the error of the last address, and a lookup puts those without a route last. That would hide a refusal:
+        // see findings/dotnet-connect-reports-only-the-last-address.sh.
         static IPAddress[] RepeatFirst(IPAddress[] addresses) => addresses.Length > 1 ? [.. addresses, addresses[0]] : addresses;
     }
 
