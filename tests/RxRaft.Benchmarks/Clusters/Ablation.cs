@@ -13,7 +13,7 @@ internal static class Ablation
     private const int SamplesPerRound = 3;
     private static readonly int[] Callers = [1, 64, 1_024];
 
-    /// <param name="arguments"><c>--only 2,5</c>: by their numbers. <c>--reps 3</c>: rounds with new processes. <c>--build-only</c>.</param>
+    /// <param name="arguments"><c>--only 2,5</c>: by number. <c>--reps 3</c>: rounds with new processes. <c>--build-only</c>.</param>
     public static void Run(string[] arguments)
     {
         var blocks = File.ReadAllText("tests/RxRaft.Benchmarks/optimizations.txt").Trim().Split("\n\n").Skip(1)

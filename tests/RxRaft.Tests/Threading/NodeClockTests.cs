@@ -29,7 +29,7 @@ public sealed class NodeClockTests
     [Fact]
     public async Task Lease_timers_on_Linux_count_suspended_time()
     {
-        var threads = new ThreadPolicy(new NodeId(1), new());
+        var threads = new ThreadPolicy(new NodeId(1), new(), Scheduler.Default);
         await threads.StopAsync();
 
         Assert.Equal(OperatingSystem.IsLinux(), threads.Timers is DedicatedThreadScheduler { CountsSuspendedTime: true });
