@@ -25,6 +25,9 @@ public sealed record ClusterMetadata(
     /// <summary>The <see cref="ApplyContext.FeatureLevel"/> of the commands after this configuration.</summary>
     public int FeatureLevel { get; init; } = 1;
 
+    /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
+    public Map<NodeId, string> Addresses { get; init; } = [];
+
     /// <summary>Whether the library level is 1, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 1;
 

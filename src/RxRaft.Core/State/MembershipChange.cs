@@ -7,10 +7,18 @@ public abstract record MembershipChange
     private MembershipChange() { }
 
     /// <summary>Adds a voter. A new node is a learner until it has caught up (§4.2.1).</summary>
-    public sealed record Add(NodeId Node) : MembershipChange;
+    public sealed record Add(NodeId Node) : MembershipChange
+    {
+        /// <summary>Where the node can be reached; for TCP, host:port. Null if the leader knows that. Corrects that of a member.</summary>
+        public string? Address { get; init; }
+    }
 
     /// <summary>Adds a learner, or turns a voter into a learner.</summary>
-    public sealed record AddLearner(NodeId Node) : MembershipChange;
+    public sealed record AddLearner(NodeId Node) : MembershipChange
+    {
+        /// <inheritdoc cref="Add.Address"/>
+        public string? Address { get; init; }
+    }
 
     /// <summary>Removes a voter or learner.</summary>
     public sealed record Remove(NodeId Node) : MembershipChange;

@@ -20,6 +20,9 @@ public sealed record NodeInfo(
     /// <summary>The node's <see cref="ProtocolSettings.LeaseReads"/>; null from versions without early elections.</summary>
     public bool? ServesLeaseReads { get; init; }
 
+    /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
+    public string? Address { get; init; }
+
     /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
     internal bool IsSupersededBy(NodeInfo other) =>
         Disk == other.Disk && (StartCount < other.StartCount || (StartCount == other.StartCount && StartId != other.StartId));

@@ -19,6 +19,7 @@ internal static class MetadataEncoding
             Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
             MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
             FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
+            Address            = info.Address ?? "",
         };
         if (info.ServesLeaseReads is { } servesLeaseReads) proto.ServesLeaseReads = servesLeaseReads;
         return proto;
@@ -33,6 +34,7 @@ internal static class MetadataEncoding
             MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.HasServesLeaseReads ? proto.ServesLeaseReads : null,
+            Address           = proto.Address is "" ? null : proto.Address,
         };
 
     public static Proto.ClusterMetadata ToProto(ClusterMetadata metadata)
@@ -45,6 +47,7 @@ internal static class MetadataEncoding
             FeatureLevel = metadata.FeatureLevel == 1 ? 0 : metadata.FeatureLevel,
         };
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
+        foreach (var (node, address) in metadata.Addresses) proto.Addresses.Add(node.Value, address);
         ConfigurationEncoding.WriteNodes(proto.Removed, metadata.Removed);
         return proto;
     }
@@ -57,6 +60,7 @@ internal static class MetadataEncoding
             ConfigurationEncoding.ReadSet(proto.Removed))
         {
             FeatureLevel = Math.Max(1, proto.FeatureLevel),
+            Addresses    = toMap(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
         };
 
     public static Proto.IdempotencyKey ToProto(IdempotencyKey key) => new()

@@ -86,6 +86,10 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
     public Map<NodeId, SendQueueSize> SendQueueSizes => toMap(peers.Select(peer => (peer.Id, peer.SendQueueSize)));
 
+    /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
+    public Map<NodeId, string> PeerAddresses => toMap(peers.Select(peer => (peer.Id, $"{peer.Address}")).Concat(
+        options.Peers.Where(peer => peer.Key == NodeId).Select(own => (own.Key, $"{PrintableDnsEndPoint.FromEndPoint(own.Value)}"))));
+
     /// <inheritdoc/>
     public long MaxMessageBytes => options.MaxFrameBytes;
 
