@@ -35,6 +35,9 @@ internal sealed class RaftHost(
     /// <summary>The node with its resources, also after it has stopped; null before the start.</summary>
     public RunningNode? Running { get; private set; }
 
+    /// <summary>Executes the requests of operators; null before the start.</summary>
+    public OperatorRequestHandler? Operators { get; private set; }
+
     /// <summary>Whether the shutdown of the host or of the node has begun.</summary>
     public bool IsStopping =>
         lifetime.ApplicationStopping.IsCancellationRequested || Volatile.Read(ref transferTask) is not null
@@ -69,6 +72,8 @@ internal sealed class RaftHost(
     {
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask());
         Running = running;
+        Operators = new(running.Node, new(running, options.Value), logger);
+        running.Transport.Operators.Handler = Operators.ReplyAsync;
         Monitoring = MonitorNodeAsync(running.Node);
         nodeStarted.OnNext(running.Node);
         return Task.CompletedTask;

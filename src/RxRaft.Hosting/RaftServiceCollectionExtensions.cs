@@ -17,8 +17,8 @@ public static class RaftServiceCollectionExtensions
     /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
     /// <remarks>
     /// Services can inject <see cref="RaftNode"/> and its <see cref="TcpTransport"/> after the host has started. At any time they
-    /// can inject <c>IObservable&lt;Leadership&gt;</c>, and <c>IObservable&lt;RaftNode&gt;</c>, which emits the node once it has
-    /// started.
+    /// can inject <see cref="RaftOperations"/>, <c>IObservable&lt;Leadership&gt;</c>, and <c>IObservable&lt;RaftNode&gt;</c>, which emits
+    /// the node once it has started.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder AddRaft(this IServiceCollection services, IConfiguration section) =>
@@ -147,6 +147,7 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton(createNodeStarter);
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
+        services.AddSingleton(provider => new RaftOperations(provider.GetRequiredService<RaftHost>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Transport);

@@ -14,6 +14,10 @@ namespace RxRaft.Hosting;
 internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration) : IStorage
 {
     private long writeStartedAt;
+    private long meanTicks;
+
+    /// <summary>The mean duration of about the last 16 writes, or that of the write in progress if it is longer.</summary>
+    public TimeSpan Latency => TimeSpan.FromTicks(Math.Max(Volatile.Read(ref meanTicks), CurrentWriteDuration.Ticks));
 
     /// <summary>Duration of the write in progress; zero if there is none.</summary>
     public TimeSpan CurrentWriteDuration =>
@@ -45,6 +49,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
 
     private void RecordDuration(TimeSpan elapsed)
     {
+        Volatile.Write(ref meanTicks, meanTicks == 0 ? elapsed.Ticks : meanTicks + (elapsed.Ticks - meanTicks) / 16);
         if (duration.Enabled) ExceptionSafeTelemetry.Invoke(() => duration.Record(elapsed.TotalSeconds));
     }
 

@@ -29,6 +29,9 @@ internal sealed class FrameReader(
     private int count;
     private bool hasBufferedFrames;
 
+    /// <summary>Receives the requests of operators, and their replies. Without it they are skipped.</summary>
+    public OperatorChannel? Operators { get; init; }
+
     /// <summary>Number of received bytes that are not decoded yet: an incomplete frame, or frames left for the next call.</summary>
     public long IncompleteFrameBytes { get; private set; }
 
@@ -95,6 +98,8 @@ internal sealed class FrameReader(
                 payloads += CountPayloads(message);
                 hasBufferedFrames = payloads >= maxPayloads;
             }
+            else if (header.Kind is Proto.Kind.OperatorRequest or Proto.Kind.OperatorReply && Operators is not null)
+                Operators.OnReceived(sender, header.Kind, messageBytes);
             else (LastUnknownKind, MessagesSkipped) = (header.Kind, MessagesSkipped + 1);
         }
 

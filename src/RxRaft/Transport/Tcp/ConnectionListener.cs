@@ -23,6 +23,9 @@ internal sealed class ConnectionListener(
     private readonly Dictionary<NodeId, InboundConnection> connectionsByPeer = [];
     private Task acceptLoop = Task.CompletedTask;
 
+    /// <inheritdoc/>
+    public OperatorChannel Operators { get; } = new(findPeer, monitor);
+
     /// <summary>Starts to listen. Connections wait in the backlog until <see cref="StartAccepting"/> is called.</summary>
     /// <returns>The local address, with the actual port.</returns>
     /// <exception cref="SocketException">The address cannot be used. The message names it.</exception>

@@ -11,7 +11,7 @@ internal static class Handshake
     public const uint MinVersion = 1, MaxVersion = 2;
 
     /// <summary>The capabilities of this version, as a set of bits.</summary>
-    public const ulong Capabilities = KeepAlive.Capability;
+    public const ulong Capabilities = OperatorChannel.Capability | KeepAlive.Capability;
 
     /// <summary>Maximum size of a handshake frame, in bytes, including its header.</summary>
     public const int MaxFrameBytes = 4 << 10;

@@ -19,4 +19,7 @@ internal interface IConnectionOwner
 
     /// <summary>Removes a connection after it has ended.</summary>
     void OnConnectionClosed(InboundConnection connection);
+
+    /// <summary>Processes the requests of operators, and their replies.</summary>
+    OperatorChannel Operators { get; }
 }

@@ -92,7 +92,7 @@ internal sealed class InboundConnection(
             var receiveSpin = tls is null && options.ReceiveSpinTime > TimeSpan.Zero
                 ? new ReceiveSpin(() => socket.Available > 0, options.ReceiveSpinTime, TimeProvider.System, ReceiveSpin.SharedSlots)
                 : null;
-            reader = new FrameReader(stream, PerformHandshake(stream), options.MaxFrameBytes, receiveSpin);
+            reader = new FrameReader(stream, PerformHandshake(stream), options.MaxFrameBytes, receiveSpin) { Operators = owner.Operators };
         }
         catch (Exception failure)
         {

@@ -36,6 +36,9 @@ internal sealed class OutboundConnection(
     /// <summary>Whether the peer sends Pongs. Earlier versions do not; only the operating system checks connections to them.</summary>
     public bool HasKeepAlive => (welcome.Capabilities & KeepAlive.Capability) != 0;
 
+    /// <summary>Whether the peer understands the frames of the <see cref="OperatorChannel"/>.</summary>
+    public bool HasOperatorChannel => (welcome.Capabilities & OperatorChannel.Capability) != 0;
+
     /// <summary>The time since the attempt to connect began.</summary>
     public TimeSpan Age => Stopwatch.GetElapsedTime(createdAt);
 

@@ -35,6 +35,9 @@ internal sealed class RemotePeer(
     /// <summary>Notices that the process of the peer has ended.</summary>
     public RefusalDetector Refusals => refusals;
 
+    /// <summary>The <see cref="Environment.TickCount64"/> of the last Raft message from the peer; 0 before the first.</summary>
+    public long LastReceivedAt { get; set; }
+
     /// <summary>The messages that wait to be sent to the peer.</summary>
     public SendQueueSize SendQueueSize
     {
@@ -51,6 +54,14 @@ internal sealed class RemotePeer(
     public void Send(RaftMessage message)
     {
         if (GetSendQueueOrKeep(message) is { } queue) queue.Enqueue(message);
+    }
+
+    /// <summary>Sends a message of the <see cref="OperatorChannel"/> now, or returns false.</summary>
+    public bool TrySend(Proto.Kind kind, Proto.OperatorMessage message)
+    {
+        SendQueue? queue;
+        lock (gate) queue = connection?.HasOperatorChannel == true ? sendQueue : null;
+        return queue?.TrySend(kind, message) == true;
     }
 
     /// <summary>Sends the queued messages.</summary>

@@ -59,6 +59,21 @@ internal sealed class SendQueue(
         if (TryBeginWrite()) WriteQueuedFrames();
     }
 
+    /// <summary>Adds a message of the <see cref="OperatorChannel"/> and flushes, or returns false if it does not fit.</summary>
+    public bool TrySend(Kind kind, Proto.OperatorMessage message)
+    {
+        lock (gate)
+        {
+            if (isClosed || IsFull || FrameHeader.HeaderLength + message.CalculateSize() > options.MaxFrameBytes) return false;
+
+            MessageWriter.WriteHandshakeMessage(kind, message, queuedBuffer);
+            queuedFrames++;
+        }
+
+        Flush();
+        return true;
+    }
+
     /// <summary>Writes a Ping, unless messages have been written since the last call. It does not count as a frame.</summary>
     public void PingIfIdle()
     {

@@ -90,6 +90,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public Map<NodeId, string> PeerAddresses => toMap(peers.Select(peer => (peer.Id, $"{peer.Address}")).Concat(
         options.Peers.Where(peer => peer.Key == NodeId).Select(own => (own.Key, $"{PrintableDnsEndPoint.FromEndPoint(own.Value)}"))));
 
+    /// <inheritdoc cref="OperatorChannel"/>
+    internal OperatorChannel Operators => listener.Operators;
+
     /// <inheritdoc/>
     public long MaxMessageBytes => options.MaxFrameBytes;
 
@@ -194,6 +197,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     private void PublishReceived(Seq<Input.Receive> messages)
     {
+        FindPeer(messages[0].From)?.LastReceivedAt = Environment.TickCount64;
         if (!stopping.IsCancellationRequested) received.OnNext(messages);
     }
 

@@ -1,0 +1,53 @@
+using System.Text.Json;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>A request from one node to another. Its JSON, with names in camel case, is the body of raft.proto's OperatorMessage.</summary>
+/// <param name="Operation">One of the constants of this type.</param>
+/// <param name="Node">The node to add, to remove, or to make the leader. Null lets the leader choose the target of a transfer.</param>
+/// <param name="Address">The address of a node to add.</param>
+/// <param name="Term">A change is executed only by the leader of this term.</param>
+internal sealed record OperatorRequest(string Operation, ulong? Node = null, string? Address = null, ulong Term = 0)
+{
+    public const string Status = "status", Add = "add", AddLearner = "add-learner", Remove = "remove", Transfer = "transfer";
+
+    /// <inheritdoc cref="OperatorChannel.RequestAsync"/>
+    public async Task<OperatorReply?> SendAsync(TcpTransport transport, NodeId to, CancellationToken cancellationToken)
+    {
+        var request = JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
+        return await transport.Operators.RequestAsync(to, request, cancellationToken).ConfigureAwait(false) is { } reply
+            ? JsonSerializer.Deserialize<OperatorReply>(reply, JsonSerializerOptions.Web)
+            : null;
+    }
+
+    /// <summary>For example "add S4 at db-4:7000".</summary>
+    public override string ToString() =>
+        Operation + (Node is { } id ? $" {new NodeId(id)}" : "") + (Address is null ? "" : $" at {Address}");
+}
+
+/// <summary>The reply to an <see cref="OperatorRequest"/>.</summary>
+/// <param name="Failure">Null after a success.</param>
+/// <param name="Message">Explains the failure.</param>
+/// <param name="Status">The sender's own view, in the reply to a request for it.</param>
+internal sealed record OperatorReply(RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null)
+{
+    public static OperatorReply From(RequestOutcome outcome) => outcome switch
+    {
+        RequestOutcome.Done => new(),
+        RequestOutcome.Rejected(var reason) => new(RaftOperationFailure.Rejected, $"Rejected: {reason}"),
+        RequestOutcome.NotLeader => new(RaftOperationFailure.Unavailable, "The leader has changed: try again"),
+        RequestOutcome.Busy(var limit) => new(RaftOperationFailure.Unavailable, $"The node has reached {limit}: try again"),
+        RequestOutcome.Unknown => CreateUnknown("The request was interrupted or not confirmed in time"),
+        _ => throw Unreachable.Case(outcome),
+    };
+
+    public static OperatorReply CreateUnknown(string cause) =>
+        new(RaftOperationFailure.Unknown, $"{cause}, so the outcome is unknown: look at the status before you try again");
+
+    public void ThrowIfFailed()
+    {
+        if (Failure is { } failure) throw new RaftOperationException(failure, Message ?? $"{failure}");
+    }
+}

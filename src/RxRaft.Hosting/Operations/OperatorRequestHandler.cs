@@ -1,0 +1,87 @@
+using System.Text.Json;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Executes the requests of operators at this node. The member that received a request has authorized it.</summary>
+internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector status, ILogger logger)
+{
+    public RaftNode Node => node;
+
+    public StatusCollector Status => status;
+
+    /// <summary>Answers a request that arrived from a peer.</summary>
+    public async Task<byte[]> ReplyAsync(NodeId from, byte[] body)
+    {
+        var request = JsonSerializer.Deserialize<OperatorRequest>(body, JsonSerializerOptions.Web) ?? throw new JsonException("It is null");
+        var reply = request.Operation == OperatorRequest.Status
+            ? new OperatorReply(Status: status.GetOwnReport())
+            : await ExecuteAsync(from, request).ConfigureAwait(false);
+        return JsonSerializer.SerializeToUtf8Bytes(reply, JsonSerializerOptions.Web);
+    }
+
+    /// <summary>Executes a change, if this node is the leader of the request's term.</summary>
+    public async Task<OperatorReply> ExecuteAsync(NodeId from, OperatorRequest request)
+    {
+        var state = node.State;
+        if (state.Role is not Role.Leader || state.CurrentTerm.Value != request.Term)
+            return OperatorReply.From(new RequestOutcome.NotLeader(state.LeaderId));
+        if (!state.Configuration.Members.Contains(from))
+            return new(RaftOperationFailure.Unavailable, $"{from} is not a member: send the request to one of {state.Configuration}");
+
+        // Also the leader's own changes count, such as the promotion of a node that joins. They end within a few round trips.
+        if (state.Configuration is ClusterConfiguration.Joint || state.Log.ConfigurationIndex > state.CommitIndex)
+            return new(RaftOperationFailure.Unavailable, $"Another membership change is in progress ({state.Configuration}): try again");
+
+        try
+        {
+            var reply = await DispatchAsync(state, request).ConfigureAwait(false);
+            logger.OperatorRequestEnded(node.Id, request, from, reply.Message ?? "done");
+            return reply;
+        }
+        catch (ObjectDisposedException)
+        {
+            return new(RaftOperationFailure.Unavailable, $"The leader {node.Id} has stopped: try again");
+        }
+    }
+
+    private async Task<OperatorReply> DispatchAsync(NodeState state, OperatorRequest request)
+    {
+        var (target, members) = (new NodeId(request.Node ?? 0), state.Configuration);
+        switch (request.Operation)
+        {
+            case OperatorRequest.Add when await HasOtherDiskAsync(state, target).ConfigureAwait(false):
+                return new(RaftOperationFailure.Rejected, $"{target} is a voter with another disk: remove it first, then add it again");
+            case OperatorRequest.Add:
+                return await ChangeAsync(new MembershipChange.Add(target) { Address = request.Address }).ConfigureAwait(false);
+            case OperatorRequest.AddLearner:
+                return await ChangeAsync(new MembershipChange.AddLearner(target) { Address = request.Address }).ConfigureAwait(false);
+            case OperatorRequest.Remove when members.Members.Contains(target) || members.Metadata.Removed.Contains(target):
+                return await ChangeAsync(new MembershipChange.Remove(target)).ConfigureAwait(false);
+            case OperatorRequest.Transfer when members.Members.Contains(target):
+                return await TransferAsync(target).ConfigureAwait(false);
+            case OperatorRequest.Transfer when request.Node is null:
+                return ShutdownTransfer.SelectTarget(state, tried: []).Case is NodeId best
+                    ? await TransferAsync(best).ConfigureAwait(false)
+                    : new(RaftOperationFailure.Rejected, $"No other voter can take over from {node.Id}: start or add one first");
+            case OperatorRequest.Remove or OperatorRequest.Transfer:
+                return new(RaftOperationFailure.NotMember, $"{target} is not a member: the members are {members}");
+            default:
+                return new(RaftOperationFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
+        }
+    }
+
+    private async Task<OperatorReply> ChangeAsync(MembershipChange change) =>
+        OperatorReply.From(await node.ChangeMembershipAsync(change).ConfigureAwait(false));
+
+    private async Task<OperatorReply> TransferAsync(NodeId target) =>
+        OperatorReply.From(await node.TransferLeadershipAsync(target).ConfigureAwait(false));
+
+    /// <remarks>Adding a voter again would succeed without an effect, and hide that a wiped node counts in no quorum.</remarks>
+    private async Task<bool> HasOtherDiskAsync(NodeState state, NodeId voter) =>
+        state.Configuration.Metadata.Disks.Find(voter).Case is DiskId disk
+        && await status.RequestReportAsync(voter, CancellationToken.None).ConfigureAwait(false) is { } report
+        && report.Node.Disk != $"{disk}";
+}

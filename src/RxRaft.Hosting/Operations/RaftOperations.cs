@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Inspects and changes the cluster from any member. Inject it; all methods are thread-safe.</summary>
+/// <remarks>
+/// Requests for the leader travel over the Raft connection, and wait for one for up to two maximum election timeouts. Nothing here checks
+/// permissions: the caller must. A cancellation ends only the wait, so the request may still take effect.
+/// </remarks>
+public sealed class RaftOperations
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly RaftHost host;
+
+    internal RaftOperations(RaftHost host) => this.host = host;
+
+    private OperatorRequestHandler Handler =>
+        host.Operators ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
+
+    private RaftNode Node => Handler.Node is { Completion.IsCompleted: false } node
+        ? node
+        : throw new RaftOperationException(RaftOperationFailure.Unavailable, $"{host.Node.Id} has stopped: try another node");
+
+    /// <summary>Describes this node and all members. Needs no leader, and waits at most a second for the other nodes.</summary>
+    /// <exception cref="RaftOperationException">The node has not started.</exception>
+    public async Task<RaftStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        await Handler.Status.CollectAsync(cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Adds a running node as a voter. It first catches up as a learner, for up to ten election timeouts (§4.2.1).</summary>
+    /// <param name="id">The node.</param>
+    /// <param name="address">Its Raft address as host:port; null if the leader knows it. For a member, it replaces the old one.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public Task AddMemberAsync(NodeId id, string? address = null, CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.Add, id.Value, address), cancellationToken);
+
+    /// <summary>Adds a node that receives the log but counts in no quorum, or turns a voter into such a learner.</summary>
+    /// <inheritdoc cref="AddMemberAsync"/>
+    public Task AddLearnerAsync(NodeId id, string? address = null, CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.AddLearner, id.Value, address), cancellationToken);
+
+    /// <summary>Removes a member, which may be dead or the leader (§4.2.2). Succeeds if it was removed before.</summary>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public Task RemoveMemberAsync(NodeId id, CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.Remove, id.Value), cancellationToken);
+
+    /// <summary>Makes a voter the leader (§3.10).</summary>
+    /// <param name="target">Null for the other voter whose log is most complete.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.Transfer, target?.Value), cancellationToken);
+
+    /// <summary>Creates an empty cluster without the listed nodes that do not answer: see <see cref="RaftNode.BootstrapAsync"/>.</summary>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
+        OperatorReply.From(await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+
+    private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Node == 0) throw new RaftOperationException(RaftOperationFailure.Invalid, "The id is 0: ids of nodes start at 1");
+        if (request.Address is { } address)
+            OptionParsing.ParseAddress("The address", Handshake.SanitizeForLog(address))
+                .IfFail(void (problems) => throw new RaftOperationException(RaftOperationFailure.Invalid, problems.Head));
+
+        var (start, maxWait) = (Stopwatch.GetTimestamp(), 2 * Node.State.Settings.MaxElectionTimeout);
+        var reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
+        while (reply.Failure == RaftOperationFailure.Unavailable && Stopwatch.GetElapsedTime(start) < maxWait)
+        {
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+            reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+
+        reply.ThrowIfFailed();
+    }
+
+    private async Task<OperatorReply> TryAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var state = Node.State;
+        if (state.LeaderId.Case is not NodeId leader)
+            return new(RaftOperationFailure.Unavailable, $"{state.Self} cannot pass the request to a leader: {Node.DescribeDelay()}");
+
+        request = request with { Term = state.CurrentTerm.Value };
+        return leader == state.Self
+            ? await Handler.ExecuteAsync(state.Self, request).WaitAsync(cancellationToken).ConfigureAwait(false)
+            : await ForwardAsync(state, leader, request, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<OperatorReply> ForwardAsync(
+        NodeState state, NodeId leader, OperatorRequest request, CancellationToken cancellationToken)
+    {
+        // A leader ends each change within 21 election timeouts, and at once when it steps down. So a dead one costs only a short wait.
+        var electionTimeout = state.Settings.MaxElectionTimeout;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(25 * electionTimeout);
+        var reply = request.SendAsync(host.Transport, leader, timeout.Token);
+        while (!reply.IsCompleted && host.Node.State.LeaderId.Is(leader) && !host.Node.Completion.IsCompleted)
+            await Task.WhenAny(reply, Task.Delay(PollInterval, CancellationToken.None)).ConfigureAwait(false);
+
+        timeout.CancelAfter(2 * electionTimeout);
+        try
+        {
+            return await reply.ConfigureAwait(false) ?? new(RaftOperationFailure.Unavailable,
+                $"{state.Self} has no connection to the leader {leader}, or the leader is too old for this request: try another node");
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return OperatorReply.CreateUnknown($"The leader {leader} did not answer");
+        }
+    }
+}

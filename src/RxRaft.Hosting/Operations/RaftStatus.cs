@@ -1,0 +1,85 @@
+using System.Collections.Generic;
+
+namespace RxRaft.Hosting;
+
+/// <summary>A cluster as one node sees it, after it has asked the others. Contains no data of the application.</summary>
+/// <param name="Cluster">The name of the cluster.</param>
+/// <param name="Leader">The id of the leader; null if no node that answers is the leader or follows one.</param>
+/// <param name="Term">The leader's term, or that of this node.</param>
+/// <param name="FeatureLevel">The active feature level of the state machine.</param>
+/// <param name="LibraryLevel">The version of RxRaft's formats that all members understand.</param>
+/// <param name="Node">The node that was asked.</param>
+/// <param name="Members">All voters and learners, ordered by id. Empty before the cluster is bootstrapped.</param>
+public sealed record RaftStatus(
+    string Cluster, ulong? Leader, ulong Term, int FeatureLevel, int LibraryLevel, RaftNodeStatus Node,
+    IReadOnlyList<RaftMemberStatus> Members);
+
+/// <summary>One member of a cluster.</summary>
+/// <param name="Id">Its id.</param>
+/// <param name="Address">Its Raft address as host:port; null if it is not known.</param>
+/// <param name="IsVoter">False for a learner, which counts in no quorum.</param>
+/// <param name="Lag">The committed entries that it has not acknowledged to this leader. Null without an answer from the leader.</param>
+/// <param name="LastContactSeconds">
+/// The time since its last message to the leader or, without an answer from the leader, to the node that was asked. Null if there was none.
+/// </param>
+/// <param name="Node">Its own report; null if it did not answer within a second, or runs a version that cannot.</param>
+public sealed record RaftMemberStatus(
+    ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, RaftNodeStatus? Node);
+
+/// <summary>What one node reports about itself. All indexes are inclusive.</summary>
+public sealed record RaftNodeStatus
+{
+    /// <summary>The id of the node.</summary>
+    public required ulong Id { get; init; }
+
+    /// <summary><c>leader</c>, <c>follower</c>, <c>pre-candidate</c> or <c>candidate</c>.</summary>
+    public required string Role { get; init; }
+
+    /// <summary>Distinguishes clusters with the same name: 16 hexadecimal digits, or <c>none</c>.</summary>
+    public required string ClusterIdentity { get; init; }
+
+    /// <summary>The id of the data directory: 16 hexadecimal digits. A wiped directory gets a new one.</summary>
+    public required string Disk { get; init; }
+
+    /// <summary>The term of the last log entry.</summary>
+    public required ulong LastTerm { get; init; }
+
+    /// <summary>The index of the last log entry.</summary>
+    public required ulong LastIndex { get; init; }
+
+    /// <summary>The last entry that the node knows to be committed.</summary>
+    public required ulong CommitIndex { get; init; }
+
+    /// <summary>The last entry that its state machine has applied.</summary>
+    public required ulong AppliedIndex { get; init; }
+
+    /// <summary>The number of entries that the log still holds.</summary>
+    public required ulong LogEntries { get; init; }
+
+    /// <summary>The size of these entries. The log files are larger, because they are allocated in advance.</summary>
+    public required long LogBytes { get; init; }
+
+    /// <summary>The last entry in the snapshot; 0 without one.</summary>
+    public required ulong SnapshotIndex { get; init; }
+
+    /// <summary>The size of the snapshot.</summary>
+    public required long SnapshotBytes { get; init; }
+
+    /// <summary>The mean time until a write is durable, of about the last 16; or the time of the current write, if it is longer.</summary>
+    public required double DiskLatencySeconds { get; init; }
+
+    /// <summary>The highest feature level that the node's program supports.</summary>
+    public required int MaxFeatureLevel { get; init; }
+
+    /// <summary>The version of RxRaft.</summary>
+    public required string Version { get; init; }
+
+    /// <summary>The informational version of the program's entry assembly.</summary>
+    public required string ApplicationVersion { get; init; }
+
+    /// <summary>The names of the active alarms, oldest first.</summary>
+    public required IReadOnlyList<string> Alarms { get; init; }
+
+    /// <summary>Why the node cannot serve or needs attention, in one line of English; null if its state shows no problem.</summary>
+    public string? Problem { get; init; }
+}
