@@ -1,0 +1,49 @@
+using System.Threading.Tasks;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Policy;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>Lets only those requests pass that meet an authorization policy.</summary>
+/// <param name="policy">Null disables the endpoint.</param>
+/// <remarks>
+/// <c>RequireAuthorization</c> is not enough: <c>AllowAnonymous</c> on an enclosing group turns it off, and its answers have no body.
+/// </remarks>
+internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : IEndpointFilter
+{
+    /// <exception cref="InvalidOperationException">There is no policy with this name.</exception>
+    public static PolicyFilter Create(IServiceProvider services, string? name) => new(name, name is null
+        ? null
+        : services.GetService<IAuthorizationPolicyProvider>()?.GetPolicyAsync(name).GetAwaiter().GetResult()
+            ?? throw new InvalidOperationException(
+                $"MapRaft: there is no authorization policy '{name}': add it with AddAuthorizationBuilder().AddPolicy"));
+
+    public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        if (policy is null)
+            return Problems.Create(StatusCodes.Status403Forbidden,
+                $"This endpoint is disabled: pass an {nameof(RaftEndpointOptions.OperatorPolicy)} to MapRaft");
+
+        var http = context.HttpContext;
+        var evaluator = http.RequestServices.GetRequiredService<IPolicyEvaluator>();
+        var authentication = await evaluator.AuthenticateAsync(policy, http).ConfigureAwait(false);
+        var result = await evaluator.AuthorizeAsync(policy, authentication, http, resource: http).ConfigureAwait(false);
+        if (result.Succeeded) return await next(context).ConfigureAwait(false);
+        if (!result.Challenged || await FindSchemeAsync(http, policy).ConfigureAwait(false) is not { } scheme)
+            return Problems.Create(StatusCodes.Status403Forbidden, $"The caller does not meet the authorization policy '{name}'");
+
+        await http.ChallengeAsync(scheme).ConfigureAwait(false);        // sets WWW-Authenticate
+        return http.Response.HasStarted
+            ? Results.Empty
+            : Problems.Create(StatusCodes.Status401Unauthorized, "The request has no valid credentials");
+    }
+
+    private static async Task<string?> FindSchemeAsync(HttpContext http, AuthorizationPolicy policy) =>
+        policy.AuthenticationSchemes is [var first, ..] ? first
+        : http.RequestServices.GetService<IAuthenticationSchemeProvider>() is { } schemes
+            ? (await schemes.GetDefaultChallengeSchemeAsync().ConfigureAwait(false))?.Name
+        : null;
+}

@@ -1,0 +1,20 @@
+namespace RxRaft.AspNetCore;
+
+/// <summary>The path and the permissions of the endpoints that <c>MapRaft</c> adds.</summary>
+public sealed record RaftEndpointOptions
+{
+    /// <summary>The path of the status; the other endpoints are below it. Default: <c>/raft</c>.</summary>
+    public string Path { get; init; } = "/raft";
+
+    /// <summary>
+    /// The name of the authorization policy for changes and for backups, which contain all data. While it is null, these endpoints are
+    /// disabled, and answer 403.
+    /// </summary>
+    public string? OperatorPolicy { get; init; }
+
+    /// <summary>
+    /// The name of the authorization policy for the status, which shows addresses and versions, but no data. While it is null, only the
+    /// application's fallback policy applies, if there is one.
+    /// </summary>
+    public string? StatusPolicy { get; init; }
+}

@@ -1,0 +1,51 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.AspNetCore;
+
+namespace Microsoft.AspNetCore.Builder;
+
+/// <summary>Adds the endpoints with which operators inspect and change a cluster.</summary>
+public static class RaftEndpointRouteBuilderExtensions
+{
+    /// <summary>Adds <c>GET /raft</c> for the status, and below it the endpoints for members, leadership, snapshots and backups.</summary>
+    /// <param name="app">An application whose services contain a node (<c>AddRaft</c>).</param>
+    /// <param name="options">Without an <see cref="RaftEndpointOptions.OperatorPolicy"/>, only the status works.</param>
+    /// <returns>Applies conventions, such as rate limits, to all these endpoints.</returns>
+    /// <exception cref="InvalidOperationException">There is no node, or a named policy does not exist.</exception>
+    /// <remarks>
+    /// Every member serves every request: it authorizes the caller itself, and passes changes to the leader over the Raft connection.
+    /// Failures are problem details (RFC 9457). The endpoints appear in the application's OpenAPI document.
+    /// </remarks>
+    public static IEndpointConventionBuilder MapRaft(this IEndpointRouteBuilder app, RaftEndpointOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(app);
+        options ??= new();
+        var endpoints = new RaftEndpoints(app.ServiceProvider.GetService<RaftOperations>()
+            ?? throw new InvalidOperationException("MapRaft needs a node: call builder.Services.AddRaft first"));
+        var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
+            .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
+
+        var status = all.MapGet("", endpoints.GetStatus).Describe("GetRaftStatus", "Describes this node, the leader and all members.");
+        if (options.StatusPolicy is not null) status.AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy));
+
+        // No change is a POST, because a form on another site could send that with the cookies of an operator.
+        var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
+        restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
+            .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
+        restricted.MapDelete("members/{id}", endpoints.RemoveMember)
+            .Describe("RemoveRaftMember", "Removes a member.", 400, 404, 409, 504);
+        restricted.MapPut("leader", endpoints.TransferLeadership)
+            .Accepts<TransferLeadershipRequest>(isOptional: true, "application/json", "*/*")
+            .Describe("TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
+        restricted.MapPut("bootstrap", endpoints.Bootstrap)
+            .Describe("BootstrapRaftCluster", "Creates an empty cluster without the listed nodes that do not answer.", 409, 504);
+        return all;
+    }
+
+    private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)
+    {
+        foreach (var status in failures) endpoint.ProducesProblem(status);
+        return endpoint.WithName(name).WithSummary(summary).Produces<RaftStatus>();
+    }
+}

@@ -1,0 +1,69 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.AspNetCore.Http;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>Handles the HTTP requests. Each change answers with the status after it.</summary>
+/// <remarks>
+/// Input is parsed here, because model binding rejects it without saying why. The JSON options are fixed, because the command-line tool
+/// must understand every application.
+/// </remarks>
+internal sealed class RaftEndpoints(RaftOperations operations)
+{
+    private const int MaxBodyBytes = 4096;
+
+    public async Task<IResult> GetStatus(CancellationToken aborted) =>
+        Results.Json(await operations.GetStatusAsync(aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
+
+    public async Task<IResult> AddMember(string id, HttpRequest request, CancellationToken aborted)
+    {
+        var body = await ReadBodyAsync(request, example: new AddMemberRequest("host:7000")).ConfigureAwait(false) ?? new();
+        return await GetStatusAfter(body.IsVoter
+            ? operations.AddMemberAsync(ParseId(id), body.Address, aborted)
+            : operations.AddLearnerAsync(ParseId(id), body.Address, aborted), aborted).ConfigureAwait(false);
+    }
+
+    public Task<IResult> RemoveMember(string id, CancellationToken aborted) =>
+        GetStatusAfter(operations.RemoveMemberAsync(ParseId(id), aborted), aborted);
+
+    public async Task<IResult> TransferLeadership(HttpRequest request, CancellationToken aborted)
+    {
+        var body = await ReadBodyAsync(request, example: new TransferLeadershipRequest(2)).ConfigureAwait(false);
+        var transfer = operations.TransferLeadershipAsync(body?.Id is { } id ? new NodeId(id) : null, aborted);
+        return await GetStatusAfter(transfer, aborted).ConfigureAwait(false);
+    }
+
+    public Task<IResult> Bootstrap(CancellationToken aborted) => GetStatusAfter(operations.BootstrapAsync(aborted), aborted);
+
+    private async Task<IResult> GetStatusAfter(Task change, CancellationToken aborted)
+    {
+        await change.ConfigureAwait(false);
+        return await GetStatus(aborted).ConfigureAwait(false);
+    }
+
+    private static NodeId ParseId(string text) => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+        ? new(id)
+        : throw new BadHttpRequestException($"The id is '{text}': it must be a number, such as 4");
+
+    /// <returns>Null if there is no body.</returns>
+    private static async Task<T?> ReadBodyAsync<T>(HttpRequest request, T example) where T : class
+    {
+        var body = new byte[MaxBodyBytes + 1];
+        var length = await request.Body.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false).ConfigureAwait(false);
+        if (length > MaxBodyBytes)
+            throw new BadHttpRequestException($"The body has more than {MaxBodyBytes} bytes", StatusCodes.Status413PayloadTooLarge);
+
+        try
+        {
+            return length == 0 ? null : JsonSerializer.Deserialize<T>(body.AsSpan(0, length), JsonSerializerOptions.Web);
+        }
+        catch (JsonException failure)
+        {
+            throw new BadHttpRequestException(
+                $"The body is invalid at {failure.Path}: send JSON like {JsonSerializer.Serialize(example, JsonSerializerOptions.Web)}");
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using System.Net;
+using System.Net.Http;
+using System.Net.Http.Json;
+using System.Text.Json;
+
+namespace RxRaft.Tool;
+
+/// <summary>Calls the endpoints of <c>MapRaft</c>. Tries the next node only if the previous one has certainly done nothing.</summary>
+/// <param name="urls">The address of the status at each node.</param>
+internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWait) : IDisposable
+{
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
+    private static readonly JsonSerializerOptions Strict =
+        new(JsonSerializerOptions.Web) { RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true };
+
+    private bool hasReachedNode;
+
+    /// <summary>The longest wait for a change.</summary>
+    public TimeSpan MaxWait => maxWait;
+
+    /// <summary>Returns the view of the first node that knows a leader; without one, that of the first node that answers.</summary>
+    public async Task<RaftStatus> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        RaftStatus? first = null;
+        try
+        {
+            return await TryNodesAsync(async url =>
+            {
+                var status = await GetStatusAsync(url, cancellationToken);
+                if (first is not { Members.Count: > 0 }) first = status;
+                return status.Leader is not null ? status : throw new ToolException(ExitCode.Unavailable, "There is no leader");
+            });
+        }
+        catch (ToolException) when (first is not null)
+        {
+            return first;
+        }
+    }
+
+    /// <summary>Requests a change, and returns the status after it.</summary>
+    public Task<RaftStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
+        TryNodesAsync(async url =>
+        {
+            await RequireAnswerAsync(url, cancellationToken);
+            using var request = new HttpRequestMessage(method, $"{url}/{path}");
+            if (body is not null) request.Content = JsonContent.Create(body);
+            return await SendAsync(request, maxWait, ReadStatusAsync, cancellationToken);
+        });
+
+    /// <summary>Starts a download. The caller reads and disposes the response.</summary>
+    public Task<HttpResponseMessage> DownloadAsync(string path, CancellationToken cancellationToken) => TryNodesAsync(async url =>
+    {
+        await RequireAnswerAsync(url, cancellationToken);
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{url}/{path}");
+        return await SendAsync(request, maxWait, (response, _) => Task.FromResult(response), cancellationToken);
+    });
+
+    public void Dispose() => http.Dispose();
+
+    private async Task<T> TryNodesAsync<T>(Func<Uri, Task<T>> attempt)
+    {
+        var problems = new List<string>();
+        foreach (var url in urls)
+            try
+            {
+                return await attempt(url);
+            }
+            catch (ToolException failure) when (failure.Code == ExitCode.Unavailable)
+            {
+                problems.Add(failure.Message);
+            }
+
+        var hint = hasReachedNode ? "" : ". Give the HTTP address of a running node with --url";
+        throw new ToolException(ExitCode.Unavailable, string.Join(". ", problems.Distinct()) + hint);
+    }
+
+    /// <summary>Keeps a request from a frozen process, which would accept it now and execute it at any later time.</summary>
+    private async Task RequireAnswerAsync(Uri url, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await GetStatusAsync(url, cancellationToken);
+        }
+        catch (ToolException failure) when (failure.Code == ExitCode.NotAllowed)
+        {
+            // The status has a policy of its own.
+        }
+    }
+
+    private async Task<RaftStatus> GetStatusAsync(Uri url, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, url);
+        var status = await SendAsync(request, maxWait < StatusTimeout ? maxWait : StatusTimeout, ReadStatusAsync, cancellationToken);
+        hasReachedNode = true;
+        return status;
+    }
+
+    private async Task<T> SendAsync<T>(
+        HttpRequestMessage request, TimeSpan limit, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(limit);
+        try
+        {
+            var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token);
+            if (response.IsSuccessStatusCode) return await read(response, timeout.Token);
+
+            using (response) throw await ReadProblemAsync(request, response, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw CreateFailure(request, $"did not answer within {limit.TotalSeconds} s");
+        }
+        catch (JsonException)
+        {
+            throw CreateFailure(request, "answered, but not like the endpoints of MapRaft");
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        {
+            throw CreateFailure(request, $"did not answer ({failure.GetBaseException().Message.TrimEnd('.')})");
+        }
+    }
+
+    private static async Task<RaftStatus> ReadStatusAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        using (response) return await ReadJsonAsync<RaftStatus>(response, cancellationToken);
+    }
+
+    private static async Task<T> ReadJsonAsync<T>(HttpResponseMessage response, CancellationToken cancellationToken) =>
+        await JsonSerializer.DeserializeAsync<T>(await response.Content.ReadAsStreamAsync(cancellationToken), Strict, cancellationToken)
+        ?? throw new JsonException();
+
+    private static async Task<ToolException> ReadProblemAsync(
+        HttpRequestMessage request, HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        var detail = response.Content.Headers.ContentType?.MediaType == "application/problem+json"
+            ? (await ReadJsonAsync<Problem>(response, cancellationToken)).Detail
+            : null;
+        return (response.StatusCode, detail) switch
+        {
+            (HttpStatusCode.Unauthorized, _) =>
+                new(ExitCode.NotAllowed, "The token is missing or wrong: set RXRAFT_TOKEN, or give --token-file"),
+            (HttpStatusCode.Forbidden, _) => new(ExitCode.NotAllowed, detail ?? "The token does not allow this: use that of an operator"),
+            (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge, not null) => new(ExitCode.Usage, detail),
+            (HttpStatusCode.NotFound or HttpStatusCode.Conflict, not null) => new(ExitCode.Refused, detail),
+            (HttpStatusCode.ServiceUnavailable, not null) => new(ExitCode.Unavailable, detail),
+            (HttpStatusCode.GatewayTimeout, not null) => new(ExitCode.Unknown, detail),
+            (HttpStatusCode.NotFound, _) => CreateFailure(request, $"has no {request.RequestUri!.AbsolutePath}, which MapRaft adds"),
+            _ => CreateFailure(request, $"answered {(int)response.StatusCode} {response.ReasonPhrase}"),
+        };
+    }
+
+    /// <summary>Describes a failure that did not come from the endpoints themselves. A change may have arrived nevertheless.</summary>
+    private static ToolException CreateFailure(HttpRequestMessage request, string what) => request.Method == HttpMethod.Get
+        ? new(ExitCode.Unavailable, $"{request.RequestUri!.Authority} {what}")
+        : new(ExitCode.Unknown, $"{request.RequestUri!.Authority} {what}, so the outcome is unknown: look at rxraft status");
+
+    private sealed record Problem(string? Detail = null);
+}

@@ -1,0 +1,39 @@
+using System.CommandLine.Parsing;
+using System.Globalization;
+
+namespace RxRaft.Tool;
+
+/// <summary>What all commands share.</summary>
+internal static class CommandExtensions
+{
+    /// <summary>Sets what a command does.</summary>
+    public static Command WithAction(this Command command, Func<ParseResult, Output, CancellationToken, Task<ExitCode>> action)
+    {
+        command.SetAction(async (input, cancellationToken) =>
+        {
+            using var output = new Output(input);
+            return (int)await action(input, output, cancellationToken);
+        });
+        return command;
+    }
+
+    /// <summary>Parses the id of a node: <c>2</c>, or <c>S2</c> as in the logs.</summary>
+    public static NodeId ParseId(string text) =>
+        ulong.TryParse(text is ['S' or 's', .. var rest] ? rest : text, NumberStyles.None, provider: null, out var id) && id > 0
+            ? new(id)
+            : throw new ToolException(ExitCode.Usage, $"'{text}' is not the id of a node: write a number from 1, such as 2 or S2");
+
+    /// <summary>Parses the value of an option that is a whole number, with a plainer error than the default.</summary>
+    public static ulong? ParseNumber(ArgumentResult argument)
+    {
+        var text = argument.Tokens[^1].Value;
+        if (ulong.TryParse(text, NumberStyles.None, provider: null, out var number)) return number;
+
+        argument.AddError($"{(argument.Parent as OptionResult)?.Option.Name} is '{text}', but must be a whole number");
+        return null;
+    }
+
+    /// <summary>Returns the values of an option that can be repeated, or separated by commas.</summary>
+    public static string[] SplitValues(IEnumerable<string>? values) =>
+        string.Join(',', values ?? []).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+}

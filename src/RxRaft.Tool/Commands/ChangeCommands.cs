@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using System.Net.Http;
+using static RxRaft.Tool.CommandExtensions;
+
+namespace RxRaft.Tool;
+
+/// <summary>The commands that change a running cluster. Their JSON is the status after the change.</summary>
+internal static class ChangeCommands
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    public static Command CreateAdd()
+    {
+        var node = CreateNodeArgument();
+        var address = new Argument<string?>("address")
+        {
+            Description = "Its Raft address as host:port, unless the cluster knows it.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var learner = new Option<bool>("--learner") { Description = "The node receives the log, but counts in no quorum." };
+        return new Command("add", "Add a running node, and wait until it has caught up.") { node, address, learner }
+            .WithChange(async (input, client, output, cancellationToken) =>
+            {
+                var id = ParseId(input.GetRequiredValue(node));
+                var body = new { Address = input.GetValue(address), IsVoter = !input.GetValue(learner) };
+                var status = await AddAsync(client, id, body, output, cancellationToken);
+                output.Print(status, [$"{id} is a {(body.IsVoter ? "voter" : "learner")}.", .. StatusText.FormatMembers(status)]);
+            });
+    }
+
+    public static Command CreateRemove()
+    {
+        var node = CreateNodeArgument();
+        return new Command("remove", "Remove a member, running or dead.") { node }
+            .WithChange(async (input, client, output, cancellationToken) =>
+            {
+                var id = ParseId(input.GetRequiredValue(node));
+                var change = client.ChangeAsync(HttpMethod.Delete, $"members/{id.Value}", body: null, cancellationToken);
+                var status = await ShowWaitAsync(change, $"Removing {id}", output);
+                output.Print(status, [$"{id} is removed.", .. StatusText.FormatMembers(status)]);
+            });
+    }
+
+    public static Command CreateTransfer()
+    {
+        var node = new Argument<string?>("node") { Description = "The voter. Default: the best one.", Arity = ArgumentArity.ZeroOrOne };
+        return new Command("transfer", "Make another voter the leader.") { node }
+            .WithChange(async (input, client, output, cancellationToken) =>
+            {
+                var body = input.GetValue(node) is { } target ? new { Id = ParseId(target).Value } : null;
+                var change = client.ChangeAsync(HttpMethod.Put, "leader", body, cancellationToken);
+                var status = await ShowWaitAsync(change, "Transferring", output);
+                output.Print(status, $"{StatusText.DescribeLeader(status)}.");
+            });
+    }
+
+    public static Command CreateBootstrap() =>
+        new Command("bootstrap", "Create an EMPTY cluster of blank nodes, without the listed ones that do not answer.")
+            .WithChange(async (_, client, output, cancellationToken) =>
+            {
+                var change = client.ChangeAsync(HttpMethod.Put, "bootstrap", body: null, cancellationToken);
+                var status = await ShowWaitAsync(change, "Waiting for missing nodes", output);
+                output.Print(status, [$"Created the empty cluster {status.Cluster}.", .. StatusText.FormatMembers(status)]);
+            });
+
+    private static Argument<string> CreateNodeArgument() => new("node") { Description = "The id of the node, such as 4." };
+
+    private static Command WithChange(this Command command, Func<ParseResult, ClusterClient, Output, CancellationToken, Task> change) =>
+        command.WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+        {
+            using var client = input.Connect();
+            await change(input, client, output, cancellationToken);
+            return ExitCode.Success;
+        });
+
+    /// <summary>Repeats the request while the node catches up. The leader limits each attempt, so that other changes get a turn.</summary>
+    private static async Task<RaftStatus> AddAsync(
+        ClusterClient client, NodeId id, object body, Output output, CancellationToken cancellationToken)
+    {
+        var elapsed = Stopwatch.StartNew();
+        while (true)
+        {
+            RaftMemberStatus? member = null;
+            var change = client.ChangeAsync(HttpMethod.Put, $"members/{id.Value}", body, cancellationToken);
+            while (await IsRunningAsync(change))
+            {
+                member = await FindMemberAsync(client, id, cancellationToken);
+                output.ShowProgress($"Adding {id} for {elapsed.Elapsed.TotalSeconds:0} s: "
+                    + (member is { Node: not null, Lag: { } lag } ? $"it is {lag} entries behind" : "it does not answer"));
+            }
+
+            try
+            {
+                return await change;
+            }
+            catch (ToolException failure) when (failure.Code == ExitCode.Refused && member is { IsVoter: false })
+            {
+                if (member.Node is null)
+                    throw new ToolException(ExitCode.Refused, $"{id} does not answer at {member.Address}, and remains a learner: "
+                        + "start it with an empty directory and add it again, or remove it");
+                if (elapsed.Elapsed > client.MaxWait || member.Lag == 0 || member.Node.Alarms.Count > 0) throw;
+            }
+        }
+    }
+
+    private static async Task<RaftMemberStatus?> FindMemberAsync(ClusterClient client, NodeId id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetStatusAsync(cancellationToken)).Members.FirstOrDefault(member => member.Id == id.Value);
+        }
+        catch (ToolException)
+        {
+            return null;        // only the change itself says how the command ends
+        }
+    }
+
+    private static async Task<RaftStatus> ShowWaitAsync(Task<RaftStatus> change, string work, Output output)
+    {
+        var elapsed = Stopwatch.StartNew();
+        while (await IsRunningAsync(change)) output.ShowProgress($"{work} for {elapsed.Elapsed.TotalSeconds:0} s");
+        return await change;
+    }
+
+    private static async Task<bool> IsRunningAsync(Task work) => await Task.WhenAny(work, Task.Delay(ProgressInterval)) != work;
+}

@@ -1,0 +1,46 @@
+using System.CommandLine.Help;
+
+namespace RxRaft.Tool;
+
+/// <summary>Lists the commands, and turns each failure into one line and an exit code.</summary>
+internal static class Program
+{
+    private static Task<int> Main(string[] args) => RunAsync(args, Console.Out, Console.Error);
+
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)
+    {
+        var root = new Command("rxraft", "Operates a cluster of RxRaft nodes.\n\n" + ExitCodes.Help)
+        {
+            StatusCommands.CreateStatus(),
+            StatusCommands.CreateMembers(),
+            ChangeCommands.CreateAdd(),
+            ChangeCommands.CreateRemove(),
+            ChangeCommands.CreateTransfer(),
+            ChangeCommands.CreateBootstrap(),
+            new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
+            new HelpOption("--help", "-h"),
+            new VersionOption(),
+        };
+        try
+        {
+            var input = root.Parse(args is [] ? ["--help"] : args, new() { ResponseFileTokenReplacer = null });
+            if (input.Errors.Count > 0) throw new ToolException(ExitCode.Usage, DescribeErrors(input, root));
+
+            return await input.InvokeAsync(new() { Output = output, Error = errors, EnableDefaultExceptionHandler = false });
+        }
+        catch (Exception failure) when (ExitCodes.Find(failure) is { } code)
+        {
+            var message = code == ExitCode.Interrupted ? "Interrupted: a request that was sent may still take effect" : failure.Message;
+            await errors.WriteLineAsync($"rxraft: {Output.ToOneLine(message)}");
+            return (int)code;
+        }
+    }
+
+    private static string DescribeErrors(ParseResult input, Command root)
+    {
+        var command = input.CommandResult.Command;
+        var problem = input.UnmatchedTokens is [var token, ..] ? $"'{token}' is unknown here" : input.Errors[0].Message.TrimEnd('.');
+        return $"{problem}: see rxraft {(command == root ? "" : command.Name + " ")}--help";
+    }
+}

@@ -1,0 +1,55 @@
+using static RxRaft.Tool.Output;
+
+namespace RxRaft.Tool;
+
+/// <summary>Formats the status of a running cluster.</summary>
+internal static class StatusText
+{
+    private const string Missing = "-";
+
+    /// <summary>The entries that a member may lack without being reported. A healthy one lacks some under load.</summary>
+    private const int MaxLag = 10_000;
+
+    public static IEnumerable<string> Format(RaftStatus status) =>
+    [
+        $"Cluster {status.Cluster}: {DescribeLeader(status)}, feature level {status.FeatureLevel} (asked S{status.Node.Id})",
+        .. FormatTable(
+        [
+            ["NODE", "ADDRESS", "ROLE", "LAG", "CONTACT", "APPLIED", "LOG", "SNAPSHOT", "DISK", "VERSION", "RXRAFT"],
+            .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
+        ]),
+        .. FindProblems(status),
+    ];
+
+    public static IEnumerable<string> FormatMembers(RaftStatus status) => FormatTable(
+    [
+        ["NODE", "ADDRESS", "KIND", "LAG", "CONTACT"],
+        .. status.Members.Select(member => FormatMember(member, member.IsVoter ? "voter" : "learner")),
+    ]);
+
+    public static string DescribeLeader(RaftStatus status) =>
+        status.Leader is { } leader ? $"S{leader} leads in term {status.Term}" : $"no leader in term {status.Term}";
+
+    /// <summary>Returns a line for each node that needs attention.</summary>
+    public static IEnumerable<string> FindProblems(RaftStatus status) => status.Members
+        .Select(member => (member.Id, Problem: member.Node is null
+            ? $"does not answer S{status.Node.Id}"
+            : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null)))
+        .Append((status.Node.Id, status.Node.Problem))
+        .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
+
+    private static string GetRole(RaftMemberStatus member) =>
+        member.Node is null ? "unreachable" : member.IsVoter ? member.Node.Role : "learner";
+
+    private static string[] FormatMember(RaftMemberStatus member, string role) =>
+    [
+        $"S{member.Id}", member.Address ?? Missing, role, member.Lag is { } lag ? $"{lag}" : Missing,
+        member.LastContactSeconds is { } seconds ? FormatSeconds(seconds) : Missing,
+    ];
+
+    private static string[] FormatNode(RaftNodeStatus? node) => node is null ? [.. Enumerable.Repeat(Missing, 6)] :
+    [
+        $"{node.AppliedIndex}", FormatBytes(node.LogBytes), FormatBytes(node.SnapshotBytes), FormatSeconds(node.DiskLatencySeconds),
+        node.ApplicationVersion.Split('+')[0], node.Version.Split('+')[0],
+    ];
+}
