@@ -52,6 +52,14 @@ public abstract record Input
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record TrustStorage(RequestId Request) : Input;
 
+    /// <summary>An operator requests a snapshot of all entries that this node knows to be committed.</summary>
+    /// <param name="Request">Identifies the answer.</param>
+    public sealed record TakeSnapshot(RequestId Request) : Input;
+
+    /// <summary>The transport has found that the node at a peer's address belongs to another cluster.</summary>
+    /// <param name="Peer">That peer.</param>
+    public sealed record ForeignPeerFound(NodeId Peer) : Input;
+
     /// <summary>The node's process is about to stop, so the node must not become the leader any more.</summary>
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record BeginShutdown(RequestId Request) : Input;

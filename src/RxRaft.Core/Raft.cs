@@ -56,6 +56,7 @@ public static class Raft
             var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
             if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
             if (Compaction.MayRetry(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
+            if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.Continue, input);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }
@@ -94,6 +95,8 @@ public static class Raft
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
+        Input.TakeSnapshot(var request) => SnapshotRequests.OnTakeSnapshot(state, request),
+        Input.ForeignPeerFound(var peer) => Identification.OnForeignPeerFound(state, peer),
         Input.BeginShutdown(var request) => LeadershipTransfer.OnBeginShutdown(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),

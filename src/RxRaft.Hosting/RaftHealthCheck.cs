@@ -19,7 +19,11 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
         var data = GetData(state, running.Storage.CurrentWriteDuration);
         if (RaftLivenessCheck.DescribeEnd(node) is { } end) return new(failureStatus, end, node.Completion.Exception?.InnerException, data);
         if (raft.IsStopping) return new(failureStatus, $"{node.Id} is stopping", data: data);
-        if (!canServe) return new(failureStatus, $"{node.Id} cannot serve: {node.DescribeDelay()}", data: data);
+        if (!canServe)
+        {
+            var advice = QuorumLoss.Describe(state).Match(text => $". {text}", "");
+            return new(failureStatus, $"{node.Id} cannot serve: {node.DescribeDelay()}{advice}", data: data);
+        }
 
         return FindProblem(state, running.Storage.CurrentWriteDuration, options.Value.Health).Match(
             problem => HealthCheckResult.Degraded(problem, data: data),

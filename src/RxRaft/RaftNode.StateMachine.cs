@@ -146,8 +146,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
             : throw new RaftRequestException(new RequestOutcome.Rejected($"{Id} has applied nothing since its start; use another node"));
     }
 
-    internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
-        Runtime.SubmitRead(static (TState _) => true, RequestTimeouts.Never, cancellationToken);
+    internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
+        Runtime.SubmitRead(static (TState _) => true, deadline, cancellationToken);
 
     private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {

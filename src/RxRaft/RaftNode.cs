@@ -15,7 +15,7 @@ public class RaftNode : IAsyncDisposable
 {
     private protected RaftNode(NodeRuntime runtime) => Runtime = runtime;
 
-    private protected NodeRuntime Runtime { get; }
+    internal NodeRuntime Runtime { get; }
 
     /// <summary>Starts a node. On blank storage it bootstraps a cluster with the listed members, or joins theirs.</summary>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is required.</param>
@@ -148,6 +148,15 @@ public class RaftNode : IAsyncDisposable
     public Task<RequestOutcome> TrustStorageAsync(CancellationToken cancellationToken = default) =>
         Runtime.SubmitOperatorRequest(request => new Input.TrustStorage(request), cancellationToken);
 
+    /// <summary>Takes a snapshot at this node now, and shortens its log (§5.1). Needs no leader.</summary>
+    /// <returns>
+    /// <see cref="RequestOutcome.Done"/> when a snapshot with all that the node had applied at the call is durable.
+    /// <see cref="RequestOutcome.Rejected"/> if it fails, the state machine does not work, or a follower is receiving the current one.
+    /// </returns>
+    /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
+    public Task<RequestOutcome> TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
+        Runtime.SubmitOperatorRequest(request => new Input.TakeSnapshot(request), cancellationToken);
+
     /// <summary>
     /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on blank storage. Needed
     /// only if it was started with <see cref="Join(RaftNodeOptions)"/>, or was removed before: other nodes ask to join by themselves.
@@ -247,8 +256,8 @@ public class RaftNode : IAsyncDisposable
     internal string DescribeDelay() => Runtime.DescribeDelay();
 
     /// <summary>Makes one attempt of a linearizable read, to see whether the node can serve.</summary>
-    internal virtual Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
-        Runtime.SubmitRead(static (object? _) => true, RequestTimeouts.Never, cancellationToken);
+    internal virtual Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
+        Runtime.SubmitRead(static (object? _) => true, deadline, cancellationToken);
 
     /// <summary>Keeps the node from becoming the leader, until it is restarted.</summary>
     internal Task BeginShutdownAsync(CancellationToken cancellationToken) =>

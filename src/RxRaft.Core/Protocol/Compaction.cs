@@ -90,15 +90,19 @@ internal static class Compaction
             return state.ToTransition();
 
         // A snapshot must contain the configuration. A new member has none before it receives the entry that adds it.
-        if (state.Log.ConfigurationAt(state.CommitIndex).IsEmpty) return state.ToTransition();
+        return state.Log.ConfigurationAt(state.CommitIndex).IsEmpty ? state.ToTransition() : StartSnapshot(state);
+    }
 
+    /// <summary>Starts a snapshot of all committed entries. No other one may be in progress.</summary>
+    public static Transition StartSnapshot(NodeState state)
+    {
         // The state machine's queue already contains all entries up to the commit index. So the snapshot includes them.
         var lastIncluded = state.Log.PositionAt(state.CommitIndex);
         var takeSnapshot = new Effect.TakeSnapshot(lastIncluded, state.Log.ConfigurationAt(lastIncluded.Index));
         return new(
             state with
             {
-                Compaction = compaction with { SnapshotInProgress = lastIncluded, SizeAtSnapshot = state.AppliedSize },
+                Compaction = state.Compaction with { SnapshotInProgress = lastIncluded, SizeAtSnapshot = state.AppliedSize },
                 Space = state.Space with { NeedsSnapshot = false },
             },
             Seq1<Effect>(takeSnapshot), Seq1<Reason>(new Reason.SnapshotStarted(lastIncluded)));

@@ -11,6 +11,9 @@ internal static class Identification
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>Longer than a transport waits between two attempts to connect.</summary>
+    private static readonly TimeSpan ForeignPeerAlarmTime = TimeSpan.FromSeconds(5);
+
     /// <summary>Counts a start of the node, and gives new storage its disk id.</summary>
     public static Transition OnStart(
         NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId, int maxFeatureLevel)
@@ -27,7 +30,10 @@ internal static class Identification
 
         // In term 0, the node has never answered a leader. Storage of version 1 does not say what it has promised.
         var promised = state.CurrentTerm == Term.Zero ? TimeSpan.Zero : recovered?.PromisedTimeout ?? timeouts.MinElectionTimeout;
-        var stored = new NodeMetadata(info, recovered?.Peers ?? [], promised, recovered?.FirstConfiguration ?? ClusterConfiguration.Empty);
+        var stored = new NodeMetadata(info, recovered?.Peers ?? [], promised, recovered?.FirstConfiguration ?? ClusterConfiguration.Empty)
+        {
+            AbandonedDisk = recovered?.AbandonedDisk ?? None,
+        };
         var identity = new IdentityState(stored, new(listedMembers, state.Now), PromiseEnd: state.Now + promised);
 
         return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(MetadataUpdates.WarnAtLevel1).Then(Discovery.OnStart);
@@ -72,6 +78,11 @@ internal static class Identification
                 .WithReason(new Reason.NodeRejected(node, cause));
         return subject is null ? transition : transition.Send(node, new SenderRejected(state.CurrentTerm, cause, subject));
     }
+
+    /// <summary>Raises the alarm for a peer of another cluster, with which the transport exchanges no messages.</summary>
+    public static Transition OnForeignPeerFound(NodeState state, NodeId peer) => state.Identity is null ? state.ToTransition()
+        : RaiseAlarm(state, peer, SenderRejectionCause.OtherCluster)
+            .Then(now => (now with { Identity = now.Identity! with { AlarmEnd = now.Now + ForeignPeerAlarmTime } }).ToTransition());
 
     /// <summary>Whether a step has reached a deadline of the <see cref="IdentityState"/>, or has changed the configuration.</summary>
     public static bool IsDue(NodeState state, NodeState before) => state.Identity is { } identity

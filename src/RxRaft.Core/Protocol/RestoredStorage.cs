@@ -24,10 +24,16 @@ internal static class RestoredStorage
         || (rejection.Cause is SenderRejectionCause.LostEntries && own.Disk == rejection.Subject.Disk
             && own.StartCount == rejection.Subject.StartCount);
 
+    /// <summary>Whether the storage of a voter was proved to be an old copy, and has been neither trusted nor added again since.</summary>
+    public static bool IsOldCopy(PersistentState stored, NodeId self) =>
+        stored.Metadata is { AbandonedDisk.Case: DiskId abandoned, Info.Disk: var current } && current != abandoned
+        && stored.Log.Configuration.Metadata.Disks.Find(self) == Some(abandoned);
+
     /// <summary>Gives up the node's disk id, and with it any campaign or leadership.</summary>
     public static Transition ReplaceDiskId(NodeState state, NodeInfo own)
     {
-        var replaced = state.WithInfo(own with { Disk = new(Randomness.Combine(own.Disk.Value, own.StartId, own.StartCount)) })
+        var replaced = state.WithStored(state.Identity!.Stored with { AbandonedDisk = own.Disk })
+            .WithInfo(own with { Disk = new(Randomness.Combine(own.Disk.Value, own.StartId, own.StartCount)) })
             .WithDiscovery(state.Identity!.Discovery with { Deadline = state.Now });
         return state.Role is Role.Leader leader
             ? LeaderLifecycle.StepDown(replaced, leader, new StepDownCause.Removed())

@@ -108,7 +108,8 @@ internal static class ReasonText
     public static string Format(SenderRejectionCause cause) => cause switch
     {
         SenderRejectionCause.OtherCluster =>
-            "its storage belongs to another cluster with the same name; stop the nodes of the cluster that you do not want to keep",
+            "its storage belongs to another cluster; stop the nodes of the cluster that you do not want to keep. After 'rxraft recover' "
+            + "or 'rxraft restore' at one node, all other nodes must start with empty directories",
         SenderRejectionCause.OtherDisk =>
             "its storage was wiped or restored, or a second node has its id; make sure that only one runs, then remove it and add it again",
         SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries =>

@@ -38,4 +38,8 @@ public sealed record NodeInfo(
 /// The configuration with which the cluster was bootstrapped, for first members that have not stored it yet. Empty at other nodes.
 /// </param>
 public sealed record NodeMetadata(
-    NodeInfo Info, Map<NodeId, NodeInfo> Peers, TimeSpan PromisedTimeout, ClusterConfiguration FirstConfiguration);
+    NodeInfo Info, Map<NodeId, NodeInfo> Peers, TimeSpan PromisedTimeout, ClusterConfiguration FirstConfiguration)
+{
+    /// <summary>The disk id that the node gave up when a peer proved its storage to be an old copy.</summary>
+    public Option<DiskId> AbandonedDisk { get; init; }
+}

@@ -77,6 +77,9 @@ internal static partial class LogMessages
     [LoggerMessage(16, LogLevel.Warning, "{Service} did not return within {Timeout} after it was cancelled")]
     public static partial void LeaderServiceStopTimedOut(this ILogger logger, string service, TimeSpan timeout);
 
+    [LoggerMessage(30, LogLevel.Warning, "{Problem}")]
+    public static partial void QuorumLost(this ILogger logger, string problem);
+
     [LoggerMessage(17, LogLevel.Information, "{Node} records its inputs in the journal {Directory}")]
     public static partial void JournalOpened(this ILogger logger, NodeId node, string directory);
 

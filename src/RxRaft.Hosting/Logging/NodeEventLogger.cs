@@ -8,6 +8,8 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
     /// <summary>For each excluded follower, the last term in which a warning was logged.</summary>
     private Map<NodeId, Term> loggedExclusions = [];
 
+    private (string Text, MonotonicTime At) loggedQuorumLoss = ("", MonotonicTime.Zero);
+
     /// <summary>Logs all reasons of a transition in their order. Must not be called concurrently.</summary>
     public void LogTransition(Transition transition)
     {
@@ -17,6 +19,7 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
             var reason = transition.Reasons[i];
             var level  = IsAlreadyLogged(reason, term) ? LogLevel.Trace : EventLogLevels.GetLevel(reason);
             if (nodeLogger.IsEnabled(level)) nodeLogger.ReasonReported(level, self, term, reason.GetType().Name, reason);
+            if (reason is Reason.CampaignUndecided campaign) LogQuorumLoss(transition.State, campaign);
         }
     }
 
@@ -25,6 +28,16 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
         var level = EventLogLevels.GetLevel(transportEvent);
         if (transportLogger.IsEnabled(level))
             transportLogger.TransportEventReported(level, self, transportEvent.GetType().Name, new(transportEvent));
+    }
+
+    /// <summary>Logs a lost quorum when its description changes, and then once a minute.</summary>
+    private void LogQuorumLoss(NodeState state, Reason.CampaignUndecided campaign)
+    {
+        if (QuorumLoss.Describe(state, campaign.GrantedBy.Concat(campaign.RejectedBy).Add(self)).Case is not string text) return;
+        if (text == loggedQuorumLoss.Text && state.Now < loggedQuorumLoss.At + TimeSpan.FromMinutes(1)) return;
+
+        loggedQuorumLoss = (text, state.Now);
+        nodeLogger.QuorumLost(text);
     }
 
     /// <summary>

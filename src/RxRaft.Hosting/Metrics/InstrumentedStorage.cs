@@ -11,7 +11,7 @@ namespace RxRaft.Hosting;
 /// The duration includes the time that the storage waits for its previous write. The node has at most one write in progress;
 /// changes that arrive in the meantime are combined into the next one.
 /// </remarks>
-internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration) : IStorage
+internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration) : IStorage, ISnapshotPinning
 {
     private long writeStartedAt;
     private long meanTicks;
@@ -46,6 +46,9 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     /// <inheritdoc/>
     public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
         storage.ReadSnapshot(snapshot, offset, length);
+
+    /// <inheritdoc/>
+    public PinnedSnapshot? PinSnapshot() => (storage as ISnapshotPinning)?.PinSnapshot();
 
     private void RecordDuration(TimeSpan elapsed)
     {

@@ -126,7 +126,7 @@ public sealed class RunRecorder
                 Add(new ScheduleEvent.MessageDelivery(NextEventNumber, at, id, from, FindOrigin(from, id, message))),
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
-            Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused =>
+            Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound =>
                 Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
             Input.DiskSpaceChanged or Input.SnapshotChunkEnded => Add(new ScheduleEvent.SpaceReport(NextEventNumber, at, id, input)),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
@@ -134,7 +134,7 @@ public sealed class RunRecorder
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
             Input.ApplyStopped or Input.CommandFailed => Add(new ScheduleEvent.ApplyFailure(NextEventNumber, at, id, input)),
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage
-                or Input.BeginShutdown =>
+                or Input.BeginShutdown or Input.TakeSnapshot =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };

@@ -30,6 +30,7 @@ internal sealed class StepReader
             Kind.Read => new Input.Read(ReadRequests(step)),
             Kind.Bootstrap => new Input.Bootstrap(ReadSingleRequest(step)),
             Kind.TrustStorage => new Input.TrustStorage(ReadSingleRequest(step)),
+            Kind.TakeSnapshot => new Input.TakeSnapshot(ReadSingleRequest(step)),
             Kind.BeginShutdown => new Input.BeginShutdown(ReadSingleRequest(step)),
             Kind.ChangeMembership => new Input.ChangeMembership(
                 ReadSingleRequest(step), TreeCodec.Read<MembershipChange>(step.Value ?? new())),
@@ -38,6 +39,7 @@ internal sealed class StepReader
             Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<StateMachineStatus>(step.Value ?? new())),
             Kind.ObserverFailed => ReadObserverFailure(step),
             Kind.ConnectionRefused => new Input.ConnectionRefused(new(step.NodeId)),
+            Kind.ForeignPeerFound => new Input.ForeignPeerFound(new(step.NodeId)),
             Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),

@@ -33,6 +33,7 @@ internal sealed class StepWriter
         Input.Read(var requests) => CreateRequestStep(Kind.Read, requests),
         Input.Bootstrap(var request) => CreateRequestStep(Kind.Bootstrap, Seq1(request)),
         Input.TrustStorage(var request) => CreateRequestStep(Kind.TrustStorage, Seq1(request)),
+        Input.TakeSnapshot(var request) => CreateRequestStep(Kind.TakeSnapshot, Seq1(request)),
         Input.BeginShutdown(var request) => CreateRequestStep(Kind.BeginShutdown, Seq1(request)),
         Input.ChangeMembership(var request, var change) => SetValue(
             CreateRequestStep(Kind.ChangeMembership, Seq1(request)), TreeCodec.Write(change)),
@@ -43,6 +44,7 @@ internal sealed class StepWriter
         Input.ObserverFailed(var observable, var exception) =>
             SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),
         Input.ConnectionRefused(var peer) => new() { Kind = Kind.ConnectionRefused, NodeId = peer.Value },
+        Input.ForeignPeerFound(var peer) => new() { Kind = Kind.ForeignPeerFound, NodeId = peer.Value },
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),
         Input.SnapshotChunkEnded(var isStored, var isAwaited) =>
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),

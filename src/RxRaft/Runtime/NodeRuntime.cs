@@ -188,9 +188,11 @@ internal sealed class NodeRuntime : IDisposable
         var messages = options.Transport.Received.Select(RejectUnknownSenders);
         var diskSpace = options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
         var refusals = options.Transport.RefusedConnections.Select(Input (peer) => new Input.ConnectionRefused(peer));
+        var foreign = options.Transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
         var status = monitor?.Run(Threads.Node) ?? Observable.Never<Input>();
         var inputSources = new InputSources(
-            Seq(stateMachine.Run(stateMachineWork), diskSpace, refusals, status, reports, RequestQueue.Inputs), messages, clientRequests);
+            Seq(stateMachine.Run(stateMachineWork), diskSpace, refusals, foreign, status, reports, RequestQueue.Inputs),
+            messages, clientRequests);
         var inputQueue = Threads.InputQueue;
         var interpreter = new EffectInterpreter(
             options.Transport, options.Storage, stateMachineWork, Requests, inputQueue.RunExclusively);

@@ -24,7 +24,7 @@ namespace RxRaft.Storage;
 /// of <see cref="SaveSnapshot"/> and <see cref="ReadSnapshot"/> on the subscribing thread.
 /// </para>
 /// </remarks>
-public sealed class FileStorage : IStorage, IDisposable
+public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
 {
     private static readonly TimeSpan SpacePollInterval = TimeSpan.FromSeconds(1);
 
@@ -116,6 +116,8 @@ public sealed class FileStorage : IStorage, IDisposable
     public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
         Observable.Defer(() => RunWhileOpen(() => engine.ReadSnapshot(snapshot, offset, length)).Match(
             bytes => Observable.Return(bytes), Observable.Empty<ReadOnlyMemory<byte>>));
+
+    PinnedSnapshot ISnapshotPinning.PinSnapshot() => RunWhileOpen(engine.PinSnapshot);
 
     /// <summary>Completes the requested writes, closes all files and unlocks the directory.</summary>
     public void Dispose()

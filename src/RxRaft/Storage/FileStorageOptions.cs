@@ -39,6 +39,10 @@ public sealed record FileStorageOptions
     /// </remarks>
     public long ReservedBytes { get; init; } = 64 << 20;
 
+    /// <summary>Whether to open a directory that another node has proved to be an old copy. Off by default.</summary>
+    /// <remarks>The node then runs, but counts in no quorum before <see cref="RaftNode.TrustStorageAsync"/>.</remarks>
+    public bool AllowOldCopy { get; init; }
+
     /// <summary>Returns these options if all are valid.</summary>
     /// <exception cref="ArgumentException">An option is out of range; the message names each such option and its value.</exception>
     internal FileStorageOptions Validate()

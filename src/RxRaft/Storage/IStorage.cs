@@ -17,7 +17,8 @@ namespace RxRaft.Storage;
 /// <para>
 /// <b>At any time, concurrently with all others:</b> <see cref="SaveSnapshot"/>, on a separate thread (in virtual time, and
 /// for a node without a state machine, on the thread of the node's step); and each <see cref="ReadSnapshot"/> of a chunk for
-/// a follower, several at the same time. The implementation must synchronize what these share with the other operations.
+/// a follower, or of a whole snapshot for a backup, several at the same time.
+/// The implementation must synchronize what these share with the other operations.
 /// </para>
 /// <para>
 /// <b>Failures:</b> an error, an exception, or a write that completes without a value halts the node. After a failed write the storage

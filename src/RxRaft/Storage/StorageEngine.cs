@@ -29,7 +29,7 @@ internal sealed class StorageEngine : IDisposable
         segmentAllocator = new SegmentAllocator(
             files, StorageReader.GetClusterChecksum(cluster), self, options.SegmentBytes, this.runInBackground, createSalt);
 
-        var (contents, activeSegment) = new StorageInitializer(files, cluster, self, segmentAllocator).OpenOrCreate();
+        var (contents, activeSegment) = new StorageInitializer(files, cluster, self, segmentAllocator).OpenOrCreate(options.AllowOldCopy);
         (RecoveryReport, RecoveredState) = (contents.RecoveryReport, contents.State);
         logWriter = new LogWriter(contents, activeSegment, segmentAllocator, options.MaxBatchBytes);
         snapshotStore = new SnapshotStore(files, contents.Summary.SnapshotFile, this.runInBackground);
@@ -140,6 +140,9 @@ internal sealed class StorageEngine : IDisposable
             throw RecordFailure(exception);
         }
     }
+
+    /// <inheritdoc cref="SnapshotStore.Pin"/>
+    public PinnedSnapshot PinSnapshot() => snapshotStore.Pin();
 
     /// <summary>Checks the free space soon, in the background.</summary>
     public void PollDiskSpace() => runInBackground(SpaceMonitor.Poll);

@@ -4,19 +4,31 @@ namespace RxRaft.Storage;
 internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, NodeId self, SegmentAllocator segmentAllocator)
 {
     /// <summary>Returns the contents of the storage, all of them durable, and the segment to write to.</summary>
-    public (StorageContents Contents, LogSegment ActiveSegment) OpenOrCreate()
+    public (StorageContents Contents, LogSegment ActiveSegment) OpenOrCreate(bool allowOldCopy)
     {
         var isNew = new StorageReader(files, cluster, self).IsNew();
         if (isNew) CreateFiles();
 
         var contents = new StorageReader(files, cluster, self).Read();
-        var header   = contents.ActiveHeader;
-        var active   = new LogSegment(header, files.Open(StorageFileNames.ForSegment(header.Number)));
+        if (!allowOldCopy && RestoredStorage.IsOldCopy(contents.State, self))
+            throw new StorageUnusableException(files.Directory,
+                $"another node has proved that it is an old copy, which may lack votes and acknowledged writes. Remove {self} from the "
+                + "cluster, empty the directory, and add the node again; without a quorum, use 'rxraft recover', or the storage option "
+                + $"{nameof(FileStorageOptions.AllowOldCopy)} and TrustStorageAsync");
+
+        return Repair(contents with { RecoveryReport = contents.RecoveryReport with { IsNew = isNew } });
+    }
+
+    /// <summary>Makes the contents that were just read durable, and opens the segment to write to.</summary>
+    public (StorageContents Contents, LogSegment ActiveSegment) Repair(StorageContents contents)
+    {
+        var header = contents.ActiveHeader;
+        var active = new LogSegment(header, files.Open(StorageFileNames.ForSegment(header.Number)));
         RepairTail(contents.ActiveEnd, active.File);
         foreach (var name in FindSegmentsAfter(header.Number)) DeleteFiles(Seq1(name));
         DeleteFiles(contents.RecoveryReport.RemovedFiles);
         UpgradeFormat();
-        return (contents with { RecoveryReport = contents.RecoveryReport with { IsNew = isNew } }, active);
+        return (contents, active);
     }
 
     /// <summary>Creates the first segment and the identity file. The identity comes last: without it nothing was ever written.</summary>

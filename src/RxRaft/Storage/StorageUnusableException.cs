@@ -9,8 +9,14 @@ namespace RxRaft.Storage;
 public sealed class StorageUnusableException : Exception
 {
     internal StorageUnusableException(string directory, string reason, Exception? cause = null)
-        : base($"{directory} cannot be used as the storage of this node: {reason}", cause) => Directory = directory;
+        : this($"{directory} cannot be used as the storage of this node: {reason}", cause, directory) { }
+
+    private StorageUnusableException(string message, Exception? cause, string directory) : base(message, cause) => Directory = directory;
 
     /// <summary>The path of the directory.</summary>
     public string Directory { get; }
+
+    /// <summary>Creates an exception for work without a node. The message is the directory, followed by the problem.</summary>
+    internal static StorageUnusableException Create(string directory, string problem, Exception? cause = null) =>
+        new($"{directory} {problem}", cause, directory);
 }

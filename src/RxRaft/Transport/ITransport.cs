@@ -38,6 +38,10 @@ public interface ITransport
     /// </remarks>
     IObservable<NodeId> RefusedConnections => Observable.Never<NodeId>();
 
+    /// <summary>The peers that reject connections because they belong to another cluster. By default it emits nothing.</summary>
+    /// <remarks>Emits at each attempt, on any thread. The node has the alarm <see cref="AlarmKind.IdentityRejected"/> for 5 s.</remarks>
+    IObservable<NodeId> ForeignPeers => Observable.Never<NodeId>();
+
     /// <summary>
     /// The maximum size of a message in bytes, in the format of raft.proto and including the frame header. Longer
     /// messages are lost. Default: no limit.

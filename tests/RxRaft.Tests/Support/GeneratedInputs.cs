@@ -34,6 +34,7 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Request, Change, (request, change) => (Input)new Input.ChangeMembership(request, change)),
         GeneratedMessages.Request.Select(request => (Input)new Input.Bootstrap(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.TrustStorage(request)),
+        GeneratedMessages.Request.Select(request => (Input)new Input.TakeSnapshot(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.BeginShutdown(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
@@ -42,6 +43,7 @@ internal static class GeneratedInputs
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ConnectionRefused(new(peer))),
+        Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
         Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),

@@ -49,6 +49,8 @@ internal static class JournalNames
         [(typeof(Payload.Command), nameof(Payload.Command.Key))] = null,
         [(typeof(NodeState), nameof(NodeState.Identity))] = null,
         [(typeof(CompactionState), nameof(CompactionState.Retry))] = CompactionState.Idle.Retry,
+        [(typeof(CompactionState), nameof(CompactionState.Requests))] = CompactionState.Idle.Requests,
+        [(typeof(NodeMetadata), nameof(NodeMetadata.AbandonedDisk))] = Option<DiskId>.None,
         [(typeof(NodeState), nameof(NodeState.StateCheck))] = StateCheckState.Initial,
         [(typeof(ProtocolSettings), nameof(ProtocolSettings.StateCheckInterval))] = ProtocolSettings.Default.StateCheckInterval,
         [(typeof(SnapshotPolicy), nameof(SnapshotPolicy.MaxVerifiedBytes))] = SnapshotPolicy.Default.MaxVerifiedBytes,

@@ -42,11 +42,11 @@ internal static class Libc
     /// <summary>
     /// Locks a directory until disposed, if its file system supports that; null if the directory is already locked.
     /// </summary>
-    public static IDisposable? TryLockDirectory(string path)
+    public static IDisposable? TryLockDirectory(string path, bool isShared = false)
     {
-        const int Exclusive = 2, NonBlocking = 4, Unlock = 8;               // LOCK_EX, LOCK_NB, LOCK_UN
+        const int Shared = 1, Exclusive = 2, NonBlocking = 4, Unlock = 8;   // LOCK_SH, LOCK_EX, LOCK_NB, LOCK_UN
         var directory = OpenDirectory(path);
-        if (Flock(directory, Exclusive | NonBlocking) >= 0 || Marshal.GetLastPInvokeError() != WouldBlockError)
+        if (Flock(directory, (isShared ? Shared : Exclusive) | NonBlocking) >= 0 || Marshal.GetLastPInvokeError() != WouldBlockError)
             return Disposable.Create(() =>
             {
                 _ = Flock(directory, Unlock);       // closing is not enough: a child process that is starting may have it open, too
@@ -56,6 +56,26 @@ internal static class Libc
         directory.Dispose();
         return null;
     }
+
+    /// <summary>Returns the owner of a file or directory; null if it is missing, or the system has no <c>statx</c>.</summary>
+    /// <remarks>Unlike that of <c>stat</c>, the result of <c>statx</c> has the same layout on all processors.</remarks>
+    public static (uint User, uint Group)? FindOwner(string path)
+    {
+        const int CurrentDirectory = -100, UserAndGroup = 0x18;             // AT_FDCWD, STATX_UID | STATX_GID
+        var result = new uint[64];
+        try
+        {
+            return IsLinux && Statx(CurrentDirectory, Encoding.UTF8.GetBytes(path + "\0"), flags: 0, UserAndGroup, result) == 0
+                ? (result[5], result[6]) : null;                            // stx_uid, stx_gid
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Changes the owner of a file. A failure is ignored, because some file systems have one fixed owner.</summary>
+    public static void TrySetOwner(SafeFileHandle file, (uint User, uint Group) owner) => _ = Fchown(file, owner.User, owner.Group);
 
     private static SafeFileHandle OpenDirectory(string path)
     {
@@ -81,4 +101,10 @@ internal static class Libc
 
     [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static extern int Flock(SafeFileHandle file, int operation);
+
+    [DllImport("libc", EntryPoint = "statx")]
+    private static extern int Statx(int directory, byte[] path, int flags, int mask, [Out] uint[] result);
+
+    [DllImport("libc", EntryPoint = "fchown")]
+    private static extern int Fchown(SafeFileHandle file, uint user, uint group);
 }

@@ -15,6 +15,30 @@ internal sealed class RealFileSystem : IFileSystem
 
     public string Directory { get; }
 
+    /// <summary>The owner that new files get; null if they belong to the user of this process.</summary>
+    public (uint User, uint Group)? NewFileOwner { get; private init; }
+
+    private FileAccess Access { get; init; } = FileAccess.ReadWrite;
+
+    private Action<int>? OnRead { get; init; }
+
+    /// <summary>Returns the files of a directory for an operator, whose user may be another one than that of the node.</summary>
+    /// <param name="access">With <see cref="FileAccess.Read"/>, the lock is shared with other readers, and creates no file.</param>
+    /// <param name="onRead">Receives the number of bytes of each read.</param>
+    /// <exception cref="StorageUnusableException">There is no such directory.</exception>
+    public static RealFileSystem OpenExisting(string directory, FileAccess access, Action<int>? onRead = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(directory);
+        var path = Path.GetFullPath(directory);
+        if (!System.IO.Directory.Exists(path))
+            throw StorageUnusableException.Create(
+                path, $"{(File.Exists(path) ? "is a file" : "does not exist")}: name the data directory of a node");
+
+        var owner = Environment.IsPrivilegedProcess
+            ? Libc.FindOwner(Path.Combine(path, StorageFileNames.Identity)) ?? Libc.FindOwner(path) : null;
+        return new(path) { Access = access, OnRead = onRead, NewFileOwner = owner };
+    }
+
     /// <summary>Returns the files of a directory. Creates the directory if it does not exist.</summary>
     /// <exception cref="StorageUnusableException">The path is a file, or the directory cannot be created.</exception>
     public static RealFileSystem OpenOrCreate(string directory)
@@ -79,7 +103,7 @@ internal sealed class RealFileSystem : IFileSystem
         IDisposable? directory = null;
         try
         {
-            directory = Libc.TryLockDirectory(Directory);
+            directory = Libc.TryLockDirectory(Directory, isShared: Access is FileAccess.Read);
             return directory is null ? null : new CompositeDisposable(directory, file);
         }
         finally
@@ -88,10 +112,13 @@ internal sealed class RealFileSystem : IFileSystem
         }
     }
 
-    private SafeFileHandle? TryLockFile(string name)
+    private IDisposable? TryLockFile(string name)
     {
         try
         {
+            if (Access is FileAccess.Read) return File.Exists(GetPath(name)) ? File.OpenHandle(GetPath(name)) : Disposable.Empty;
+            if (NewFileOwner is not null && !File.Exists(GetPath(name))) Create(name).Dispose();
+
             return File.OpenHandle(GetPath(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException exception) when (exception.HResult == (IsUnix ? Libc.WouldBlockError : SharingViolation))
@@ -117,10 +144,12 @@ internal sealed class RealFileSystem : IFileSystem
     private RealFile OpenHandle(string name, FileMode mode)
     {
         var path = GetPath(name);
-        return new(File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete), path);
+        var file = File.OpenHandle(path, mode, Access, FileShare.ReadWrite | FileShare.Delete);
+        if (mode is FileMode.CreateNew && NewFileOwner is { } owner) Libc.TrySetOwner(file, owner);
+        return new(file, path, OnRead);
     }
 
-    private sealed class RealFile(SafeFileHandle handle, string path) : IFile
+    private sealed class RealFile(SafeFileHandle handle, string path, Action<int>? onRead) : IFile
     {
         public long Length => RandomAccess.GetLength(handle);
 
@@ -129,6 +158,7 @@ internal sealed class RealFileSystem : IFileSystem
             var total = 0;
             while (total < destination.Length && RandomAccess.Read(handle, destination[total..], offset + total) is var count and > 0)
                 total += count;
+            onRead?.Invoke(total);
             return total;
         }
 

@@ -26,6 +26,17 @@ internal static class StorageIdentity
     public static uint Check(
         ReadOnlyMemory<byte> content, string path, string directory, ClusterId cluster, NodeId self)
     {
+        var (version, name, node) = Read(content, path, directory);
+        if (name != cluster.Name)
+            throw new StorageUnusableException(directory, $"it belongs to the cluster {name}, not to {cluster}");
+        if (node != self) throw new StorageUnusableException(directory, $"it belongs to {node}, not to {self}");
+        return version;
+    }
+
+    /// <exception cref="StorageCorruptionException">The file is damaged.</exception>
+    /// <exception cref="StorageUnusableException">The storage has another format.</exception>
+    public static (uint Version, string Cluster, NodeId Node) Read(ReadOnlyMemory<byte> content, string path, string directory)
+    {
         var bytes = new StorageByteReader(content, path, 0);
         if (bytes.ReadUInt64() is var magic and not Magic)
             throw new StorageCorruptionException(
@@ -43,9 +54,7 @@ internal static class StorageIdentity
 
         if (version is 0 or > Version)
             throw new StorageUnusableException(directory, $"it has format {version}; this program reads formats 1 to {Version}");
-        if (name != cluster.Name)
-            throw new StorageUnusableException(directory, $"it belongs to the cluster {name}, not to {cluster}");
-        if (node != self) throw new StorageUnusableException(directory, $"it belongs to {node}, not to {self}");
-        return version;
+
+        return (version, name, node);
     }
 }

@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// <summary>The names of the files in a storage directory.</summary>
 internal static class StorageFileNames
 {
-    public const string Lock = "lock", Identity = "identity", UnfinishedSuffix = ".tmp";
+    public const string Lock = "lock", Identity = "identity", Restoring = "restoring", UnfinishedSuffix = ".tmp";
 
     private const string SegmentPrefix = "log-", SnapshotPrefix = "snapshot-";
 
@@ -23,6 +23,12 @@ internal static class StorageFileNames
     public static bool IsUnfinished(string name) =>
         name.EndsWith(UnfinishedSuffix, StringComparison.Ordinal) && name[..^UnfinishedSuffix.Length] is var finalName
         && (finalName == Identity || ParseSegmentNumber(finalName).IsSome || ParseSnapshotNumber(finalName).IsSome);
+
+    /// <summary>Returns whether a directory with this name in it still counts as empty.</summary>
+    public static bool IsIgnored(string name) => name is Lock or "lost+found";
+
+    /// <summary>Returns whether a file is a segment, a snapshot or unfinished.</summary>
+    public static bool IsData(string name) => ParseSegmentNumber(name).IsSome || ParseSnapshotNumber(name).IsSome || IsUnfinished(name);
 
     private static string FormatName(string prefix, ulong number) =>
         prefix + number.ToString("x16", CultureInfo.InvariantCulture);

@@ -18,6 +18,8 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     public bool IsNew()
     {
         if (names.Contains(StorageFileNames.Identity)) return false;
+        if (names.Contains(StorageFileNames.Restoring))
+            throw new StorageUnusableException(files.Directory, "it contains an unfinished restore; restore the backup again");
 
         var others = names.Filter(name => !IsIgnorableBeforeCreation(name)).Strict();
         return others.IsEmpty
@@ -28,6 +30,14 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
                 + "a node that started here could have forgotten its vote");
     }
 
+    /// <summary>Returns the cluster and node that the identity file names.</summary>
+    public static (ClusterId Cluster, NodeId Node) ReadOwner(IFileSystem files)
+    {
+        var content = new StorageReader(files, cluster: default, self: default).ReadFile(StorageFileNames.Identity);
+        var (_, name, node) = StorageIdentity.Read(content, files.GetPath(StorageFileNames.Identity), files.Directory);
+        return (new(name), node);
+    }
+
     /// <inheritdoc cref="StorageIdentity.Check"/>
     public uint CheckIdentity() => StorageIdentity.Check(
         ReadFile(StorageFileNames.Identity), files.GetPath(StorageFileNames.Identity), files.Directory, cluster, self);
@@ -35,12 +45,15 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     /// <summary>Reads and checks all files.</summary>
     /// <exception cref="StorageCorruptionException">A file is damaged.</exception>
     /// <exception cref="StorageUnusableException">The storage belongs to another node or cluster, or has another format.</exception>
-    public StorageContents Read()
+    public StorageContents Read() => Read(new LogBuilder());
+
+    /// <inheritdoc cref="Read()"/>
+    /// <param name="log">An empty builder. After an exception it has the records before the damage.</param>
+    public StorageContents Read(LogBuilder log)
     {
         CheckIdentity();
 
         var segments = FindSegments();
-        var log      = new LogBuilder();
         var lastUsed = FindLastUsedSegment(segments);
         var (activeHeader, end) = (default(SegmentHeader), default(SegmentEnd));
         foreach (var number in segments.Filter(number => number <= lastUsed))
@@ -175,6 +188,6 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 
     /// <summary>Returns whether a file may exist in a directory in which no storage was created yet.</summary>
     private bool IsIgnorableBeforeCreation(string name) =>
-        name is StorageFileNames.Lock or "lost+found" || StorageFileNames.IsUnfinished(name)
+        StorageFileNames.IsIgnored(name) || StorageFileNames.IsUnfinished(name)
         || (name == StorageFileNames.ForSegment(1) && SegmentReader.IsUnused(ReadFile(name), SegmentHeader.SectorSize));
 }

@@ -150,6 +150,16 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
         }
     }
 
+    /// <summary>Keeps the file of the current snapshot open. It can then be read after it was deleted.</summary>
+    public PinnedSnapshot Pin()
+    {
+        lock (gate)
+        {
+            current.AddReference();
+            return new(current);
+        }
+    }
+
     public void Dispose()
     {
         current.ReleaseReference();

@@ -86,12 +86,16 @@ internal static class MetadataEncoding
             FirstConfiguration = ConfigurationEncoding.ToProto(metadata.FirstConfiguration),
         };
         foreach (var (node, info) in metadata.Peers) proto.Peers.Add(node.Value, ToProto(info));
+        if (metadata.AbandonedDisk.Case is DiskId abandoned) proto.AbandonedDisk = abandoned.Value;
         return proto;
     }
 
     public static NodeMetadata FromProto(Proto.NodeMetadata proto) => new(
         FromProto(proto.Info), toMap(proto.Peers.Select(peer => (new NodeId(peer.Key), FromProto(peer.Value)))),
-        new(proto.PromisedTimeout), ConfigurationEncoding.FromProto(proto.FirstConfiguration));
+        new(proto.PromisedTimeout), ConfigurationEncoding.FromProto(proto.FirstConfiguration))
+    {
+        AbandonedDisk = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,
+    };
 
     private static Proto.Timeouts ToProto(Timeouts timeouts) => new()
     {

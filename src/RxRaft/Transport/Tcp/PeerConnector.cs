@@ -176,6 +176,7 @@ internal sealed class PeerConnector(
         else if (!isNetworkFailure) BackOff();
 
         monitor.CountFailedAttempt();
+        if (failure is ConnectionRejectedException { Reason: ConnectionRejectionReason.WrongCluster }) monitor.ForeignPeers.OnNext(peer);
         var (reason, detail) = failure switch
         {
             ConnectionRejectedException rejected => (Some(rejected.Reason), rejected.Message),

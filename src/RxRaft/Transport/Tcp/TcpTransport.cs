@@ -75,6 +75,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// <inheritdoc/>
     public IObservable<NodeId> RefusedConnections => refused.AsObservable();
 
+    /// <inheritdoc/>
+    public IObservable<NodeId> ForeignPeers => monitor.ForeignPeers.AsObservable();
+
     /// <summary>
     /// Changes in the connections, for logging. At most 100 per second, on any thread. A slow observer delays the transport.
     /// </summary>

@@ -17,6 +17,9 @@ internal sealed class TransportMonitor
     /// <summary>The events, at most 100 per second.</summary>
     public IObservable<TransportEvent> Events => events.AsObservable();
 
+    /// <inheritdoc cref="ITransport.ForeignPeers"/>
+    public ISubject<NodeId> ForeignPeers { get; } = Subject.Synchronize(new Subject<NodeId>());
+
     /// <summary>The current totals.</summary>
     public TransportCounters Counters => new(
         Interlocked.Read(ref framesSent), Interlocked.Read(ref bytesSent),

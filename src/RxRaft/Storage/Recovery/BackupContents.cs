@@ -1,0 +1,71 @@
+using System.Collections.Generic;
+using System.Text;
+
+namespace RxRaft.Storage;
+
+/// <summary>Everything in a backup except the bytes of its snapshot. Storage/README.md describes the format.</summary>
+/// <param name="Term">The current term of the node.</param>
+/// <param name="Log">Has no entries that are also in its snapshot.</param>
+internal sealed record BackupContents(ClusterId Cluster, NodeId Node, DateTimeOffset CreatedAt, bool MayBeStale, Term Term, RaftLog Log)
+{
+    private const int BatchBytes = 64 << 10;
+
+    public BackupInfo Describe(long size) => new(
+        Cluster.Name, Log.Configuration.Metadata.Identity.ToString(), Node.Value, CreatedAt, Log.LastIndex.Value, Log.Last.Term.Value, size,
+        Log.Configuration.Metadata.LibraryLevel, Log.Configuration.Metadata.FeatureLevel, MayBeStale);
+
+    /// <summary>Returns changes of limited size that append all entries of a log.</summary>
+    public static IEnumerable<Effect.Persist> SplitIntoChanges(Term term, RaftLog log)
+    {
+        for (var after = log.Base.Index; after < log.LastIndex;)
+        {
+            var (last, _) = log.FindBatchEnd(after, BatchBytes);
+            yield return new(term, None, None, log.Base, after, log.EntriesBetween(after, last), log.PositionAt(last));
+            after = last;
+        }
+    }
+
+    /// <summary>Encodes the blocks one at a time, so that the log is never in memory twice. The last block is empty.</summary>
+    public IEnumerable<byte[]> EncodeBlocks()
+    {
+        var buffer = new StorageByteWriter();
+        buffer.WriteVarint((ulong)Cluster.Name.Length);
+        buffer.WriteBytes(Encoding.ASCII.GetBytes(Cluster.Name));
+        buffer.WriteVarint(Node.Value);
+        buffer.WriteVarint((ulong)CreatedAt.UtcTicks);
+        buffer.WriteByte(MayBeStale ? (byte)1 : (byte)0);
+        buffer.WriteCheckpoint(new(Term, None, new(Log.Snapshot, Log.Snapshot.Size == 0 ? 0UL : 1UL, Checksum: 0), Log.Base, Log.Base));
+        yield return buffer.Written.ToArray();
+
+        foreach (var change in SplitIntoChanges(Term, Log))
+        {
+            buffer.Clear();
+            buffer.WriteChange(change, None);
+            yield return buffer.Written.ToArray();
+        }
+
+        yield return [];
+    }
+
+    /// <exception cref="StorageCorruptionException">The blocks are not a log.</exception>
+    /// <exception cref="ArgumentException">The name or the time is invalid.</exception>
+    public static BackupContents Decode(Func<StorageByteReader> readBlock)
+    {
+        var block   = readBlock();
+        var cluster = new ClusterId(Encoding.ASCII.GetString(block.ReadBytes(block.ReadCount(minItemLength: 1)).Span));
+        var (node, ticks, mayBeStale) = (new NodeId(block.ReadVarint()), unchecked((long)block.ReadVarint()), block.ReadByte() != 0);
+
+        var log = new LogBuilder();
+        Check(block.ReadRecord() is LogRecord.Checkpoint(var start) && start.Base == start.Last
+            && start.Base == start.SnapshotFile.Snapshot.LastIncluded ? log.BeginSegment(1, start) : "the snapshot is missing");
+        while ((block = readBlock()).Remaining > 0)
+            Check(block.ReadRecord() is LogRecord.Change { File.IsNone: true } change ? log.AddChange(change) : "a second snapshot");
+        Check(log.FindError());
+        return new(cluster, node, new(ticks, TimeSpan.Zero), mayBeStale, log.Summary.CurrentTerm, log.BuildState().Log);
+
+        void Check(string? error)
+        {
+            if (error is not null) throw block.CreateException(error);
+        }
+    }
+}

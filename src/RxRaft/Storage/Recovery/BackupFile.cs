@@ -1,0 +1,147 @@
+using System.Buffers.Binary;
+using System.Collections.Generic;
+using System.IO;
+using System.Security.Cryptography;
+using System.Threading;
+
+namespace RxRaft.Storage;
+
+/// <summary>Reads the files that <see cref="Backup"/> writes. Storage/README.md, beside the source code, describes the format.</summary>
+public static class BackupFile
+{
+    internal const int HeaderLength = 24;
+
+    private const uint Version = 1;
+    private const string Advice = "copy it again, or use another backup", Upgrade = "use the version of RxRaft that wrote it";
+
+    private static ReadOnlySpan<byte> Magic => "RaftBack"u8;
+
+    /// <summary>Reads a whole backup on the calling thread, and checks its length, its checksum and its log.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="progress">Receives the number of bytes checked so far.</param>
+    /// <param name="cancellationToken">Ends the check.</param>
+    /// <exception cref="InvalidBackupException">The file is missing, not a backup, incomplete, damaged or too new.</exception>
+    /// <exception cref="IOException">Reading failed.</exception>
+    public static BackupInfo Verify(string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
+    {
+        using var file = Open(path);
+        return Read(file, path, bytes =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            progress?.Report(bytes);
+        }).Describe(file.Length);
+    }
+
+    internal static byte[] CreateHeader(long fileLength, uint version = Version)
+    {
+        var header = new StorageByteWriter();
+        header.WriteBytes(Magic);
+        header.WriteUInt32(version);
+        header.WriteUInt64((ulong)fileLength);
+        header.WriteUInt32(Checksum.Compute(header.Written));
+        return header.Written.ToArray();
+    }
+
+    internal static FileStream Open(string path)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        if (Directory.Exists(path)) throw new InvalidBackupException(path, "is a directory: name a backup file");
+
+        try
+        {
+            return File.OpenRead(path);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            var isMissing = exception is FileNotFoundException or DirectoryNotFoundException;
+            throw new InvalidBackupException(
+                path, isMissing ? "does not exist: name a backup file" : $"cannot be read: {exception.Message}", exception);
+        }
+    }
+
+    /// <summary>Checks a backup and reads its log. Afterwards the stream is at the first byte of the snapshot.</summary>
+    internal static BackupContents Read(Stream file, string path, Action<long> onProgress)
+    {
+        CheckHeader(file, path);
+        CheckHash(file, path, onProgress);
+
+        var contents = Decode(file, path);
+        return contents.Log.Configuration.Metadata.LibraryLevel is > ClusterMetadata.MaxLibraryLevel and var level
+            ? throw new InvalidBackupException(path, $"has library level {level}, which this program does not know: {Upgrade}")
+            : contents;
+    }
+
+    /// <summary>Reads the next bytes of a stream. Each chunk is valid until the next one is read.</summary>
+    internal static IEnumerable<ReadOnlyMemory<byte>> ReadChunks(Stream file, long length)
+    {
+        var buffer = new byte[Math.Min(length, 1 << 20)];
+        for (var remaining = length; remaining > 0; remaining -= buffer.Length)
+        {
+            var chunk = buffer.AsMemory(0, (int)Math.Min(remaining, buffer.Length));
+            file.ReadExactly(chunk.Span);
+            yield return chunk;
+        }
+    }
+
+    private static void CheckHeader(Stream file, string path)
+    {
+        if (!file.CanSeek) throw new InvalidBackupException(path, "is not a regular file: save the backup to a file first");
+
+        var header = new byte[HeaderLength];
+        var count  = file.ReadAtLeast(header, HeaderLength, throwOnEndOfStream: false);
+        if (!Magic.StartsWith(header.AsSpan(0, Math.Min(count, Magic.Length))))
+            throw new InvalidBackupException(path, "is not a backup of RxRaft: check the name, and unpack the file if it is compressed");
+        if (file.Length < HeaderLength + SHA256.HashSizeInBytes)
+            throw new InvalidBackupException(path, $"is cut off after {file.Length} bytes: {Advice}");
+
+        var fields = new StorageByteReader(header.AsMemory(Magic.Length), path, Magic.Length);
+        var (version, length, actual) = (fields.ReadUInt32(), fields.ReadUInt64(), (ulong)file.Length);
+        var problem = fields.ReadUInt32() != Checksum.Compute(header.AsSpan(..^sizeof(uint))) ? $"is damaged in its header: {Advice}"
+            : version != Version ? $"has format {version}, but this program reads format {Version}: {Upgrade}"
+            : actual < length ? $"is cut off after {actual} of {length} bytes: {Advice}"
+            : actual > length ? $"is too long, with {actual} instead of {length} bytes: {Advice}"
+            : null;
+        if (problem is not null) throw new InvalidBackupException(path, problem);
+    }
+
+    private static void CheckHash(Stream file, string path, Action<long> onProgress)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        file.Position = 0;
+        foreach (var chunk in ReadChunks(file, file.Length - SHA256.HashSizeInBytes))
+        {
+            hash.AppendData(chunk.Span);
+            onProgress(file.Position);
+        }
+
+        if (!hash.GetHashAndReset().AsSpan().SequenceEqual(ReadBytes(file, SHA256.HashSizeInBytes)))
+            throw new InvalidBackupException(path, $"is damaged, because its checksum is wrong: {Advice}");
+        onProgress(file.Position);
+    }
+
+    private static BackupContents Decode(Stream file, string path)
+    {
+        try
+        {
+            file.Position = HeaderLength;
+            var contents = BackupContents.Decode(() =>
+            {
+                var block = ReadBytes(file, BinaryPrimitives.ReadInt32LittleEndian(ReadBytes(file, sizeof(int))));
+                return new(block, path, file.Position - block.Length);
+            });
+            return contents.Log.Snapshot.Size == file.Length - SHA256.HashSizeInBytes - file.Position
+                ? contents : throw new EndOfStreamException();
+        }
+        catch (Exception exception) when (exception is StorageCorruptionException or EndOfStreamException or ArgumentException)
+        {
+            throw new InvalidBackupException(path, $"is intact, but has content that this program cannot read: {Upgrade}", exception);
+        }
+    }
+
+    private static byte[] ReadBytes(Stream file, int count)
+    {
+        var bytes = count >= 0 && count <= file.Length - file.Position ? new byte[count] : throw new EndOfStreamException();
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,53 @@
+using System.Linq;
+using System.Net.Sockets;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Storage;
+
+/// <summary>Checks that no other node of a cluster runs.</summary>
+/// <remarks>An accepted TCP connection counts as an answer. That needs no certificate, and also finds a process that is frozen.</remarks>
+internal static class MemberProbe
+{
+    /// <returns>A warning for each member that could not be shown to be stopped.</returns>
+    /// <exception cref="RecoveryRefusedException">A node answers, or an address is invalid.</exception>
+    public static async Task<Seq<string>> RequireSilenceAsync(
+        StoppedStorage own, RecoveryOptions options, CancellationToken cancellationToken)
+    {
+        var configuration = own.Log.Configuration;
+        var targets = options.Addresses.Select(given => (Node: new NodeId(given.Key), Address: given.Value))
+            .Concat(configuration.Metadata.Addresses.AsEnumerable().Select(known => (Node: known.Key, Address: known.Value)))
+            .Where(target => target.Node != own.Node).Distinct().ToArray();
+        var warnings = await Task.WhenAll(
+            targets.Select(target => ProbeAsync(target.Node, target.Address, options.ProbeTimeout, cancellationToken)))
+            .ConfigureAwait(false);
+
+        return toSeq(configuration.Members).Filter(node => node != own.Node && !targets.Any(target => target.Node == node))
+            .Map(node => $"{node} was not probed, because its address is unknown: make sure that it does not run")
+            .Concat(warnings.OfType<string>()).Strict();
+    }
+
+    private static async Task<string?> ProbeAsync(NodeId node, string address, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (!Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) || uri is not { Port: > 0, PathAndQuery: "/" })
+            throw new RecoveryRefusedException($"The address of {node} is '{address}': it must be a host, a colon and a port");
+
+        using var limit  = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        limit.CancelAfter(timeout);
+        try
+        {
+            // The lookup of a name may ignore the token.
+            await socket.ConnectAsync(uri.IdnHost, uri.Port, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is SocketException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return exception is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? null
+                : $"{node} cannot be reached at {address}, which may be a fault of the network: make sure that it does not run";
+        }
+
+        throw new RecoveryRefusedException(
+            $"{node} answers at {address}: if the quorum is really lost, first stop all nodes, also those with empty directories");
+    }
+}

@@ -1,0 +1,74 @@
+namespace RxRaft.Storage;
+
+/// <summary>Turns the log of an old cluster into the first state of a new one, with one voter.</summary>
+/// <remarks>
+/// Every configuration is replaced, not only the latest: a node that joins uses each one that it receives (§4.1), and would contact the
+/// members of the old cluster. Positions, commands and feature levels stay, so every state machine computes the same state as before.
+/// </remarks>
+internal static class NewCluster
+{
+    /// <summary>More elections than any cluster has.</summary>
+    private const ulong TermsAhead = 1_000_000_000;
+
+    /// <summary>The first library level with an identity.</summary>
+    private const int MinLibraryLevel = 2;
+
+    public static PersistentState Create(RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now)
+    {
+        var (identity, disk) = (ClusterIdentity.FromRandom(SegmentHeader.NewSalt()), new DiskId(SegmentHeader.NewSalt()));
+        var latest   = old.Configuration.Metadata;
+        var timeouts = latest.IsEmpty ? Timeouts.From(ProtocolSettings.Default) : latest.Timeouts;
+        var metadata = new ClusterMetadata(Math.Max(MinLibraryLevel, latest.LibraryLevel), identity, timeouts, Map((self, disk)), []);
+
+        var snapshot = old.Snapshot with { Configuration = Replace(old.Snapshot.Configuration) };
+        LogEntry[] entries = [.. old.EntriesAfter(old.Base.Index)];
+        for (var i = 0; i < entries.Length; i++)
+            if (entries[i].Payload is Payload.Configure(var configuration))
+                entries[i] = entries[i] with { Payload = new Payload.Configure(Replace(configuration)) };
+
+        var log  = RaftLog.FromSnapshot(snapshot, old.Base).Append(entries.AsSeq()).WithSnapshot(snapshot, old.Base);
+        var info = new NodeInfo(identity, disk, StartCount: 1, StartId: disk.Value, metadata.LibraryLevel, timeouts, timeouts);
+        return new(GetFirstTerm(oldTerm, now), None, log)
+        {
+            Metadata = new(info, Peers: [], timeouts.MinElectionTimeout, FirstConfiguration: ClusterConfiguration.Empty),
+        };
+
+        ClusterConfiguration Replace(ClusterConfiguration configuration) =>
+            ClusterConfiguration.Of(self.Value) with { Metadata = metadata with { FeatureLevel = configuration.Metadata.FeatureLevel } };
+    }
+
+    /// <summary>Returns a term above those of all earlier clusters with this data, because terms are fencing tokens.</summary>
+    /// <remarks>
+    /// A fixed distance would give two restores of one backup the same terms. So this is the Unix time in milliseconds, which grows
+    /// faster than any term. If the clock is or was evidently wrong, the distance is used in addition.
+    /// </remarks>
+    public static Term GetFirstTerm(Term old, DateTimeOffset now)
+    {
+        var time = (ulong)Math.Max(0, now.ToUnixTimeMilliseconds());
+        return new(time > Math.Max(old.Value, TermsAhead) ? time : checked(old.Value + TermsAhead + time));
+    }
+
+    public static NewClusterReport Describe(string directory, ClusterId cluster, NodeId self, PersistentState state) => new(
+        directory, cluster.Name, state.Log.Configuration.Metadata.Identity.ToString(), self.Value, state.CurrentTerm.Value,
+        state.Log.LastIndex.Value, state.Log.Last.Term.Value, Warnings: []);
+
+    /// <summary>Creates an allocator that works on the calling thread.</summary>
+    public static SegmentAllocator CreateAllocator(IFileSystem files, ClusterId cluster, NodeId self, long segmentBytes) =>
+        new(files, StorageReader.GetClusterChecksum(cluster), self, segmentBytes, work => work(), SegmentHeader.NewSalt);
+
+    /// <summary>Adds changes to a log, makes them durable, and closes its files.</summary>
+    public static void Write(StorageContents contents, LogSegment active, SegmentAllocator allocator, Action<LogWriter> addChanges)
+    {
+        var writer = new LogWriter(contents, active, allocator, FileStorageOptions.Default.MaxBatchBytes);
+        try
+        {
+            addChanges(writer);
+            writer.Sync();
+        }
+        finally
+        {
+            writer.Close();
+            allocator.Close();
+        }
+    }
+}

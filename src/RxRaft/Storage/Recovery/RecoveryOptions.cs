@@ -1,0 +1,37 @@
+using System.Collections.Generic;
+
+namespace RxRaft.Storage;
+
+/// <summary>What an operator knows about the other nodes of a cluster without a quorum. Each other voter must be named once.</summary>
+public sealed record RecoveryOptions
+{
+    /// <summary>The ids of the members whose data is lost for good.</summary>
+    public IReadOnlyList<ulong> Lost { get; init; } = [];
+
+    /// <summary>The data directories of other survivors. They are only read.</summary>
+    public IReadOnlyList<string> SurvivorDirectories { get; init; } = [];
+
+    /// <summary>Other survivors whose directories are on other machines.</summary>
+    public IReadOnlyList<Survivor> Survivors { get; init; } = [];
+
+    /// <summary>Addresses as <c>host:port</c> by node id, which are probed in addition to those in the log.</summary>
+    public IReadOnlyDictionary<ulong, string> Addresses { get; init; } = new Dictionary<ulong, string>();
+
+    /// <summary>How long an address may take to accept a connection. Above 0, by default 3 s.</summary>
+    public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>Whether to make all checks, but change nothing.</summary>
+    public bool DryRun { get; init; }
+}
+
+/// <summary>A stopped node that still has its data, as <see cref="DataDirectory.Inspect"/> describes it.</summary>
+/// <param name="Node">Its id.</param>
+/// <param name="LastTerm">The term of its last entry; not its current term.</param>
+/// <param name="LastIndex">The index of its last entry.</param>
+public sealed record Survivor(ulong Node, ulong LastTerm, ulong LastIndex);
+
+/// <summary>A recovery would be unsafe or unnecessary. Nothing was changed. The message says what to do, in one line.</summary>
+public sealed class RecoveryRefusedException : Exception
+{
+    internal RecoveryRefusedException(string message) : base(message) { }
+}
