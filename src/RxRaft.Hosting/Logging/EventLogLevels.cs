@@ -50,6 +50,8 @@ internal static class EventLogLevels
             or TransportEvent.EventsSuppressed => LogLevel.Information,
         TransportEvent.Rejected or TransportEvent.ConnectFailed or TransportEvent.MessagesDropped
             or TransportEvent.UnknownMessageSkipped => LogLevel.Warning,
+        TransportEvent.CertificatesRenewed => LogLevel.Information,
+        TransportEvent.CertificateProblem problem => problem.PreventsConnections ? LogLevel.Error : LogLevel.Warning,
         TransportEvent.OperationFailed => LogLevel.Error,
         _ => throw Unreachable.Case(transportEvent),
     };

@@ -17,6 +17,8 @@ internal readonly record struct TransportEventText(TransportEvent Event)
             $"Messages to {e.Peer} get through again: {e.Count} were dropped in {e.Duration.TotalSeconds:0.0} s"),
         TransportEvent.UnknownMessageSkipped e => TextFormat.Invariant(
             $"Message from {e.Peer} skipped: this version does not support kind {e.MessageKind}"),
+        TransportEvent.CertificatesRenewed e => $"This node now uses the certificate {e.Certificate} and trusts {e.Authorities}",
+        TransportEvent.CertificateProblem e => $"{e.Detail}",
         TransportEvent.OperationFailed e => $"Failed to {e.Operation}: {e.Detail}",
         TransportEvent.EventsSuppressed e => TextFormat.Invariant($"Too many events, not logged: {e.Count}"),
         _ => throw Unreachable.Case(Event),

@@ -1,6 +1,6 @@
 namespace RxRaft.Hosting;
 
-/// <summary>Paths of PEM files for TLS between the nodes; see <see cref="TlsOptions.FromPemFiles"/>.</summary>
+/// <summary>PEM files for TLS between the nodes. They may change at run time: see <see cref="TlsOptions.WatchPemFiles"/>.</summary>
 public sealed class RaftTlsOptions
 {
     /// <summary>Certificate of this node. Intermediate certificates may follow in the same file.</summary>
@@ -9,6 +9,6 @@ public sealed class RaftTlsOptions
     /// <summary>Private key of the certificate, not encrypted.</summary>
     public string PrivateKeyPath { get; set; } = "";
 
-    /// <summary>Certificates of the certificate authority.</summary>
+    /// <summary>Certificates of the trusted authorities: one, or several while the authority is replaced.</summary>
     public string CertificateAuthorityPath { get; set; } = "";
 }

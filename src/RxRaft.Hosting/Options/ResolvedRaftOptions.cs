@@ -97,7 +97,7 @@ internal sealed record ResolvedRaftOptions(
         try
         {
             return Success<string, Option<TlsOptions>>(
-                TlsOptions.FromPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath));
+                TlsOptions.WatchPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath));
         }
         catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException)
         {

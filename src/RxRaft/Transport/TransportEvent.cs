@@ -2,7 +2,7 @@ using System.Net;
 
 namespace RxRaft.Transport;
 
-/// <summary>A change in the connections of a node, for logging. No event requires a reaction.</summary>
+/// <summary>A change in the connections of a node, for logging. No event requires a reaction of the program.</summary>
 /// <remarks>
 /// Raised after the change, on the thread that caused it. At most 100 events are raised per second; the others are only
 /// counted.
@@ -75,6 +75,19 @@ public abstract record TransportEvent
     /// <param name="Peer">The sender.</param>
     /// <param name="MessageKind">The kind of the message, as a number.</param>
     public sealed record UnknownMessageSkipped(NodeId Peer, int MessageKind) : TransportEvent;
+
+    /// <summary>The node uses new certificates, and moves its connections over to them. Never suppressed.</summary>
+    /// <param name="Certificate">Subject, issuer and dates of this node's certificate.</param>
+    /// <param name="Authorities">The subjects of the authorities that the node now trusts.</param>
+    public sealed record CertificatesRenewed(string Certificate, string Authorities) : TransportEvent;
+
+    /// <summary>
+    /// Changed certificate files cannot be used (raised once), or this node's certificate or one of its issuers expires soon or is not
+    /// valid now (raised daily). Soon is the last fifth of its lifetime, at most 30 days. Never suppressed.
+    /// </summary>
+    /// <param name="Detail">The problem and what to do.</param>
+    /// <param name="PreventsConnections">Whether other nodes already reject this one.</param>
+    public sealed record CertificateProblem(string Detail, bool PreventsConnections) : TransportEvent;
 
     /// <summary>An operation of the operating system failed. The transport retries after a pause.</summary>
     /// <param name="Operation">

@@ -64,6 +64,16 @@ internal sealed class ConnectionListener(
         foreach (var connection in current) connection.Pongs.SendIfDue();
     }
 
+    /// <summary>Closes the connections from peers that are no longer trusted. Called periodically.</summary>
+    public void CheckCertificates()
+    {
+        InboundConnection[] current;
+        lock (gate) current = [.. connectionsByPeer.Values];
+        foreach (var connection in current)
+            if (connection.TlsStream is { } stream && tls?.FindTrustProblem(stream).Case is string problem)
+                connection.Reject(ConnectionRejectionReason.TlsFailed, problem);
+    }
+
     /// <summary>Whether an admitted connection from a node is still being read.</summary>
     public bool HasConnectionFrom(NodeId node)
     {
@@ -117,8 +127,9 @@ internal sealed class ConnectionListener(
 
             if (connectionsByPeer.TryGetValue(peer, out var older))
                 older.Close(connection.IsTentative
-                    ? $"{peer} replaced this connection, which had ended or stalled on its side; if this repeats, check the network, "
-                        + $"and that only one process runs as {peer}"
+                    ? $"{peer} replaced this connection, which had ended or stalled on its side"
+                      + (tls is null ? "" : ", or had old certificates")
+                      + $"; if this repeats, check the network, and that only one process runs as {peer}"
                     : $"A newer connection from {peer} replaced this one; if this repeats, two processes run as {peer}");
             connectionsByPeer[peer] = connection;
             connection.IsHandshaking = false;

@@ -34,6 +34,9 @@ internal sealed class InboundConnection(
     /// <summary>Whether the handshake is not complete yet. The owner resets it when it admits the connection.</summary>
     public bool IsHandshaking { get; set; } = true;
 
+    /// <summary>The encrypted stream, after the TLS handshake.</summary>
+    public TlsStream? TlsStream { get; private set; }
+
     /// <summary>Whether the peer has opened this connection as a possible replacement for another one.</summary>
     public bool IsTentative { get; private set; }
 
@@ -88,7 +91,7 @@ internal sealed class InboundConnection(
         {
             socket.Configure(options.UnresponsivePeerTimeout);
             var networkStream = pongs.CreateStream();
-            stream = tls is null ? networkStream : tls.AuthenticateAsServer(networkStream);
+            stream = tls is null ? networkStream : TlsStream = tls.AuthenticateAsServer(networkStream);
             var receiveSpin = tls is null && options.ReceiveSpinTime > TimeSpan.Zero
                 ? new ReceiveSpin(() => socket.Available > 0, options.ReceiveSpinTime, TimeProvider.System, ReceiveSpin.SharedSlots)
                 : null;
@@ -272,6 +275,8 @@ internal sealed class InboundConnection(
         {
             ConnectionRejectedException rejected => (rejected.Reason, rejected.Message),
             InvalidFrameException invalid => (invalid.Reason, invalid.Message),
+            IOException when IsHandshaking && TlsStream is not null && peer.IsNone => (ConnectionRejectionReason.TlsFailed,
+                $"The peer closed the connection during the handshake: {tls!.LikelyDisconnectReason}"),
             _ when IsHandshaking => (ConnectionRejectionReason.NotRaft, $"The connection ended during the handshake: {failure.Message}"),
             _ => null,
         };

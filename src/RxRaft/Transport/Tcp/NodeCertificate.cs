@@ -28,15 +28,22 @@ internal static class NodeCertificate
 
     /// <summary>Lists the URIs and DNS names of a certificate, for error messages.</summary>
     public static string DescribeNames(X509Certificate2 certificate) =>
-        ReadAlternativeNames(certificate) is { IsEmpty: false } names ? string.Join(' ', names) : "no node";
+        ReadAlternativeNames(certificate) is { IsEmpty: false } names ? Handshake.SanitizeForLog(string.Join(' ', names)) : "no node";
 
     /// <summary>Describes a certificate by its subject, issuer and validity, for error messages.</summary>
     public static string DescribeCertificate(X509Certificate2 certificate)
     {
         var (subject, issuer) = (Handshake.SanitizeForLog(certificate.Subject), Handshake.SanitizeForLog(certificate.Issuer));
+        if (subject.Length == 0) subject = DescribeNames(certificate);      // optional if there are alternative names
         var (from, to) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
         return TextFormat.Invariant($"{subject} (issuer {issuer}, valid from {from:u} to {to:u})");
     }
+
+    /// <summary>Describes a certificate if it has expired or is not valid yet.</summary>
+    public static Option<string> FindDateProblem(X509Certificate2 certificate, DateTimeOffset now) =>
+        now > certificate.NotAfter ? $"{DescribeCertificate(certificate)} has expired"
+        : now < certificate.NotBefore ? $"{DescribeCertificate(certificate)} is not valid yet"
+        : None;
 
     private static Seq<string> ReadAlternativeNames(X509Certificate2 certificate) =>
         toSeq(certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())

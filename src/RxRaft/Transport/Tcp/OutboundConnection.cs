@@ -19,6 +19,8 @@ internal sealed class OutboundConnection(
     private Proto.Welcome welcome = new();
     private TimeSpan handshakeTime;
     private int silentIntervals;
+    private volatile bool needsNewHandshake;
+    private TimeSpan? untrustedSince;
     private volatile string? abortReason;
 
     /// <summary>The stream to write frames to, after the connection is established.</summary>
@@ -29,6 +31,9 @@ internal sealed class OutboundConnection(
 
     /// <summary>Whether TLS has verified the peer. With TLS 1.3, the peer checks this node's certificate only after that.</summary>
     public bool IsPeerAuthenticated => Stream is SslStream;
+
+    /// <summary>Whether the certificates of the handshake are outdated, so that a new connection should replace this one.</summary>
+    public bool NeedsNewHandshake => needsNewHandshake;
 
     /// <summary>The protocol version, after the handshake.</summary>
     public int Version => (int)welcome.Version;
@@ -136,6 +141,18 @@ internal sealed class OutboundConnection(
         {
             return abortReason ?? failure.Message;
         }
+    }
+
+    /// <summary>Sets <see cref="NeedsNewHandshake"/>, and closes the connection to an untrusted peer. Called periodically.</summary>
+    /// <remarks>The peer has probably renewed its certificate since the handshake. It gets the time for one more to show that.</remarks>
+    public void CheckCertificates()
+    {
+        if (tls is null || Stream is not TlsStream stream) return;
+
+        var problem = tls.FindTrustProblem(stream);
+        needsNewHandshake = problem.IsSome || stream.Credentials != tls.Credentials;
+        untrustedSince    = problem.IsSome ? untrustedSince ?? Age : null;
+        if (Age - untrustedSince > options.HandshakeTimeout) problem.IfSome(Abort);
     }
 
     /// <summary>Closes the connection at once. May be called from any thread.</summary>

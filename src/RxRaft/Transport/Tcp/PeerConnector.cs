@@ -182,7 +182,7 @@ internal sealed class PeerConnector(
             ConnectionRejectedException rejected => (Some(rejected.Reason), rejected.Message),
             InvalidFrameException invalid => (Some(invalid.Reason), invalid.Message),
             OperationCanceledException => (None, $"No connection within {options.HandshakeTimeout}"),
-            EndOfStreamException => (None,
+            IOException when failure is EndOfStreamException || hasReachedPeer => (None,
                 $"The peer closed the connection during the handshake: {tls?.LikelyDisconnectReason ?? "it may require TLS"}"),
             _ => (Option<ConnectionRejectionReason>.None, failure.Message),
         };

@@ -85,6 +85,15 @@ internal sealed class RemotePeer(
         else if (current.IsOverdue(recentReplacements)) overdueSignal?.TrySetResult();
     }
 
+    /// <summary>Starts to replace the connection if its certificates are outdated. Called periodically.</summary>
+    public void CheckCertificates()
+    {
+        OutboundConnection? current;
+        lock (gate) current = sendQueue is null ? null : connection;
+        current?.CheckCertificates();
+        if (current is { NeedsNewHandshake: true }) overdueSignal?.TrySetResult();
+    }
+
     /// <summary>Closes the connection if a write has stalled, and reports dropped messages. Called periodically.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
     public void CheckSendProgress(long now)
@@ -149,7 +158,7 @@ internal sealed class RemotePeer(
         }
     }
 
-    /// <summary>Tries to open another connection whenever the current one is overdue. If that succeeds, closes the current one.</summary>
+    /// <summary>Tries to open another connection whenever the current one is overdue or outdated. If that succeeds, closes it.</summary>
     /// <returns>Null if the current one ended without being overdue, or the transport stops.</returns>
     private async Task<OutboundConnection?> FindReplacementAsync(OutboundConnection current, Task closed)
     {
@@ -163,6 +172,12 @@ internal sealed class RemotePeer(
             var (silence, overdueAt) = (current.Silence, current.Age);
             if (await connector.ConnectAsync(IsNeeded, stopping.Token).ConfigureAwait(false) is not { } next) continue;
 
+            if (current.NeedsNewHandshake)
+            {
+                current.Abort("A connection with the current certificates replaces this one");
+                return next;
+            }
+
             if (IsBroken() || next.PreviousSilence > current.GetOverdueTime(recentReplacements))
             {
                 current.Abort($"{DescribeSilence(silence)}, but answers on a new connection, which replaces this one");
@@ -174,7 +189,7 @@ internal sealed class RemotePeer(
             bool IsNeeded()
             {
                 if (IsBroken()) (silence, overdueAt) = (current.Silence, current.Age);
-                return current.Age - overdueAt < options.HandshakeTimeout || closed.IsCompleted;
+                return current.Age - overdueAt < options.HandshakeTimeout || closed.IsCompleted || current.NeedsNewHandshake;
             }
         }
 

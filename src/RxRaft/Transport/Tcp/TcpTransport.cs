@@ -14,7 +14,7 @@ namespace RxRaft.Transport;
 /// raft.proto specifies the wire format. While there is no connection to a peer, only the latest message to it is kept, and
 /// the others are dropped: Raft repeats those that still matter.
 /// </remarks>
-public sealed class TcpTransport : ITransport, IAsyncDisposable
+public sealed partial class TcpTransport : ITransport, IAsyncDisposable
 {
     private static bool hasPreparedStackTraces;
 
@@ -34,7 +34,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private TcpTransport(TcpTransportOptions options)
     {
         this.options = options with { GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)) };
-        tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster) : null;
+        tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster, options.Platform.Clock) : null;
         listener     = new ConnectionListener(this.options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
         checkThread  = new($"raft {options.NodeId} connection checks");
         keepAliveThread = new($"raft {options.NodeId} keep-alive");
@@ -172,7 +172,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         await listenerClosed.ConfigureAwait(false);
         checkThread.Dispose();
         keepAliveThread.Dispose();
-        await Task.WhenAll(checkThread.Completion, keepAliveThread.Completion).ConfigureAwait(false);
+        certificateThread?.Dispose();
+        await Task.WhenAll(checkThread.Completion, keepAliveThread.Completion, certificateThread?.Completion ?? Task.CompletedTask)
+            .ConfigureAwait(false);
         received.OnCompleted();
         refused.OnCompleted();
         monitor.Complete();
@@ -195,6 +197,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
         checkThread.Repeat(period, CheckConnections);
         keepAliveThread.Repeat(options.KeepAliveInterval, KeepConnectionsAlive);
+        StartCertificateChecks();
         listener.StartAccepting();
     }
 

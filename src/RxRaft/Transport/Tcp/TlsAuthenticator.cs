@@ -1,5 +1,4 @@
 using System.IO;
-using System.Linq;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -9,41 +8,47 @@ using System.Threading.Tasks;
 namespace RxRaft.Transport;
 
 /// <summary>Performs the TLS 1.3 handshake with certificates on both sides. The certificates name nodes, not hosts.</summary>
-internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster)
+internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, TimeProvider clock)
 {
     private const string HandshakeFailed = "The TLS handshake failed; the peer may run without TLS";
 
-    private readonly SslStreamCertificateContext certificateContext =
-        SslStreamCertificateContext.Create(options.Certificate, options.IntermediateCertificates, offline: true);
+    private volatile TlsCredentials credentials = new(options, clock.GetUtcNow());
+
+    /// <summary>The certificates for new connections. <see cref="CertificateMonitor"/> replaces them.</summary>
+    public TlsCredentials Credentials { get => credentials; set => credentials = value; }
 
     /// <summary>The likely reason if the peer closes the connection during the handshake. The exact one is in the peer's log.</summary>
-    public string LikelyDisconnectReason => options.Certificate.NotAfter < DateTime.Now
-        ? $"this node's certificate {NodeCertificate.DescribeCertificate(options.Certificate)} has expired"
-        : "it may not trust this node's certificate";
+    public string LikelyDisconnectReason =>
+        NodeCertificate.FindDateProblem(credentials.Options.Certificate, clock.GetUtcNow()).Case is string problem
+            ? $"this node's certificate {problem}"
+            : $"it may not trust this node's certificate {OwnCertificate}, or may expect another node";
+
+    private string OwnCertificate => NodeCertificate.DescribeCertificate(credentials.Options.Certificate);
+
+    /// <summary>Returns why the peer of an established connection is no longer trusted. Call it from one thread.</summary>
+    public Option<string> FindTrustProblem(TlsStream stream) => stream.CheckPeerAgain(credentials, clock.GetUtcNow());
 
     /// <summary>Authenticates an outbound connection.</summary>
     /// <exception cref="ConnectionRejectedException">The peer has no valid certificate, or that of another node.</exception>
     /// <exception cref="IOException">The connection broke during the TLS handshake.</exception>
     public async Task<Stream> AuthenticateAsClientAsync(Stream networkStream, NodeId peer, CancellationToken cancellationToken)
     {
-        var sslStream = new SslStream(networkStream, leaveInnerStreamOpen: false);
-        var problem   = Option<string>.None;
+        var sslStream = new TlsStream(networkStream, credentials);
         try
         {
             await sslStream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {
                 TargetHost               = NodeCertificate.GetDnsName(cluster, peer),
-                ClientCertificateContext = certificateContext,
+                ClientCertificateContext = sslStream.Credentials.Context,
                 EnabledSslProtocols      = SslProtocols.Tls13,
-                CertificateChainPolicy   = CreateChainPolicy(),
+                CertificateChainPolicy   = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
                 AllowTlsResume           = false,               // a resumed session presents no certificates
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                    (problem = FindCertificateProblem(certificate, chain, errors)).IsNone,
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.CheckPeer(certificate, chain, errors),
             }, cancellationToken).ConfigureAwait(false);
         }
         catch (AuthenticationException failure)
         {
-            throw CreateRejection(problem, failure);
+            throw CreateRejection(sslStream, failure);
         }
         catch (IOException failure)
         {
@@ -59,33 +64,31 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster)
     /// certificate belongs, when it has received the id of the peer.
     /// </summary>
     /// <exception cref="ConnectionRejectedException">The peer has no valid certificate, or the TLS handshake failed.</exception>
-    public SslStream AuthenticateAsServer(Stream networkStream)
+    public TlsStream AuthenticateAsServer(Stream networkStream)
     {
-        var sslStream = new SslStream(networkStream, leaveInnerStreamOpen: false);
-        var problem   = Option<string>.None;
+        var sslStream = new TlsStream(networkStream, credentials);
         try
         {
             sslStream.AuthenticateAsServer(new SslServerAuthenticationOptions
             {
-                ServerCertificateContext  = certificateContext,
+                ServerCertificateContext  = sslStream.Credentials.Context,
                 ClientCertificateRequired = true,
                 EnabledSslProtocols       = SslProtocols.Tls13,
-                CertificateChainPolicy    = CreateChainPolicy(),
+                CertificateChainPolicy    = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
                 AllowTlsResume            = false,
                 AllowRenegotiation        = false,
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                    (problem = FindCertificateProblem(certificate, chain, errors)).IsNone,
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.CheckPeer(certificate, chain, errors),
             });
             return sslStream;
         }
         catch (AuthenticationException failure)
         {
-            throw CreateRejection(problem, failure);
+            throw CreateRejection(sslStream, failure);
         }
         catch (Exception failure) when (failure is IOException or System.ComponentModel.Win32Exception)
         {
             throw new ConnectionRejectedException(
-                ConnectionRejectionReason.TlsFailed, $"{HandshakeFailed}: {failure.Message}", failure);
+                ConnectionRejectionReason.TlsFailed, $"{HandshakeFailed}, or {LikelyDisconnectReason}: {failure.Message}", failure);
         }
     }
 
@@ -96,37 +99,18 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster)
         using var certificate = new X509Certificate2(sslStream.RemoteCertificate!);
         if (!NodeCertificate.IsForNode(certificate, cluster, peer))
             throw new ConnectionRejectedException(ConnectionRejectionReason.WrongCertificate,
-                $"The certificate names {NodeCertificate.DescribeNames(certificate)}; expected {peer} of cluster {cluster}");
+                $"The certificate names {NodeCertificate.DescribeNames(certificate)}; expected {peer} of cluster {cluster}. "
+                + $"It is {NodeCertificate.DescribeCertificate(certificate)}");
     }
 
-    private X509ChainPolicy CreateChainPolicy()
-    {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode      = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = options.RevocationMode,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(options.CertificateAuthorities);
-        return policy;
-    }
-
-    /// <summary>
-    /// Checks that there is a certificate with a valid chain. Ignores its name, which <see cref="RequireCertificateOf"/> checks.
-    /// </summary>
-    private static Option<string> FindCertificateProblem(
-        X509Certificate? remoteCertificate, X509Chain? chain, SslPolicyErrors errors)
-    {
-        if (remoteCertificate is null) return "The peer presented no certificate";
-        if ((errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None) return None;
-
-        using var certificate = new X509Certificate2(remoteCertificate);
-        var problems = chain?.ChainStatus.Select(status => $"{status.Status}, {status.StatusInformation.Trim()}") ?? [];
-        return $"The certificate {NodeCertificate.DescribeCertificate(certificate)} is not accepted: {string.Join("; ", problems)}";
-    }
-
-    private static ConnectionRejectedException CreateRejection(Option<string> problem, AuthenticationException failure) => new(
+    /// <remarks>Names both certificates, because a node that rejects all others is usually the one with the wrong authority.</remarks>
+    private ConnectionRejectedException CreateRejection(TlsStream stream, AuthenticationException failure) => new(
         ConnectionRejectionReason.TlsFailed,
-        problem.IfNone(() => $"{HandshakeFailed}: {failure.Message} {failure.InnerException?.Message}".TrimEnd()),
+        stream switch
+        {
+            { PeerChain.Problem.Case: string problem } => $"{problem}. This node has {OwnCertificate}",
+            { HasCheckedPeer: true, PeerChain: null } => "The peer presented no certificate",
+            _ => $"{HandshakeFailed}, or {LikelyDisconnectReason}: {failure.Message} {failure.InnerException?.Message}".TrimEnd(),
+        },
         failure);
 }

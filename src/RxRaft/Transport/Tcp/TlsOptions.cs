@@ -20,23 +20,28 @@ public sealed record TlsOptions(X509Certificate2 Certificate, X509Certificate2Co
     /// <summary>How to check whether certificates were revoked. Default: no check.</summary>
     public X509RevocationMode RevocationMode { get; init; } = X509RevocationMode.NoCheck;
 
+    /// <summary>The files from which the certificates were read, if the transport must follow their changes.</summary>
+    internal PemFiles? WatchedFiles { get; init; }
+
     /// <summary>Reads the certificates and the private key from PEM files.</summary>
     /// <param name="certificatePath">The certificate of this node. Its intermediate certificates may follow in the same file.</param>
     /// <param name="privateKeyPath">The private key of this node, not encrypted.</param>
     /// <param name="certificateAuthorityPath">The root certificates.</param>
     /// <exception cref="CryptographicException">A file does not contain a valid certificate or key.</exception>
     /// <exception cref="System.IO.IOException">A file cannot be read.</exception>
-    public static TlsOptions FromPemFiles(string certificatePath, string privateKeyPath, string certificateAuthorityPath)
-    {
-        using var certificate = X509Certificate2.CreateFromPemFile(certificatePath, privateKeyPath);
-        var (intermediates, authorities) = (new X509Certificate2Collection(), new X509Certificate2Collection());
-        intermediates.ImportFromPemFile(certificatePath);
-        authorities.ImportFromPemFile(certificateAuthorityPath);
-        if (intermediates.Count > 0) intermediates.RemoveAt(0);
+    public static TlsOptions FromPemFiles(string certificatePath, string privateKeyPath, string certificateAuthorityPath) =>
+        PemFiles.Read(certificatePath, privateKeyPath, certificateAuthorityPath).Parse();
 
-        // Converts to PKCS 12, because some operating systems cannot use a separately loaded private key for TLS.
-        var withKey = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
-        return new(withKey, authorities) { IntermediateCertificates = intermediates };
+    /// <summary>Reads the certificates and the private key from PEM files, which a transport then reads again every second.</summary>
+    /// <remarks>
+    /// Changed files take effect as by <see cref="TcpTransport.UpdateTls"/>, when they have stayed the same for a second. If they cannot
+    /// be used, the transport keeps its certificates and raises <see cref="TransportEvent.CertificateProblem"/> once.
+    /// </remarks>
+    /// <inheritdoc cref="FromPemFiles"/>
+    public static TlsOptions WatchPemFiles(string certificatePath, string privateKeyPath, string certificateAuthorityPath)
+    {
+        var files = PemFiles.Read(certificatePath, privateKeyPath, certificateAuthorityPath);
+        return files.Parse() with { WatchedFiles = files };
     }
 
     /// <summary>Returns an error message for each option that is invalid for a node.</summary>

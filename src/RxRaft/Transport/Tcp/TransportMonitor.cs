@@ -75,8 +75,8 @@ internal sealed class TransportMonitor
     /// <summary>Completes <see cref="Events"/>.</summary>
     public void Complete() => events.OnCompleted();
 
-    /// <summary>Passes an event to the observers. An exception of an observer must not stop the transport.</summary>
-    private void Publish(TransportEvent transportEvent)
+    /// <summary>Passes an event to the observers, also beyond the limit. An exception of an observer must not stop the transport.</summary>
+    public void Publish(TransportEvent transportEvent)
     {
         try
         {

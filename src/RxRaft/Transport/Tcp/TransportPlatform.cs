@@ -25,4 +25,10 @@ internal sealed record TransportPlatform
 
     /// <summary>Starts a thread.</summary>
     public Action<Thread> StartThread { get; init; } = static thread => thread.Start();
+
+    /// <summary>The date, for the validity of certificates.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    /// <summary>The time between two checks of the certificates and their files.</summary>
+    public TimeSpan CertificateCheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

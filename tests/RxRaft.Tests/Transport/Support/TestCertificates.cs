@@ -19,7 +19,9 @@ internal static class TestCertificates
     /// <param name="authority">The issuer of the certificate.</param>
     /// <param name="validDays">Days until the certificate expires. Negative if it has expired.</param>
     /// <param name="useDnsName">Whether the certificate names the node by a DNS name instead of a URI.</param>
-    public static TlsOptions CreateTlsOptions(NodeId node, X509Certificate2 authority, int validDays = 5, bool useDnsName = false)
+    /// <param name="startDays">Days until the certificate becomes valid.</param>
+    public static TlsOptions CreateTlsOptions(
+        NodeId node, X509Certificate2 authority, int validDays = 5, bool useDnsName = false, int startDays = -8)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={node}", key, HashAlgorithmName.SHA256);
@@ -29,7 +31,7 @@ internal static class TestCertificates
         request.CertificateExtensions.Add(names.Build());
         var serialNumber = new byte[] { 1, 2, (byte)node.Value };
         using var issued = request.Create(
-            authority, DateTimeOffset.UtcNow.AddDays(-8), DateTimeOffset.UtcNow.AddDays(validDays), serialNumber);
+            authority, DateTimeOffset.UtcNow.AddDays(startDays), DateTimeOffset.UtcNow.AddDays(validDays), serialNumber);
         using var withKey = issued.CopyWithPrivateKey(key);
         var certificate = X509CertificateLoader.LoadPkcs12(
             withKey.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);

@@ -39,6 +39,34 @@ public sealed class TlsAuthenticatorTests
         @"The certificate CN=S2 \(issuer CN=ours, valid from .* is not accepted: NotTimeValid",
         "closed the connection during the handshake: this node's certificate CN=S2 .* has expired");
 
+    [Theory]
+    [InlineData("expired", true), InlineData("expired", false)]
+    [InlineData("early", true), InlineData("early", false)]
+    [InlineData("foreign", true), InlineData("foreign", false)]
+    [InlineData("foreign, trusts both", true), InlineData("foreign, trusts both", false)]
+    [InlineData("other node", false)]
+    public async Task Rejected_certificate_is_named_at_both_ends_of_the_connection(string defect, bool isClient)
+    {
+        var options = defect switch
+        {
+            "expired" => CreateTlsOptions(S2, TrustedAuthority, validDays: -1),
+            "early" => CreateTlsOptions(S2, TrustedAuthority, startDays: 1),
+            "foreign" => CreateTlsOptions(S2, OtherAuthority),
+            "other node" => CreateTlsOptions(S2),
+            _ => CreateTlsOptions(S2, OtherAuthority) with { CertificateAuthorities = [TrustedAuthority, OtherAuthority] },
+        };
+        await using var good = StartNode(S1);
+        await using var bad = StartNode(S2, options);
+        var (client, server) = isClient ? (bad, good) : (good, bad);
+
+        client.Transport.AddPeer(defect == "other node" ? S3 : server.Transport.NodeId, server.Transport.LocalEndPoint);
+
+        var (from, to) = (options.Certificate.NotBefore.ToUniversalTime(), options.Certificate.NotAfter.ToUniversalTime());
+        var name = $"CN=S2 (issuer {options.Certificate.Issuer}, valid from {from:u} to {to:u})";
+        await client.WaitForEvent<TransportEvent.ConnectFailed>(failed => failed.Detail.Contains(name, StringComparison.Ordinal));
+        await server.WaitForEvent<TransportEvent.Rejected>(rejected => rejected.Detail.Contains(name, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Certificate_of_another_node_is_rejected_by_both_sides()
     {
