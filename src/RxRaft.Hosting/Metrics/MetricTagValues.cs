@@ -7,7 +7,17 @@ internal static class MetricTagValues
 {
     public const string Applied = "applied";
 
-    private const string Unknown = "unknown", Rejected = "rejected";
+    public const string LeaderTimeout = "leader_timeout", ConnectionRefused = "connection_refused", NoLeader = "no_leader",
+        Undecided = "undecided", Transfer = "transfer";
+
+    private const string NotLeader = "not_leader", Busy = "busy", Unknown = "unknown", Rejected = "rejected",
+        SessionExpired = "session_expired", Cancelled = "cancelled", Stopped = "stopped", Failed = "failed";
+
+    /// <summary>All reasons for a pre-vote and the election that follows it.</summary>
+    public static readonly string[] CampaignReasons = [LeaderTimeout, ConnectionRefused, NoLeader, Undecided];
+
+    /// <summary>All outcomes of a proposal.</summary>
+    public static readonly string[] Outcomes = [Applied, NotLeader, Busy, Unknown, Rejected, SessionExpired, Cancelled, Stopped, Failed];
 
     /// <summary>Converts a name in Pascal case: <c>NotLeader</c> to <c>not_leader</c>.</summary>
     public static string ToSnakeCase(string name) => string.Concat(name.Select((character, index) =>
@@ -17,12 +27,12 @@ internal static class MetricTagValues
     public static string ForOutcome<TResult>(RequestOutcome<TResult> outcome) => outcome switch
     {
         RequestOutcome<TResult>.Applied => Applied,
-        RequestOutcome<TResult>.NotLeader => "not_leader",
-        RequestOutcome<TResult>.Busy => "busy",
+        RequestOutcome<TResult>.NotLeader => NotLeader,
+        RequestOutcome<TResult>.Busy => Busy,
         RequestOutcome<TResult>.Unknown => Unknown,
         RequestOutcome<TResult>.Rejected => Rejected,
-        RequestOutcome<TResult>.SessionExpired => "session_expired",
-        RequestOutcome<TResult>.Failed => "failed",
+        RequestOutcome<TResult>.SessionExpired => SessionExpired,
+        RequestOutcome<TResult>.Failed => Failed,
         _ => throw Unreachable.Case(outcome),
     };
 
@@ -31,8 +41,8 @@ internal static class MetricTagValues
     {
         RaftRequestException { Outcome: RequestOutcome.Rejected } => Rejected,
         RaftRequestException => Unknown,
-        OperationCanceledException => "cancelled",
-        ObjectDisposedException => "stopped",
-        _ => "failed",
+        OperationCanceledException => Cancelled,
+        ObjectDisposedException => Stopped,
+        _ => Failed,
     };
 }

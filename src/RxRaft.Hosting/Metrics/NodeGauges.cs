@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <summary>Gauges of the current state of a node. They are computed only when they are collected.</summary>
 internal static class NodeGauges
 {
-    private static readonly string[] Roles = ["follower", "pre-candidate", "candidate", "leader"];
+    private static readonly string[] Roles = ["follower", "pre_candidate", "candidate", "leader"];
 
     /// <param name="getState">Returns the current state; null if the node does not run, and then the gauges have no values.</param>
     public static void Add(Meter meter, Func<NodeState?> getState)
@@ -15,25 +15,29 @@ internal static class NodeGauges
         AddGauge("rxraft.term", "{term}", "Current term", state => (long)state.CurrentTerm.Value);
         AddGauge("rxraft.commit.index", "{entry}", "Index of the last entry known to be committed", state => (long)state.CommitIndex.Value);
         AddGauge("rxraft.applied.index", "{entry}", "Index of the last applied entry", state => (long)state.LastApplied.Value);
-        AddGauge("rxraft.entries.unapplied", "{entry}", "Entries in the log that are not applied yet", CountUnappliedEntries);
-        AddGauge("rxraft.backlog.size", "By", "Size of the entries that are not applied yet", state => state.Backlog);
-        AddGauge(
-            "rxraft.proposals.pending", "{proposal}", "Unapplied entries, and forwarded or held proposals", CountPendingProposals);
-        AddGauge("rxraft.reads.pending", "{read}", "Reads that wait for the leader or for a quorum", CountPendingReads);
-        AddGauge(
-            "rxraft.members", "{node}", "Members of the current configuration, including learners",
+        AddSum("rxraft.entry.unapplied", "{entry}", "Entries in the log that are not applied yet", CountUnappliedEntries);
+        AddSum("rxraft.backlog.size", "By", "Size of the entries that are not applied yet", state => state.Backlog);
+        AddSum(
+            "rxraft.proposal.pending", "{proposal}", "Unapplied entries, and forwarded or held proposals", CountPendingProposals);
+        AddSum("rxraft.read.pending", "{read}", "Reads that wait for the leader or for a quorum", CountPendingReads);
+        AddSum(
+            "rxraft.member.count", "{node}", "Members of the current configuration, including learners",
             state => state.Configuration.Members.Count);
 
-        meter.CreateObservableGauge(
-            "rxraft.alarm", () => Measure(MeasureAlarms), "1", "1 for each kind of alarm that is active, 0 for the others");
-        meter.CreateObservableGauge(
-            "rxraft.role", () => Measure(MeasureRole), "1", "1 for the current role of the node, 0 for the others");
+        meter.CreateObservableUpDownCounter(
+            "rxraft.alarm.active", () => Measure(MeasureAlarms), "{alarm}", "1 for each kind of alarm that is active, 0 for the others");
+        meter.CreateObservableUpDownCounter(
+            "rxraft.role", () => Measure(MeasureRole), "{node}", "1 for the current role of the node, 0 for the others");
         meter.CreateObservableGauge(
             "rxraft.follower.lag", () => Measure(MeasureFollowerLag), "{entry}",
             "On the leader: entries that a follower is not known to have");
 
         void AddGauge(string name, string unit, string description, Func<NodeState, long> getValue) =>
             meter.CreateObservableGauge(name, () => Measure(state => [new(getValue(state))]), unit, description);
+
+        // In OpenTelemetry, a value that can be summed over nodes is an UpDownCounter, with a name in the singular.
+        void AddSum(string name, string unit, string description, Func<NodeState, long> getValue) =>
+            meter.CreateObservableUpDownCounter(name, () => Measure(state => [new(getValue(state))]), unit, description);
 
         IEnumerable<Measurement<long>> Measure(Func<NodeState, IEnumerable<Measurement<long>>> measure) =>
             getState() is { } state ? measure(state) : [];
@@ -58,11 +62,11 @@ internal static class NodeGauges
     }
 
     private static IEnumerable<Measurement<long>> MeasureAlarms(NodeState state) => Enum.GetValues<AlarmKind>().Select(kind =>
-        new Measurement<long>(state.HasAlarm(kind) ? 1 : 0, RaftMetrics.Tag("rxraft.alarm", MetricTagValues.ToSnakeCase($"{kind}"))));
+        new Measurement<long>(state.HasAlarm(kind) ? 1 : 0, RaftMetrics.Tag("rxraft.alarm.kind", MetricTagValues.ToSnakeCase($"{kind}"))));
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {
-        var currentRole = TextFormat.Name(state.Role);
+        var currentRole = TextFormat.Name(state.Role).Replace('-', '_');
         return Roles.Select(role => new Measurement<long>(role == currentRole ? 1 : 0, RaftMetrics.Tag("rxraft.role", role)));
     }
 
@@ -70,6 +74,6 @@ internal static class NodeGauges
         state.Role is Role.Leader leader
             ? leader.Followers.AsEnumerable().Select(follower => new Measurement<long>(
                 (long)(state.LastLog.Index.Value - follower.Value.MatchIndex.Value),
-                RaftMetrics.Tag("rxraft.follower", (long)follower.Key.Value)))
+                RaftMetrics.Tag("rxraft.peer.id", (long)follower.Key.Value)))
             : [];
 }

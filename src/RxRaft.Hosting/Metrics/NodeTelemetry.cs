@@ -9,7 +9,7 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     private static readonly ActivitySource Source = new(
         RaftMetrics.MeterName, typeof(RaftNode).Assembly.GetName().Version?.ToString(3) ?? "");
 
-    private string campaignReason = "";                     // why the node started its current campaign
+    private string campaignReason = MetricTagValues.NoLeader;       // why the node started its current campaign
     private NodeState? latestState;
 
     /// <inheritdoc/>
@@ -74,23 +74,24 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
         using var stopsAtEnd = activity;
         if (latestState is { } state)
         {
-            activity.SetTag("rxraft.node", (long)state.Self.Value);
+            activity.SetTag("rxraft.node.id", (long)state.Self.Value);
             activity.SetTag("rxraft.term", (long)state.CurrentTerm.Value);
         }
 
-        activity.SetTag("rxraft.outcome", outcome);
+        activity.SetTag("rxraft.proposal.outcome", outcome);
         activity.SetStatus(outcome == MetricTagValues.Applied ? ActivityStatusCode.Ok : ActivityStatusCode.Error, outcome);
     }
 
     /// <remarks>The cause of a campaign precedes its start in the reasons of a transition.</remarks>
     private void CountElection(Reason reason)
     {
-        if (reason is Reason.LeaderTimedOut timeout) campaignReason = timeout.Leader.IsSome ? "leader_timeout" : "no_leader";
-        if (reason is Reason.LeaderRefusedConnection) campaignReason = "connection_refused";
-        if (reason is Reason.CampaignUndecided) campaignReason = "undecided";
+        if (reason is Reason.LeaderTimedOut timeout)
+            campaignReason = timeout.Leader.IsSome ? MetricTagValues.LeaderTimeout : MetricTagValues.NoLeader;
+        if (reason is Reason.LeaderRefusedConnection) campaignReason = MetricTagValues.ConnectionRefused;
+        if (reason is Reason.CampaignUndecided) campaignReason = MetricTagValues.Undecided;
         if (reason is Reason.PreVoteStarted) metrics.CountPreVote(campaignReason);
         if (reason is Reason.ElectionStarted) metrics.CountElection(campaignReason);
-        if (reason is Reason.TransferAccepted) metrics.CountElection("transfer");
+        if (reason is Reason.TransferAccepted) metrics.CountElection(MetricTagValues.Transfer);
         if (reason is Reason.ElectionWon) metrics.CountElectionWon();
     }
 }

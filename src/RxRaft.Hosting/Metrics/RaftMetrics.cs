@@ -1,9 +1,10 @@
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
+using System.Threading;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The metrics of one node. src/OPERATIONS.md lists all of them.</summary>
+/// <summary>The metrics of one node. src/OPERATIONS.md lists them. They follow the conventions of OpenTelemetry.</summary>
 /// <remarks>Gauges and totals are read only when they are collected, and cost nothing before.</remarks>
 internal sealed class RaftMetrics
 {
@@ -16,8 +17,9 @@ internal sealed class RaftMetrics
             [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
     };
 
-    private readonly Counter<long> preVotes, elections, electionsWon, proposals;
+    private readonly AttributeCounter preVotes, elections, proposals;
     private readonly Histogram<double> proposalDuration;
+    private long electionsWon;
 
     /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
     /// <param name="transport">The source of the transport metrics.</param>
@@ -26,40 +28,47 @@ internal sealed class RaftMetrics
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
-            Tags = [new("rxraft.cluster", options.Cluster.Name), new("rxraft.node", (long)options.NodeId.Value)],
+            Tags = [new("rxraft.cluster.name", options.Cluster.Name), new("rxraft.node.id", (long)options.NodeId.Value)],
         });
 
-        preVotes             = meter.CreateCounter<long>("rxraft.pre_votes", "{election}", "Pre-votes started, by reason");
-        elections            = meter.CreateCounter<long>("rxraft.elections", "{election}", "Elections started, by reason");
-        electionsWon         = meter.CreateCounter<long>("rxraft.elections.won", "{election}", "Elections won by this node");
-        proposals            = meter.CreateCounter<long>("rxraft.proposals", "{proposal}", "Proposals at this node, by outcome");
+        preVotes             = new(meter, "rxraft.pre_votes", "{pre_vote}", "Pre-votes started, by reason",
+            ("rxraft.election.reason", MetricTagValues.CampaignReasons));
+        elections            = new(meter, "rxraft.elections", "{election}", "Elections started, by reason",
+            ("rxraft.election.reason", [.. MetricTagValues.CampaignReasons, MetricTagValues.Transfer]));
+        proposals            = new(meter, "rxraft.proposals", "{proposal}", "Proposals at this node, by outcome",
+            ("rxraft.proposal.outcome", MetricTagValues.Outcomes));
         proposalDuration     = meter.CreateHistogram(
             "rxraft.proposal.duration", "s", "Time from a proposal to its outcome", tags: null, DurationBuckets);
         StorageWriteDuration = meter.CreateHistogram(
             "rxraft.storage.write.duration", "s", "Time until a write to the storage is durable", tags: null, DurationBuckets);
 
+        meter.CreateObservableCounter(
+            "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
+        meter.CreateObservableGauge(
+            "rxraft.certificate.time_left", MeasureCertificate, "s", "Time until the certificate of this node or its authority expires");
         NodeGauges.Add(meter, getState);
         TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : transport.SendQueueSizes);
+
+        IEnumerable<Measurement<double>> MeasureCertificate() =>
+            transport.CertificateExpiry - DateTimeOffset.UtcNow is { } timeLeft ? [new(timeLeft.TotalSeconds)] : [];
     }
 
     /// <summary>Durations of writes to the storage, in seconds.</summary>
     public Histogram<double> StorageWriteDuration { get; }
 
     /// <summary>Whether any listener collects the metrics of proposals.</summary>
-    public bool MeasuresProposals => proposalDuration.Enabled || proposals.Enabled;
+    public bool MeasuresProposals => proposalDuration.Enabled || proposals.IsEnabled;
 
-    public void CountPreVote(string reason) =>
-        ExceptionSafeTelemetry.Invoke(() => preVotes.Add(1, Tag("rxraft.reason", reason)));
+    public void CountPreVote(string reason) => preVotes.Increment(reason);
 
-    public void CountElection(string reason) =>
-        ExceptionSafeTelemetry.Invoke(() => elections.Add(1, Tag("rxraft.reason", reason)));
+    public void CountElection(string reason) => elections.Increment(reason);
 
-    public void CountElectionWon() => ExceptionSafeTelemetry.Invoke(() => electionsWon.Add(1));
+    public void CountElectionWon() => Interlocked.Increment(ref electionsWon);
 
     public void RecordProposal(string outcome, TimeSpan duration)
     {
-        ExceptionSafeTelemetry.Invoke(() => proposals.Add(1, Tag("rxraft.outcome", outcome)));
-        ExceptionSafeTelemetry.Invoke(() => proposalDuration.Record(duration.TotalSeconds, Tag("rxraft.outcome", outcome)));
+        proposals.Increment(outcome);
+        ExceptionSafeTelemetry.Invoke(() => proposalDuration.Record(duration.TotalSeconds, Tag("rxraft.proposal.outcome", outcome)));
     }
 
     public static KeyValuePair<string, object?> Tag(string name, object value) => new(name, value);

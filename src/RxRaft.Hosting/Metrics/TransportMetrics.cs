@@ -10,40 +10,41 @@ internal static class TransportMetrics
     /// <param name="getQueueSizes">Returns the size of the send queue to each peer.</param>
     public static void Add(Meter meter, Func<TransportCounters> getCounters, Func<Map<NodeId, SendQueueSize>> getQueueSizes)
     {
-        AddQueueGauge("rxraft.transport.queue.size", "By", "Bytes queued for a peer", queue => queue.Bytes);
-        AddQueueGauge("rxraft.transport.queue.messages", "{message}", "Messages queued for a peer", queue => queue.Messages);
+        AddQueueSize("rxraft.transport.queue.size", "By", "Bytes queued for a peer", queue => queue.Bytes);
+        AddQueueSize("rxraft.transport.queue.length", "{message}", "Messages queued for a peer", queue => queue.Messages);
 
-        AddTotal("rxraft.transport.bytes", "By", "Bytes sent and received",
+        AddTotal("rxraft.transport.io", "By", "Bytes sent and received",
             counters => MeasureDirections(counters.BytesSent, counters.BytesReceived));
         AddTotal("rxraft.transport.messages", "{message}", "Messages sent and received",
             counters => MeasureDirections(counters.FramesSent, counters.FramesReceived));
-        AddTotal("rxraft.transport.messages.dropped", "{message}", "Messages that were not sent",
+        AddTotal("rxraft.transport.message.dropped", "{message}", "Messages that were not sent",
             counters => [new(counters.MessagesDropped)]);
-        AddTotal("rxraft.transport.messages.skipped", "{message}", "Received messages of a kind that this version does not support",
+        AddTotal("rxraft.transport.message.skipped", "{message}", "Received messages of a kind that this version does not support",
             counters => [new(counters.MessagesSkipped)]);
-        AddTotal("rxraft.transport.connections", "{connection}", "Established connections, outbound and inbound",
+        AddTotal("rxraft.transport.connection.established", "{connection}", "Established connections, outbound and inbound",
             counters => [new(counters.ConnectionsEstablished)]);
-        AddTotal("rxraft.transport.connections.failed", "{attempt}", "Failed attempts to connect to a peer",
+        AddTotal("rxraft.transport.connection.failed", "{attempt}", "Failed attempts to connect to a peer",
             counters => [new(counters.FailedConnectionAttempts)]);
-        AddTotal("rxraft.transport.connections.rejected", "{connection}", "Rejected connections, by reason", counters =>
-            counters.RejectedConnections.AsEnumerable().Select(rejections => new Measurement<long>(
-                rejections.Value, RaftMetrics.Tag("rxraft.reason", MetricTagValues.ToSnakeCase($"{rejections.Key}")))));
+        AddTotal("rxraft.transport.connection.rejected", "{connection}", "Rejected connections, by reason", counters =>
+            Enum.GetValues<ConnectionRejectionReason>().Select(reason => new Measurement<long>(
+                counters.RejectedConnections.Find(reason).IfNone(0),
+                RaftMetrics.Tag("rxraft.rejection.reason", MetricTagValues.ToSnakeCase($"{reason}")))));
 
         void AddTotal(
             string name, string unit, string description, Func<TransportCounters, IEnumerable<Measurement<long>>> measure) =>
             meter.CreateObservableCounter(name, () => measure(getCounters()), unit, description);
 
-        void AddQueueGauge(string name, string unit, string description, Func<SendQueueSize, long> getValue) =>
-            meter.CreateObservableGauge(
+        void AddQueueSize(string name, string unit, string description, Func<SendQueueSize, long> getValue) =>
+            meter.CreateObservableUpDownCounter(
                 name,
                 () => getQueueSizes().AsEnumerable().Select(queue => new Measurement<long>(
-                    getValue(queue.Value), RaftMetrics.Tag("rxraft.peer", (long)queue.Key.Value))),
+                    getValue(queue.Value), RaftMetrics.Tag("rxraft.peer.id", (long)queue.Key.Value))),
                 unit, description);
     }
 
     private static IEnumerable<Measurement<long>> MeasureDirections(long sent, long received) =>
     [
-        new(sent, RaftMetrics.Tag("rxraft.direction", "out")),
-        new(received, RaftMetrics.Tag("rxraft.direction", "in")),
+        new(sent, RaftMetrics.Tag("network.io.direction", "transmit")),
+        new(received, RaftMetrics.Tag("network.io.direction", "receive")),
     ];
 }

@@ -28,7 +28,7 @@ public sealed class ExceptionSafeTelemetryTests
         listener.Start();
 
         await hosts.StartFirstAndPropose();
-        Assert.True(exceptions >= 6, $"only {exceptions}: expected 2 for elections, 2 for each proposal, and more for writes");
+        Assert.True(exceptions >= 6, $"only {exceptions}: expected 1 for each proposal, and at least 4 for writes");
     }
 
     [Fact]

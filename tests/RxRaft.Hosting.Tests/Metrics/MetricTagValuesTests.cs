@@ -21,7 +21,9 @@ public sealed class MetricTagValuesTests
         ];
 
         var row = Readme.Page.Split('\n').Single(line => line.StartsWith("| `rxraft.proposals` ", StringComparison.Ordinal));
-        Assert.EndsWith($"by `rxraft.outcome`: {string.Join(", ", tags.Select(tag => $"`{tag}`"))} |", row, StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"by `rxraft.proposal.outcome`: {string.Join(", ", tags.Select(tag => $"`{tag}`"))} |", row, StringComparison.Ordinal);
+        Assert.Equal(tags, MetricTagValues.Outcomes);
     }
 
     [Fact]

@@ -20,11 +20,11 @@ public sealed class NodeGaugesTests : IDisposable
         var state = CreateLeader();
         NodeGauges.Add(meter, () => state);
 
-        Assert.Equal("3", Format(meter, "rxraft.entries.unapplied"));
+        Assert.Equal("3", Format(meter, "rxraft.entry.unapplied"));
         Assert.Equal($"{state.Log.Size}", Format(meter, "rxraft.backlog.size"));
-        Assert.Equal("6", Format(meter, "rxraft.proposals.pending"));       // 3 in the log, 1 forwarded, 2 held by the transfer
-        Assert.Equal("15", Format(meter, "rxraft.reads.pending"));          // 1 + 2 + 3 of this node, 4 + 5 of the leader
-        Assert.Equal("4", Format(meter, "rxraft.members"));
+        Assert.Equal("6", Format(meter, "rxraft.proposal.pending"));       // 3 in the log, 1 forwarded, 2 held by the transfer
+        Assert.Equal("15", Format(meter, "rxraft.read.pending"));          // 1 + 2 + 3 of this node, 4 + 5 of the leader
+        Assert.Equal("4", Format(meter, "rxraft.member.count"));
     }
 
     [Fact]
@@ -32,9 +32,9 @@ public sealed class NodeGaugesTests : IDisposable
     {
         NodeGauges.Add(meter, CreateLeader);
 
-        Assert.Equal("rxraft.follower=2 1, rxraft.follower=3 3", Format(meter, "rxraft.follower.lag"));
+        Assert.Equal("rxraft.peer.id=2 1, rxraft.peer.id=3 3", Format(meter, "rxraft.follower.lag"));
         Assert.Equal(
-            "rxraft.role=candidate 0, rxraft.role=follower 0, rxraft.role=leader 1, rxraft.role=pre-candidate 0",
+            "rxraft.role=candidate 0, rxraft.role=follower 0, rxraft.role=leader 1, rxraft.role=pre_candidate 0",
             Format(meter, "rxraft.role"));
     }
 
@@ -43,7 +43,7 @@ public sealed class NodeGaugesTests : IDisposable
     {
         NodeGauges.Add(meter, () => CreateLeader() with { Alarms = Seq1(new Alarm(AlarmKind.StateDiverged, "")) });
 
-        Assert.Matches("=snapshot_failed 0, .*=state_diverged 1", Format(meter, "rxraft.alarm"));
+        Assert.Matches("=snapshot_failed 0, .*=state_diverged 1", Format(meter, "rxraft.alarm.active"));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class NodeGaugesTests : IDisposable
     {
         NodeGauges.Add(meter, () => null);
 
-        Assert.All(["rxraft.term", "rxraft.role", "rxraft.entries.unapplied", "rxraft.follower.lag"],
+        Assert.All(["rxraft.term", "rxraft.role", "rxraft.entry.unapplied", "rxraft.follower.lag"],
             instrument => Assert.Equal("", Format(meter, instrument)));
     }
 
@@ -67,15 +67,15 @@ public sealed class NodeGaugesTests : IDisposable
         Assert.Equal((long)state.CurrentTerm.Value, Assert.Single(Observe(hosts, "rxraft.term", leader)).Value);
         Assert.InRange(Assert.Single(Observe(hosts, "rxraft.applied.index", leader)).Value, 3, 100);
         Assert.InRange(Assert.Single(Observe(hosts, "rxraft.commit.index", leader)).Value, 3, 100);
-        Assert.Equal(3, Assert.Single(Observe(hosts, "rxraft.members", leader)).Value);
+        Assert.Equal(3, Assert.Single(Observe(hosts, "rxraft.member.count", leader)).Value);
         Assert.Equal(
-            ["candidate 0", "follower 0", "leader 1", "pre-candidate 0"],
+            ["candidate 0", "follower 0", "leader 1", "pre_candidate 0"],
             Observe(hosts, "rxraft.role", leader).Select(role => $"{role.Tags["rxraft.role"]} {role.Value}").Order());
         Assert.Equal(
             hosts.Ids.Where(id => id != leader).Select(id => (object?)(long)id.Value).Order(),
-            Observe(hosts, "rxraft.follower.lag", leader).Select(lag => lag.Tags["rxraft.follower"]).Order());
+            Observe(hosts, "rxraft.follower.lag", leader).Select(lag => lag.Tags["rxraft.peer.id"]).Order());
         Assert.Empty(Observe(hosts, "rxraft.follower.lag", hosts.Ids.First(id => id != leader)));
-        Assert.All(["rxraft.entries.unapplied", "rxraft.backlog.size", "rxraft.proposals.pending", "rxraft.reads.pending"],
+        Assert.All(["rxraft.entry.unapplied", "rxraft.backlog.size", "rxraft.proposal.pending", "rxraft.read.pending"],
             instrument => Assert.InRange(Assert.Single(Observe(hosts, instrument, leader)).Value, 0, 100_000));
 
         await hosts[leader].StopAsync();

@@ -30,9 +30,9 @@ public sealed class NodeTelemetryTests
         var (applied, failed) = (activities.First(), activities.Last());
         Assert.Equal(("rxraft.propose", caller.SpanId), (applied.OperationName, applied.ParentSpanId));
         Assert.Equal((1L, 1L, "applied"),
-            (applied.GetTagItem("rxraft.node"), applied.GetTagItem("rxraft.term"), applied.GetTagItem("rxraft.outcome")));
+            (applied.GetTagItem("rxraft.node.id"), applied.GetTagItem("rxraft.term"), applied.GetTagItem("rxraft.proposal.outcome")));
         Assert.Equal((ActivityStatusCode.Ok, ActivityStatusCode.Error), (applied.Status, failed.Status));
-        Assert.Equal("failed", failed.GetTagItem("rxraft.outcome"));
+        Assert.Equal("failed", failed.GetTagItem("rxraft.proposal.outcome"));
         Assert.Same(caller, Activity.Current);
     }
 

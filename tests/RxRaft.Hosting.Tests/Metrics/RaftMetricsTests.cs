@@ -26,8 +26,8 @@ public sealed class RaftMetricsTests
         Assert.IsType<RequestOutcome<int>.Rejected>(await node.TryProposeAsync(tooLong).WaitAsync(TestHosts.MaxWait));
 
         string[] outcomes = ["applied", "applied", "failed", "rejected", "rejected"];
-        Assert.Equal(outcomes, counts.GetMeasurementSnapshot().Select(count => count.Tags["rxraft.outcome"]));
-        Assert.Equal(outcomes, durations.GetMeasurementSnapshot().Select(duration => duration.Tags["rxraft.outcome"]));
+        Assert.Equal(outcomes, GetEvents(counts).Order());
+        Assert.Equal(outcomes, durations.GetMeasurementSnapshot().Select(duration => duration.Tags["rxraft.proposal.outcome"]));
         Assert.All(durations.GetMeasurementSnapshot().Take(2), duration => Assert.InRange(duration.Value, double.Epsilon, 60));
     }
 
@@ -36,7 +36,7 @@ public sealed class RaftMetricsTests
     {
         await using var hosts = TestHosts.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
         var elections = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.elections", id)).ToList();
-        var won       = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.elections.won", id)).ToList();
+        var won       = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.election.wins", id)).ToList();
         var preVotes  = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.pre_votes", id)).ToList();
         foreach (var id in hosts.Ids) await hosts[id].StartAsync();
 
@@ -47,7 +47,7 @@ public sealed class RaftMetricsTests
         await hosts[leader].StopAsync();
         await hosts.WaitForLeader(leader);
         Assert.Single(GetReasons(elections), "transfer");
-        Assert.Equal(2, won.Sum(node => node.GetMeasurementSnapshot().Count));
+        Assert.Equal(2, won.Sum(node => GetEvents(node).Count()));
         Assert.Contains(GetReasons(preVotes), reason => reason is "no_leader");
         Assert.DoesNotContain("leader_timeout", GetReasons(preVotes));
     }
@@ -99,9 +99,65 @@ public sealed class RaftMetricsTests
         await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
 
         Assert.Equal(instruments, Readme.Instruments());
-        Assert.Equal("rxraft.cluster test, rxraft.node 1", Assert.Single(meterTags));
+        Assert.Equal("rxraft.cluster.name test, rxraft.node.id 1", Assert.Single(meterTags));
     }
 
-    private static IEnumerable<object?> GetReasons(IEnumerable<MetricCollector<long>> collectors) =>
-        collectors.SelectMany(collector => collector.GetMeasurementSnapshot()).Select(count => count.Tags["rxraft.reason"]);
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Counters_are_0_for_every_attribute_value_before_their_first_event(bool listenerStartsFirst)
+    {
+        string[] names = ["elections", "election.wins", "pre_votes", "proposals", "transport.connection.rejected"];
+        await using var hosts = TestHosts.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
+        if (!listenerStartsFirst) await hosts.First.StartAsync();                   // alone, it waits for the bootstrap
+        var collectors = names.Select(name => Collect<long>(hosts, $"rxraft.{name}")).ToList();
+        if (listenerStartsFirst) await hosts.First.StartAsync();
+
+        collectors.ForEach(collector => collector.RecordObservableInstruments());
+
+        Assert.Equal(
+            [5, 1, 4, 9, Enum.GetValues<ConnectionRejectionReason>().Length],
+            collectors.Select(collector => collector.GetMeasurementSnapshot().Count(total => total.Value == 0)));
+    }
+
+    [Fact]
+    public async Task Election_before_the_start_of_the_listener_is_counted()
+    {
+        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await hosts.StartFirstAndPropose();
+
+        Assert.NotEmpty(GetEvents(Collect<long>(hosts, "rxraft.election.wins")));
+    }
+
+    [Fact]
+    public async Task Instruments_follow_the_conventions_of_OpenTelemetry()
+    {
+        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var all = new List<Instrument>();
+        using (var listener = new MeterListener { InstrumentPublished = (instrument, _) => all.Add(instrument) }) listener.Start();
+        all.RemoveAll(instrument => instrument.Meter.Name != "RxRaft");
+
+        Assert.NotEmpty(all);
+        Assert.All(all, instrument =>
+        {
+            Assert.Matches(@"^rxraft(\.[a-z]+(_[a-z]+)*)+$", instrument.Name);
+            Assert.DoesNotMatch(@"s\.|bytes|seconds|total", instrument.Name);       // no plural namespace, no unit in the name
+            Assert.DoesNotContain(all, other => other.Name.StartsWith($"{instrument.Name}.", StringComparison.Ordinal));
+            Assert.Matches(@"^(s|By|\{[a-z_]*[^s]\})$", instrument.Unit);           // the unit 1 is for ratios
+            if (instrument is not ObservableCounter<long>) Assert.DoesNotMatch("s$", instrument.Name);
+
+            // The default buckets of OpenTelemetry are for milliseconds.
+            if (instrument is Histogram<double> seconds) Assert.Contains(0.001, seconds.Advice!.HistogramBucketBoundaries!);
+        });
+    }
+
+    private static IEnumerable<object?> GetReasons(IEnumerable<MetricCollector<long>> collectors) => [.. collectors.SelectMany(GetEvents)];
+
+    /// <summary>Returns the value of a counter's attribute once for each counted event.</summary>
+    private static IEnumerable<object?> GetEvents(MetricCollector<long> counter)
+    {
+        counter.RecordObservableInstruments();
+        return counter.GetMeasurementSnapshot(clear: true)
+            .SelectMany(total => Enumerable.Repeat(total.Tags.Values.SingleOrDefault(), (int)total.Value));
+    }
 }

@@ -21,17 +21,17 @@ public sealed class TransportMetricsTests
         var queueSizes = Map((new NodeId(2), new SendQueueSize(11, 12)), (new NodeId(3), new SendQueueSize(13, 14)));
         TransportMetrics.Add(meter, () => counters, () => queueSizes);
 
-        Assert.Equal("rxraft.direction=in 3, rxraft.direction=out 1", Format(meter, "rxraft.transport.messages"));
-        Assert.Equal("rxraft.direction=in 4, rxraft.direction=out 2", Format(meter, "rxraft.transport.bytes"));
-        Assert.Equal("5", Format(meter, "rxraft.transport.messages.dropped"));
-        Assert.Equal("6", Format(meter, "rxraft.transport.messages.skipped"));
-        Assert.Equal("7", Format(meter, "rxraft.transport.connections"));
-        Assert.Equal("8", Format(meter, "rxraft.transport.connections.failed"));
+        Assert.Equal("network.io.direction=receive 3, network.io.direction=transmit 1", Format(meter, "rxraft.transport.messages"));
+        Assert.Equal("network.io.direction=receive 4, network.io.direction=transmit 2", Format(meter, "rxraft.transport.io"));
+        Assert.Equal("5", Format(meter, "rxraft.transport.message.dropped"));
+        Assert.Equal("6", Format(meter, "rxraft.transport.message.skipped"));
+        Assert.Equal("7", Format(meter, "rxraft.transport.connection.established"));
+        Assert.Equal("8", Format(meter, "rxraft.transport.connection.failed"));
         Assert.Equal(
-            "rxraft.reason=too_many_handshakes 10, rxraft.reason=unknown_node 9",
-            Format(meter, "rxraft.transport.connections.rejected"));
-        Assert.Equal("rxraft.peer=2 11, rxraft.peer=3 13", Format(meter, "rxraft.transport.queue.messages"));
-        Assert.Equal("rxraft.peer=2 12, rxraft.peer=3 14", Format(meter, "rxraft.transport.queue.size"));
+            ["rxraft.rejection.reason=too_many_handshakes 10", "rxraft.rejection.reason=unknown_node 9"],
+            Format(meter, "rxraft.transport.connection.rejected").Split(", ").Where(total => total is not [.., ' ', '0']));
+        Assert.Equal("rxraft.peer.id=2 11, rxraft.peer.id=3 13", Format(meter, "rxraft.transport.queue.length"));
+        Assert.Equal("rxraft.peer.id=2 12, rxraft.peer.id=3 14", Format(meter, "rxraft.transport.queue.size"));
     }
 
     [Fact]
@@ -40,16 +40,16 @@ public sealed class TransportMetricsTests
         await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft));
         var leader = await hosts.WaitForLeader();
 
-        Assert.All(["rxraft.transport.bytes", "rxraft.transport.messages"], instrument =>
+        Assert.All(["rxraft.transport.io", "rxraft.transport.messages"], instrument =>
         {
             var totals = Observe(hosts, instrument, leader);
-            Assert.Equal(["in", "out"], totals.Select(total => total.Tags["rxraft.direction"]).Order());
+            Assert.Equal(["receive", "transmit"], totals.Select(total => total.Tags["network.io.direction"]).Order());
             Assert.All(totals, total => Assert.True(total.Value > 0));
         });
 
-        Assert.True(Assert.Single(Observe(hosts, "rxraft.transport.connections", leader)).Value >= 2);
+        Assert.True(Assert.Single(Observe(hosts, "rxraft.transport.connection.established", leader)).Value >= 2);
         Assert.All(
-            ["rxraft.transport.messages.dropped", "rxraft.transport.messages.skipped", "rxraft.transport.connections.failed"],
+            ["rxraft.transport.message.dropped", "rxraft.transport.message.skipped", "rxraft.transport.connection.failed"],
             instrument => Assert.Single(Observe(hosts, instrument, leader)));
     }
 
@@ -63,12 +63,12 @@ public sealed class TransportMetricsTests
             .FirstAsync(_ => hosts.GetService<TcpTransport>().SendQueueSizes.Values.All(queue => queue.Messages > 0))
             .Timeout(TestHosts.MaxWait).ToTask(TestHosts.ContinuationScheduler);
 
-        Assert.Equal(["2 1", "3 1"], GetQueues("rxraft.transport.queue.messages"));
+        Assert.Equal(["2 1", "3 1"], GetQueues("rxraft.transport.queue.length"));
         Assert.Equal(["2 0", "3 0"], GetQueues("rxraft.transport.queue.size"));
         await hosts.First.StopAsync();
-        Assert.Empty(GetQueues("rxraft.transport.queue.messages"));
+        Assert.Empty(GetQueues("rxraft.transport.queue.length"));
 
         IEnumerable<string> GetQueues(string instrument) =>
-            Observe(hosts, instrument, new NodeId(1)).Select(queue => $"{queue.Tags["rxraft.peer"]} {queue.Value}").Order();
+            Observe(hosts, instrument, new NodeId(1)).Select(queue => $"{queue.Tags["rxraft.peer.id"]} {queue.Value}").Order();
     }
 }
