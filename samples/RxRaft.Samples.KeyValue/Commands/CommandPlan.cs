@@ -12,7 +12,7 @@ internal abstract record CommandPlan
     /// <param name="CreateReply">Converts the result to the reply.</param>
     public sealed record Write(Change Change, Func<ChangeResult, Reply> CreateReply) : CommandPlan;
 
-    /// <summary>A linearizable read. Consecutive reads of a pipeline use the same store.</summary>
+    /// <summary>A linearizable read. Consecutive reads of a pipeline use the same store, for up to 1 MiB of replies.</summary>
     /// <param name="CreateReply">Computes the reply from the store.</param>
     public sealed record Read(Func<Store, Reply> CreateReply) : CommandPlan;
 

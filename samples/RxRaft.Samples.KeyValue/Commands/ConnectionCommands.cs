@@ -89,7 +89,7 @@ internal static class ConnectionCommands
     {
         var sections = toSeq(Enumerable.Range(0, request.ArgumentCount).Select(request.GetKeyword)).Strict();
         return new CommandPlan.LocalAsync(async (session, _) => Reply.From(session.Node.FormatInfo(
-            sections, session.Server.ClientCount, await session.Server.GetHealthAsync().ConfigureAwait(false))));
+            sections, session.Server, await session.Server.GetHealthAsync().ConfigureAwait(false))));
     }
 
     /// <summary>Every node is a "master", which means to clients that it accepts writes.</summary>

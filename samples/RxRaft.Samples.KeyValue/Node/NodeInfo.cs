@@ -12,14 +12,14 @@ internal static class NodeInfo
     private static readonly DateTime StartTime = DateTime.UtcNow;
 
     /// <param name="sections">Names in upper case; empty for all sections.</param>
-    /// <param name="clientCount">Number of connected clients.</param>
+    /// <param name="server">Knows the connected clients.</param>
     /// <param name="health">Result of the node's health check.</param>
-    public static string FormatInfo(this StoreNode node, Seq<string> sections, int clientCount, HealthReportEntry health)
+    public static string FormatInfo(this StoreNode node, Seq<string> sections, RespServer server, HealthReportEntry health)
     {
         var state = node.Raft.State;
         var all   = Seq<(string Name, Seq<(string, object)> Fields)>(
             ("Server", GetServerFields(node)),
-            ("Clients", Seq1(("connected_clients", (object)clientCount))),
+            ("Clients", GetClientFields(server)),
             ("Persistence", GetPersistenceFields(node, state)),
             ("Replication", GetReplicationFields()),
             ("Raft", GetRaftFields(node, state, health)),
@@ -35,6 +35,12 @@ internal static class NodeInfo
         ("redis_version", "7.2.0"), ("redis_mode", "standalone"), ("server_name", "rxraft"),
         ("process_id", Environment.ProcessId), ("tcp_port", node.Options.ClientEndPoint.Port),
         ("uptime_in_seconds", (long)(DateTime.UtcNow - StartTime).TotalSeconds));
+
+    private static Seq<(string, object)> GetClientFields(RespServer server) => Seq<(string, object)>(
+        ("connected_clients", server.ClientCount),
+        ("mem_clients_normal", server.ClientMemory.UsedBytes),
+        ("maxmemory_clients", server.ClientMemory.MaxBytes),
+        ("evicted_clients", server.ClientMemory.EvictedClients));
 
     private static Seq<(string, object)> GetPersistenceFields(StoreNode node, NodeState state) => Seq<(string, object)>(
         ("disk_directory", node.Options.DataDirectory), ("disk_bytes", GetDirectorySize(node.Options.DataDirectory)),

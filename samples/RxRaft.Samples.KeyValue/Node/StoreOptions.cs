@@ -11,6 +11,8 @@ namespace RxRaft.Samples.KeyValue;
 internal sealed record StoreOptions(
     NodeId NodeId, Map<NodeId, EndPoint> RaftAddresses, Map<NodeId, EndPoint> ClientAddresses, string DataDirectory)
 {
+    public const long DefaultMaxClientMemoryBytes = 128 << 20;
+
     public static readonly ClusterId DefaultCluster = new("kv");
 
     public static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(5);
@@ -41,6 +43,9 @@ internal sealed record StoreOptions(
 
     /// <summary>How long a request waits for a leader and for its result.</summary>
     public TimeSpan RequestTimeout { get; init; } = DefaultRequestTimeout;
+
+    /// <summary>Limit for the unread replies and half-sent requests of all clients together.</summary>
+    public long MaxClientMemoryBytes { get; init; } = DefaultMaxClientMemoryBytes;
 
     public ProtocolSettings Settings { get; init; } = DefaultSettings;
 

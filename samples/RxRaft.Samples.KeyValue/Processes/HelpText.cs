@@ -21,6 +21,8 @@ internal static class HelpText
                                     connect. The environment variable RXRAFT_KV_PASSWORD does the same, and hides it
                                     from the list of processes.
           --timeout <ms>            How long a request waits for a leader, and for its result. Default: 5000.
+          --client-memory <MiB>     Limit for the unread replies and half-sent requests of all clients of a node.
+                                    Above it, the clients that have stalled longest are disconnected. Default: 128.
           --election-ms <min>-<max> Election timeout; its minimum is four to six heartbeat intervals. Must be the same
                                     at every node. Default: 1000-2000.
           --lease-reads             The leader reads without a round to a quorum. This relies on clocks that run at

@@ -9,9 +9,10 @@ namespace RxRaft.Samples.KeyValue;
 internal static class NodeArguments
 {
     private const int MaxTimeoutMilliseconds = 600_000;
+    private const int MinClientMebibytes = 8, MaxClientMebibytes = 1 << 20;         // the minimum has room for the largest request
 
     /// <summary>Options that a local cluster also accepts and passes to its nodes.</summary>
-    public static readonly Seq<string> SharedOptions = Seq("--name", "--election-ms", "--timeout", "--log");
+    public static readonly Seq<string> SharedOptions = Seq("--name", "--election-ms", "--timeout", "--log", "--client-memory");
 
     /// <summary>Flags that a local cluster also accepts and passes to its nodes.</summary>
     public static readonly Seq<string> SharedFlags = Seq1("--lease-reads");
@@ -38,6 +39,7 @@ internal static class NodeArguments
         error.Unwrap(ParseSettings(options));
         error.Unwrap(options.Value("--timeout", ParseTimeout));
         error.Unwrap(options.Value("--log", ParseLogLevel));
+        error.Unwrap(ParseClientMemory(options));
         return error.Message;
     }
 
@@ -68,6 +70,7 @@ internal static class NodeArguments
             Join            = options.Has("--join"),
             AllowPlaintext  = options.Has("--allow-plaintext"),
             StopsWithParent = options.Has("--with-parent"),
+            MaxClientMemoryBytes = error.Unwrap(ParseClientMemory(options)),
         };
         return error.Message.Case is string invalid ? invalid
             : FindSecurityProblem(node).Case is string insecure ? insecure
@@ -115,6 +118,12 @@ internal static class NodeArguments
             .ToEither($"--log must be one of {string.Join(", ", LogLevels.Map(GetName))}, not '{text}'");
 
     private static string GetName(LogLevel level) => $"{level}".ToLowerInvariant();
+
+    private static Either<string, long> ParseClientMemory(Arguments options) =>
+        !options.Has("--client-memory") ? StoreOptions.DefaultMaxClientMemoryBytes
+        : Arguments.Whole(options["--client-memory"], MinClientMebibytes, MaxClientMebibytes).Case is int mebibytes ? (long)mebibytes << 20
+        : $"--client-memory must be a whole number of MiB from {MinClientMebibytes} to {MaxClientMebibytes}, "
+          + $"not '{options["--client-memory"]}'";
 
     private static Either<string, TimeSpan> ParseTimeout(string text) =>
         Arguments.Whole(text, 1, MaxTimeoutMilliseconds).Case is int milliseconds

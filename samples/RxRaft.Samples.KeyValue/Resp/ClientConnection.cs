@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net.Sockets;
 using System.Text;
 using System.Threading;
@@ -11,6 +12,14 @@ namespace RxRaft.Samples.KeyValue;
 /// <param name="timeProvider">By default the system clock.</param>
 internal sealed class ClientConnection(Socket socket, ClientSession session, TimeProvider? timeProvider = null)
 {
+    private const int SmallBufferBytes = 2 << 10, ChunkBytes = 64 << 10;
+
+    /// <summary>
+    /// The values in a reply count as the client's memory only after this time. At first they belong to the store, but they may be
+    /// overwritten there. So any number of clients can read large values, if they do read.
+    /// </summary>
+    public static readonly TimeSpan SharedValueTime = TimeSpan.FromSeconds(1);
+
     /// <summary>Sent to a client that has not authenticated in time.</summary>
     public static readonly string AuthenticationTimeoutError = FormattableString.Invariant(
         $"ERR no AUTH within {ClientSession.AuthenticationTimeout.TotalSeconds} s");
@@ -19,8 +28,11 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
         Left<Reply, CommandPlan>(new Reply.Error("NOAUTH Authentication required."));
 
     private readonly RequestParser parser = new();
+    private readonly TimeProvider clock = timeProvider ?? TimeProvider.System;
+    private readonly ClientMemory.Account memory = new(session.Server.ClientMemory, () => socket.Close(timeout: 0));
+    private readonly byte[] buffer = new byte[SmallBufferBytes];
     private CancellationTokenSource? authenticationTimeout;     // only while the client is not authenticated
-    private byte[] buffer = [];
+    private long executingBytes;                                // memory of the requests from the last receive
 
     /// <summary>Runs until the client disconnects or the server stops. Failures close the connection and are not thrown.</summary>
     /// <param name="stopReceiving">Stops reading requests. Requests that were received are still answered.</param>
@@ -30,17 +42,26 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
         using var ownedSocket = socket;
         try
         {
+            ConfigureSocket();
             while (!session.IsClosing && await ReceiveAsync(stopReceiving).ConfigureAwait(false) is > 0 and var count)
-                await ExecuteReceivedAsync(buffer.AsMemory(0, count), stopReceiving, stopSending).ConfigureAwait(false);
+            {
+                var input = ReceiveMore(ref count);
+                executingBytes = input.Length;
+                await ExecuteReceivedAsync(input.AsMemory(0, count), stopReceiving, stopSending).ConfigureAwait(false);
+                if (input != buffer) ArrayPool<byte>.Shared.Return(input);
+                executingBytes = 0;
+                memory.Hold(AllocatedBytes);
+            }
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // The client has disconnected, the node stops, or the client has not authenticated in time.
+            // The client has disconnected or was evicted, the node stops, or the client has not authenticated in time.
             if (authenticationTimeout is { IsCancellationRequested: true } && !stopReceiving.IsCancellationRequested)
                 SendAuthenticationTimeoutError();
         }
         finally
         {
+            memory.Release();
             authenticationTimeout?.Dispose();
         }
     }
@@ -62,8 +83,40 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
     private RequestLimits Limits =>
         session.IsAuthenticated ? RequestLimits.Authenticated : RequestLimits.Unauthenticated;
 
-    private byte[] GetReceiveBuffer() =>
-        buffer.Length < Limits.ReceiveBufferBytes ? buffer = new byte[Limits.ReceiveBufferBytes] : buffer;
+    private long AllocatedBytes => parser.AllocatedBytes + executingBytes + session.Writer.AllocatedBytes + session.ClientName.Length;
+
+    private void ConfigureSocket()
+    {
+        const int Tcp = 6, TcpNotSentLowWatermark = 25;         // Linux
+
+        // Without keep-alive, the connection of a host that was switched off stays open forever. This ends it after 90 s.
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
+        socket.NoDelay = true;
+        try
+        {
+            // Linux would keep up to 4 MiB of unread replies for each client, which count towards the memory limit of a container.
+            if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(Tcp, TcpNotSentLowWatermark, BitConverter.GetBytes(2 * ChunkBytes));
+        }
+        catch (SocketException)
+        {
+            // Not every sandbox has this option.
+        }
+    }
+
+    /// <summary>Continues in a rented buffer if more bytes have arrived. So a connection that waits needs only a small one.</summary>
+    /// <returns>The buffer with all received bytes.</returns>
+    private byte[] ReceiveMore(ref int count)
+    {
+        if (count < buffer.Length || Limits.ReceiveBufferBytes <= buffer.Length || socket.Available == 0) return buffer;
+
+        var large = ArrayPool<byte>.Shared.Rent(Limits.ReceiveBufferBytes);
+        buffer.CopyTo(large, 0);
+        count += socket.Receive(large.AsSpan(count));
+        return large;
+    }
 
     private async Task ExecuteReceivedAsync(
         ReadOnlyMemory<byte> input, CancellationToken stopReceiving, CancellationToken stopSending)
@@ -73,8 +126,10 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
         {
             while (!session.IsClosing && ReadNextRequest(ref input) is { } request)
             {
+                memory.Release();                               // from now on the client waits for the node
+                executingBytes += request.Size + request.ArgumentCount * Request.MemoryPerPart;
                 await ExecuteAsync(request, pipeline, stopReceiving).ConfigureAwait(false);
-                if (session.Writer.Written.Length > Limits.MaxBufferedReplyBytes)
+                if (session.Writer.Length > Limits.MaxBufferedReplyBytes)
                     await SendAsync(stopSending).ConfigureAwait(false);
             }
 
@@ -94,12 +149,12 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
     private ValueTask<int> ReceiveAsync(CancellationToken cancellationToken) =>
         CreateTimeout(cancellationToken) is { } timeout
             ? ReceiveAsync(timeout)
-            : socket.ReceiveAsync(GetReceiveBuffer(), cancellationToken);
+            : socket.ReceiveAsync(buffer, cancellationToken);
 
     private async ValueTask<int> ReceiveAsync(CancellationTokenSource timeout)
     {
         using var ownedTimeout = timeout;
-        return await socket.ReceiveAsync(GetReceiveBuffer(), timeout.Token).ConfigureAwait(false);
+        return await socket.ReceiveAsync(buffer, timeout.Token).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -115,7 +170,7 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
             return authenticationTimeout = null;
         }
 
-        authenticationTimeout ??= new(ClientSession.AuthenticationTimeout, timeProvider ?? TimeProvider.System);
+        authenticationTimeout ??= new(ClientSession.AuthenticationTimeout, clock);
         return CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, authenticationTimeout.Token);
     }
 
@@ -165,8 +220,44 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
     private async ValueTask SendAsync(CancellationToken stopSending)
     {
         using var timeout = CreateTimeout(stopSending);
-        for (var remaining = session.Writer.Written; !remaining.IsEmpty;)
-            remaining = remaining[await socket.SendAsync(remaining, timeout?.Token ?? stopSending).ConfigureAwait(false)..];
-        session.Writer.Clear();
+        var (writer, cancellationToken) = (session.Writer, timeout?.Token ?? stopSending);
+        if (writer.Length == 0) return;
+
+        if (writer.ReferencedBytes == 0) await SendAsync(writer.Written, AllocatedBytes, cancellationToken).ConfigureAwait(false);
+        else await SendInChunksAsync(cancellationToken).ConfigureAwait(false);
+        writer.Clear();
+        memory.Release();
+    }
+
+    private async ValueTask SendInChunksAsync(CancellationToken cancellationToken)
+    {
+        var (chunk, startedAt) = (ArrayPool<byte>.Shared.Rent(ChunkBytes), clock.GetTimestamp());
+        var (heldBytes, isShared) = (AllocatedBytes + chunk.Length, true);
+        foreach (var bytes in session.Writer.ReadChunks(chunk))
+        {
+            var sent = SendAsync(bytes, heldBytes, cancellationToken).AsTask();
+            if (isShared && !sent.IsCompleted)
+            {
+                var timeLeft = TimeSpan.FromTicks(Math.Max(0, (SharedValueTime - clock.GetElapsedTime(startedAt)).Ticks));
+                await sent.WaitAsync(timeLeft, clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                isShared = sent.IsCompleted;
+                if (!isShared) memory.Hold(heldBytes += session.Writer.ReferencedBytes);
+            }
+
+            await sent.ConfigureAwait(false);
+        }
+
+        ArrayPool<byte>.Shared.Return(chunk);
+    }
+
+    /// <param name="heldBytes">The memory that the client occupies if it does not read.</param>
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, long heldBytes, CancellationToken cancellationToken)
+    {
+        while (!bytes.IsEmpty)
+        {
+            var sent = socket.SendAsync(bytes, cancellationToken);
+            if (!sent.IsCompleted) memory.Hold(heldBytes);
+            bytes = bytes[await sent.ConfigureAwait(false)..];
+        }
     }
 }

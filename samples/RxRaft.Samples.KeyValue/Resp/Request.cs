@@ -5,6 +5,9 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>A request: the name of a command and its arguments.</summary>
 internal sealed class Request
 {
+    /// <summary>Estimated bytes in memory for each part, besides its content.</summary>
+    public const int MemoryPerPart = 64;
+
     private const int OverheadPerPart = 8;                  // estimated bytes in the log besides the content
 
     private readonly Bytes[] parts;

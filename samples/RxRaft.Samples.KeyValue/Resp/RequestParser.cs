@@ -15,6 +15,8 @@ internal sealed class RequestParser
     private const int MaxLineLength = 64 << 10;
     private const int MaxHeaderLength = 32;
     private const int InitialPartCapacity = 16 << 10;
+    private const int PartGrowthFactor = 16;                // doubling leaves large arrays behind, which .NET collects late
+    private const int MaxReusedParts = 16, MaxReusedLineLength = 512;
 
     private readonly List<Bytes> parts = [];
     private byte[] line = new byte[64];
@@ -26,6 +28,10 @@ internal sealed class RequestParser
     private int requestBytes;                               // announced lengths of all parts of the current request
 
     public RequestLimits Limits { get; set; } = RequestLimits.Unauthenticated;
+
+    /// <summary>The approximate memory of the incomplete request.</summary>
+    public long AllocatedBytes =>
+        line.Length + requestBytes - Math.Max(0, partLength) + part.Length + (long)parts.Count * Request.MemoryPerPart;
 
     /// <summary>Reads the next request.</summary>
     /// <param name="input">Received bytes. The bytes that were read are removed.</param>
@@ -67,6 +73,7 @@ internal sealed class RequestParser
         var text = line.AsSpan(0, lineBytes);
         if (text is [.. var withoutReturn, (byte)'\r']) text = withoutReturn;
         lineBytes = 0;
+        if (line.Length > MaxReusedLineLength) line = new byte[MaxReusedLineLength];
 
         if (missingParts > 0) BeginPart(text);
         else if (text is [(byte)'*', .. var count]) BeginRequest(ParseLength(count, Limits.MaxParts, "multibulk"));
@@ -98,8 +105,7 @@ internal sealed class RequestParser
     {
         var bytes = input[..Math.Min(input.Length, partLength + 2 - partBytes)];
         if (partBytes + bytes.Length > part.Length)
-            System.Array.Resize(
-                ref part, Math.Min(partLength + 2, Math.Max(2 * part.Length, partBytes + bytes.Length)));
+            System.Array.Resize(ref part, Math.Min(partLength + 2, PartGrowthFactor * (partBytes + bytes.Length)));
 
         bytes.CopyTo(part.AsSpan(partBytes));
         partBytes += bytes.Length;
@@ -109,7 +115,7 @@ internal sealed class RequestParser
             throw new RespProtocolException("expected CRLF after a bulk");
 
         parts.Add(new Bytes(part.AsMemory(0, partLength)));
-        partLength = -1;
+        (part, partLength) = ([], -1);
         missingParts--;
         return true;
     }
@@ -118,6 +124,8 @@ internal sealed class RequestParser
     {
         var request = new Request([.. parts]);
         parts.Clear();
+        if (parts.Capacity > MaxReusedParts) parts.Capacity = MaxReusedParts;
+        requestBytes = 0;
         return request;
     }
 

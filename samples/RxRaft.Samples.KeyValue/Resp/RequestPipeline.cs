@@ -43,43 +43,45 @@ internal sealed class RequestPipeline(StoreNode node, ReplyWriter writer, Func<V
             var changes = writes.Count == 1
                 ? Seq1(writes[0].Change)
                 : toSeq(writes.Select(write => write.Change)).Strict();
-            await ReplyToWritesAsync(await node.WriteBatcher.WriteAsync(changes, totalSize).ConfigureAwait(false))
-                .ConfigureAwait(false);
+            ReplyToWrites(await node.WriteBatcher.WriteAsync(changes, totalSize).ConfigureAwait(false));
+            if (IsWriterFull) await sendReplies().ConfigureAwait(false);
         }
 
-        if (reads.Count > 0) await ReplyToReadsAsync(await node.ReadAsync().ConfigureAwait(false)).ConfigureAwait(false);
+        // Reads the store again after sending, because a client that reads nothing would otherwise keep a whole old store in memory.
+        for (var answered = 0; answered < reads.Count;)
+        {
+            answered = ReplyToReads(await node.ReadAsync().ConfigureAwait(false), answered);
+            if (IsWriterFull) await sendReplies().ConfigureAwait(false);
+        }
+
         writes.Clear();
         reads.Clear();
         totalSize = 0;
     }
 
-    private async ValueTask ReplyToWritesAsync(Either<Reply, Seq<ChangeResult>> outcome)
+    private bool IsWriterFull => writer.Length > RequestLimits.Authenticated.MaxBufferedReplyBytes;
+
+    private void ReplyToWrites(Either<Reply, Seq<ChangeResult>> outcome)
     {
         for (var i = 0; i < writes.Count; i++)
-            await ReplyAsync(outcome.Case switch
+            writer.Write(outcome.Case switch
             {
                 Seq<ChangeResult> results => writes[i].CreateReply(results[i]),
                 Reply error => error,
                 _ => throw Unreachable.Case(outcome),
-            }).ConfigureAwait(false);
+            });
     }
 
-    private async ValueTask ReplyToReadsAsync(Either<Reply, Store> outcome)
+    /// <returns>The index of the first read that has no reply yet.</returns>
+    private int ReplyToReads(Either<Reply, Store> outcome, int next)
     {
-        foreach (var read in reads)
-            await ReplyAsync(outcome.Case switch
+        for (; next < reads.Count && !IsWriterFull; next++)
+            writer.Write(outcome.Case switch
             {
-                Store store => read.CreateReply(store),
+                Store store => reads[next].CreateReply(store),
                 Reply error => error,
                 _ => throw Unreachable.Case(outcome),
-            }).ConfigureAwait(false);
-    }
-
-    private ValueTask ReplyAsync(Reply reply)
-    {
-        writer.Write(reply);
-        return writer.Written.Length > RequestLimits.Authenticated.MaxBufferedReplyBytes
-            ? sendReplies()
-            : ValueTask.CompletedTask;
+            });
+        return next;
     }
 }

@@ -26,6 +26,8 @@ internal sealed class RespServer(StoreNode node, HealthCheckService health) : IH
 
     public StoreNode Node => node;
 
+    public ClientMemory ClientMemory { get; } = new(node.Options.MaxClientMemoryBytes);
+
     /// <summary>Password that clients must send; none if it is not needed.</summary>
     public Option<Bytes> Password { get; } = node.Options.Password.Map(Bytes.FromText);
 
@@ -116,7 +118,6 @@ internal sealed class RespServer(StoreNode node, HealthCheckService health) : IH
 
     private void Serve(Socket socket)
     {
-        socket.NoDelay = true;
         var isAccepted = Interlocked.Increment(ref clientCount) <= maxClients;
         var connection = Task.Run(() => isAccepted
             ? new ClientConnection(socket, new ClientSession(this)).RunAsync(stopReceiving.Token, stopSending.Token)

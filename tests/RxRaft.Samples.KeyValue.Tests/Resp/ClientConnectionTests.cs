@@ -94,6 +94,56 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         Assert.False(connection.IsCompleted);
     }
 
+    [Fact]
+    public void Connection_uses_TCP_keep_alive_after_a_minute()
+    {
+        _ = new ClientConnection(server, CreateSession(password: null)).RunAsync(stop.Token, stop.Token);
+
+        Assert.NotEqual(0, server.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        Assert.Equal(60, server.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+    }
+
+    [Theory]
+    [InlineData("*2\r\n$4\r\nECHO\r\n$1000000\r\n", "x", 900_000, "", 900_000)]             // half of a large part
+    [InlineData("*60000\r\n", "$0\r\n\r\n", 50_000, "", 2_000_000)]                         // empty parts need memory too
+    [InlineData("", "x", 60_000, "", 60_000)]                                               // half of a line
+    [InlineData("*2\r\n$4\r\nECHO\r\n$900000\r\n", "x", 900_000, "\r\n", 1_800_000)]        // the request and its unread reply
+    public async Task Stalled_client_is_disconnected_when_another_needs_its_memory(
+        string start, string repeated, int count, string end, int minBytes)
+    {
+        var (session, clock) = (CreateSession(password: null), new FakeTimeProvider());
+        var memory     = session.Server.ClientMemory;
+        var connection = new ClientConnection(server, session, clock).RunAsync(stop.Token, stop.Token);
+        await SendAsync(start + string.Concat(Enumerable.Repeat(repeated, count)) + end);
+        await WaitUntil(() =>
+        {
+            clock.Advance(ClientConnection.SharedValueTime);
+            return memory.UsedBytes >= minBytes;
+        });
+
+        new ClientMemory.Account(memory, () => { }).Hold(memory.MaxBytes);
+
+        await connection.WaitAsync(TestTimeout);
+        Assert.Equal((memory.MaxBytes, 1), (memory.UsedBytes, memory.EvictedClients));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Client_occupies_no_memory_after_it_has_read_its_reply_or_disconnected(bool reads)
+    {
+        var session = CreateSession(password: null);
+        var value   = $"$100000\r\n{new string('x', 100_000)}\r\n";
+        _ = new ClientConnection(server, session).RunAsync(stop.Token, stop.Token);
+        await SendAsync($"*2\r\n$4\r\nECHO\r\n{value}PING\r\n");
+        await WaitUntil(() => session.Server.ClientMemory.UsedBytes > 0);
+
+        if (reads) Assert.Equal($"{value}+PONG\r\n", await TextClient.ReadAsync(new(client), value.Length + 7));
+        else client.Dispose();
+
+        await WaitUntil(() => session.Server.ClientMemory.UsedBytes == 0);
+    }
+
     public async Task InitializeAsync()
     {
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -109,6 +159,13 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         foreach (var socket in new[] { client, server, listener }) socket.Dispose();
         stop.Dispose();
         return Task.CompletedTask;
+    }
+
+    private static async Task WaitUntil(Func<bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(TestTimeout);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
+        while (!condition()) await timer.WaitForNextTickAsync(timeout.Token);
     }
 
     private Task<int> SendAsync(string text) => client.SendAsync(Encoding.ASCII.GetBytes(text));

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Text;
 
 namespace RxRaft.Samples.KeyValue;
@@ -22,6 +23,23 @@ public sealed class ReplyWriterTests
     [Fact]
     public void Error_is_a_single_line_even_if_it_quotes_line_breaks() =>
         Assert.Equal("-ERR a  b\r\n", Write(Reply.GenericError("a\r\nb"), usesResp3: false));
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1000)]
+    [InlineData(1 << 20)]
+    public void Large_values_are_not_copied_but_sent_in_their_place(int chunkBytes)
+    {
+        var values = Seq("a", new string('b', 20_000), new string('c', 5_000), "d");
+        var writer = new ReplyWriter();
+
+        writer.Write(new Reply.Array(values.Map(Reply.From)));
+
+        Assert.InRange(writer.AllocatedBytes, 0, 5_000);
+        Assert.Equal(
+            "*4\r\n" + string.Concat(values.Map(value => $"${value.Length}\r\n{value}\r\n")),
+            string.Concat(writer.ReadChunks(new byte[chunkBytes]).Select(chunk => Encoding.ASCII.GetString(chunk.Span))));
+    }
 
     private static string Write(Reply reply, bool usesResp3)
     {

@@ -45,6 +45,20 @@ public sealed class RespServerTests(LocalCluster cluster) : IClassFixture<LocalC
     }
 
     [Fact]
+    public async Task Pipelined_reads_of_large_values_each_get_their_own_reply()
+    {
+        await using var client = await StoreCluster.ConnectToPortAsync(cluster.ClientPorts[0]);
+        var values = "abc".Select(letter => new string(letter, 700_000)).ToList();
+        foreach (var value in values) await client.GetDatabase().StringSetAsync($"large:{value[0]}", value);
+
+        var batch = client.GetDatabase().CreateBatch();
+        var reads = values.Select(value => batch.StringGetAsync($"large:{value[0]}")).ToList();
+        batch.Execute();
+
+        Assert.Equal(values, (await Task.WhenAll(reads)).Select(value => $"{value}"));
+    }
+
+    [Fact]
     public async Task Key_expires_even_if_no_client_writes()
     {
         await using var client = await StoreCluster.ConnectToPortAsync(cluster.ClientPorts[2]);
