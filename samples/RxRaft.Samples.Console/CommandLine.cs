@@ -19,7 +19,7 @@ internal static class CommandLine
             "lab" => ParseLab(args.Tail),
             "node" => ProcessArguments.ParseNode(args.Tail),
             "cluster" => ProcessArguments.ParseCluster(args.Tail),
-            "replay" => ReplayOptions.Parse(args.Tail),
+            "replay" => ReplayProgram.Parse(args.Tail),
             var other => $"unknown command '{other}'",
         };
     }

@@ -38,6 +38,11 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapPut("leader", endpoints.TransferLeadership)
             .Accepts<TransferLeadershipRequest>(isOptional: true, "application/json", "*/*")
             .Describe("TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
+        restricted.MapPut("snapshot", endpoints.TakeSnapshot)
+            .Describe("TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
+        restricted.MapGet("backup", endpoints.DownloadBackup).WithName("DownloadRaftBackup")
+            .WithSummary("Downloads a backup from this node. With stale=true it needs no leader, and may lack recent writes.")
+            .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(400);
         restricted.MapPut("bootstrap", endpoints.Bootstrap)
             .Describe("BootstrapRaftCluster", "Creates an empty cluster without the listed nodes that do not answer.", 409, 504);
         return all;

@@ -36,6 +36,21 @@ internal sealed class RaftEndpoints(RaftOperations operations)
         return await GetStatusAfter(transfer, aborted).ConfigureAwait(false);
     }
 
+    public Task<IResult> TakeSnapshot(CancellationToken aborted) => GetStatusAfter(operations.TakeSnapshotAsync(aborted), aborted);
+
+    public async Task<IResult> DownloadBackup(string? stale, HttpResponse response, CancellationToken aborted)
+    {
+        if (!bool.TryParse(stale ?? "false", out var allowStale))
+            throw new BadHttpRequestException($"stale is '{stale}': it must be true or false");
+
+        var backup = await operations.CreateBackupAsync(allowStale, aborted).ConfigureAwait(false);
+        response.RegisterForDispose(backup);
+        response.ContentLength = backup.Info.Size;
+        return Results.Stream(
+            body => backup.WriteToAsync(body, progress: null, aborted), "application/octet-stream",
+            fileDownloadName: $"{backup.Info.Cluster}-{backup.Info.LastIndex}.backup");
+    }
+
     public Task<IResult> Bootstrap(CancellationToken aborted) => GetStatusAfter(operations.BootstrapAsync(aborted), aborted);
 
     private async Task<IResult> GetStatusAfter(Task change, CancellationToken aborted)

@@ -17,6 +17,14 @@ internal static class CommandExtensions
         return command;
     }
 
+    /// <summary>Sets what a command does that blocks. It gets a thread, so that Ctrl+C ends the program in any case.</summary>
+    public static Command WithAction(this Command command, Func<ParseResult, Output, CancellationToken, ExitCode> action) =>
+        command.WithAction((input, output, cancellationToken) => Task.Run(() => action(input, output, cancellationToken)));
+
+    /// <summary>Creates the option that names the data directory of a node.</summary>
+    public static Option<string> CreateDataOption(string description = "Read the directory of a stopped node.", bool isRequired = false) =>
+        new("--data") { HelpName = "directory", Description = description, Required = isRequired };
+
     /// <summary>Parses the id of a node: <c>2</c>, or <c>S2</c> as in the logs.</summary>
     public static NodeId ParseId(string text) =>
         ulong.TryParse(text is ['S' or 's', .. var rest] ? rest : text, NumberStyles.None, provider: null, out var id) && id > 0

@@ -31,10 +31,10 @@ internal static class ExitCodes
     {
         ToolException known => known.Code,
         OperationCanceledException => ExitCode.Interrupted,
-        StorageCorruptionException or InvalidDataException => ExitCode.Damaged,
-        UnauthorizedAccessException => ExitCode.NotAllowed,
+        StorageCorruptionException or InvalidBackupException => ExitCode.Damaged,
+        UnauthorizedAccessException or { InnerException: UnauthorizedAccessException } => ExitCode.NotAllowed,
         FileNotFoundException or DirectoryNotFoundException or ArgumentException => ExitCode.Usage,
-        StorageUnusableException or StorageFailureException or IOException => ExitCode.Refused,
+        RecoveryRefusedException or StorageUnusableException or StorageFailureException or IOException => ExitCode.Refused,
         _ => null,
     };
 }

@@ -17,6 +17,13 @@ internal static class Program
             ChangeCommands.CreateAdd(),
             ChangeCommands.CreateRemove(),
             ChangeCommands.CreateTransfer(),
+            ChangeCommands.CreateSnapshot(),
+            BackupCommands.CreateBackup(),
+            BackupCommands.CreateVerify(),
+            RecoveryCommands.CreateRestore(),
+            RecoveryCommands.CreateRecover(),
+            LogCommand.Create(),
+            ReplayCommand.Create(),
             ChangeCommands.CreateBootstrap(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),
@@ -24,6 +31,9 @@ internal static class Program
         };
         try
         {
+            if (Array.IndexOf(args, "") is >= 0 and var empty)              // usually a variable that is not set
+                throw new ToolException(ExitCode.Usage, $"The value after '{args.ElementAtOrDefault(empty - 1) ?? root.Name}' is empty");
+
             var input = root.Parse(args is [] ? ["--help"] : args, new() { ResponseFileTokenReplacer = null });
             if (input.Errors.Count > 0) throw new ToolException(ExitCode.Usage, DescribeErrors(input, root));
 
@@ -32,7 +42,7 @@ internal static class Program
         catch (Exception failure) when (ExitCodes.Find(failure) is { } code)
         {
             var message = code == ExitCode.Interrupted ? "Interrupted: a request that was sent may still take effect" : failure.Message;
-            await errors.WriteLineAsync($"rxraft: {Output.ToOneLine(message)}");
+            await errors.WriteLineAsync($"rxraft: {Output.ToOneLine(message.Split(" (Parameter '")[0])}");
             return (int)code;
         }
     }

@@ -52,6 +52,25 @@ public sealed class HostingExamples
     }
 
     [Fact]
+    public async Task Endpoints_show_the_status_and_protect_the_backup()
+    {
+        var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
+
+        // example
+        builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireRole("operator"));
+        var app = builder.Build();
+        app.MapRaft(new() { OperatorPolicy = "operators" });
+        // end
+
+        await using var running = app;
+        await app.StartAsync();
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
+        Assert.Equal(200, (int)(await client.GetAsync("/raft")).StatusCode);
+        Assert.Equal(403, (int)(await client.GetAsync("/raft/backup")).StatusCode);
+    }
+
+    [Fact]
     public async Task Hosted_service_waits_for_the_node_and_proposes()
     {
         var builder = CreateBuilder();

@@ -40,4 +40,72 @@ public sealed class RunningClusterTests : IAsyncLifetime
         (await replicas.RunAt(asked, "transfer")).Succeeds();
         Assert.NotEqual(target, replicas.Leader);
     }
+
+    [Fact]
+    public async Task Node_is_added_by_its_address_and_the_leader_is_removed_through_it()
+    {
+        var leader = replicas.Leader;
+        await replicas.SetFlag(1, "a");
+        await replicas.Start(4, "Join=true");
+
+        (await replicas.RunAt(replicas.Followers[0], "add", "4", replicas.GetRaftAddress(4))).Succeeds("S4 is a voter");
+        (await replicas.RunAt(4, "remove", $"{leader}")).Succeeds($"S{leader} is removed");
+
+        Assert.Equal(["a"], await replicas.GetFlags(4));
+        Assert.DoesNotContain(new NodeId(leader), replicas.GetNode(4).State.Configuration.Members);
+    }
+
+    [Fact]
+    public async Task Wiped_voter_is_added_only_after_it_was_removed()
+    {
+        var (asked, wiped) = (replicas.Followers[0], replicas.Followers[1]);
+        await replicas.SetFlag(asked, "a");
+        await replicas.Wipe(wiped);
+        await replicas.Start(wiped);
+        await Replicas.WaitUntil(async () => (await replicas.RunAt(replicas.Leader, "status")).Output.Contains("IdentityRejected"));
+
+        (await replicas.RunAt(asked, "add", $"{wiped}")).Fails(ExitCode.Refused, "remove it first");
+        (await replicas.RunAt(asked, "remove", $"{wiped}")).Succeeds();
+        (await replicas.RunAt(asked, "add", $"{wiped}", replicas.GetRaftAddress(wiped))).Succeeds();
+
+        await replicas.Stop(asked);
+        Assert.Equal(["a"], await replicas.GetFlags(wiped));
+    }
+
+    [Fact]
+    public async Task Backup_from_a_follower_starts_a_cluster_with_a_new_name()
+    {
+        var (follower, file) = (replicas.Followers[0], replicas.GetPath("flags.backup"));
+        await replicas.SetFlag(follower, "a");
+        (await replicas.RunAt(follower, "snapshot")).Succeeds($"S{follower} has a snapshot");
+        await replicas.SetFlag(replicas.Leader, "b");
+        (await replicas.RunAt(follower, "backup", file)).Succeeds($"from S{follower}");
+        await replicas.SetFlag(follower, "later");
+        await replicas.Wipe(1, 2, 3);
+
+        (await ToolRun.Run("restore", file, "--data", replicas.GetPath(2), "--node", "2", "--cluster", "copy")).Succeeds();
+        await replicas.StartAll("Cluster=copy");
+
+        Assert.Equal(["a", "b"], await replicas.GetFlags(3));
+    }
+
+    [Fact]
+    public async Task Service_returns_after_two_of_three_disks_are_lost()
+    {
+        await replicas.SetFlag(3, "a");
+        await replicas.Wipe(1, 2);
+        await Replicas.WaitUntil(async () => (await replicas.RunAt(3, "status")).Code == ExitCode.Unavailable);
+        (await replicas.RunAt(3, "backup", replicas.GetPath("last.backup"), "--stale")).Succeeds("It lacks any writes");
+        await replicas.Stop(3);
+        string[] recover = ["recover", "--data", replicas.GetPath(3)];
+
+        (await ToolRun.Run(recover)).Fails(ExitCode.Refused, "S1 S2");
+        (await ToolRun.Run([.. recover, "--lost", "1", "--survivor", "2=1:1"])).Fails(ExitCode.Refused, "No recovery is needed");
+        (await ToolRun.Run([.. recover, "--lost", "1,2", "--dry-run"])).Succeeds("Nothing was changed");
+        (await ToolRun.Run([.. recover, "--lost", "1,2"])).Succeeds("S3 is now the only member");
+        await replicas.StartAll();
+
+        await replicas.SetFlag(1, "b");
+        Assert.Equal(["a", "b"], await replicas.GetFlags(2));
+    }
 }

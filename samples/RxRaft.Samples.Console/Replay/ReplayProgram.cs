@@ -2,26 +2,24 @@ using System.IO;
 
 namespace RxRaft.Samples;
 
-/// <summary>Replays a journal through the algorithm, and prints each step.</summary>
-internal sealed class ReplayProgram
+/// <summary>The <c>replay</c> command, which this sample shares with the tool rxraft.</summary>
+internal static class ReplayProgram
 {
-    private readonly ReplayOptions options;
-    private readonly TextWriter output;
-    private Option<NodeState> diffFrom;
-    private Option<NodeState> diffTo;
-    private (ulong First, ulong Last) steps;
-    private bool hasDiverged;
-    private bool hasReachedLimit;
-
-    private ReplayProgram(ReplayOptions options, TextWriter output) => (this.options, this.output) = (options, output);
+    /// <returns>The command, or the first problem in one line.</returns>
+    public static Either<string, Command> Parse(Seq<string> args) =>
+        args.IsEmpty || args[0].StartsWith('-')
+            ? Left<string, Command>("replay needs a journal: a file or a directory")
+            : from arguments in Arguments.Read(JoinDiffValues(args.Tail), Seq("--until", "--break-on", "--diff"), flags: [])
+              from options in ReplayOptions.Parse(args[0], arguments.Given.Find)
+              select (Command)new Command.Replay(options);
 
     /// <returns>The exit code.</returns>
     public static int Run(ReplayOptions options, TextWriter output, TextWriter errors)
     {
-        var program = new ReplayProgram(options, output);
+        var printer = new ReplayPrinter(options, (_, _, lines) => lines.Iter(line => output.WriteLine(line)));
         try
         {
-            return program.Replay().Match(
+            return printer.Replay().Match(
                 Left: problem => Fail(errors, problem, exitCode: 2),
                 Right: exitCode => exitCode);
         }
@@ -42,81 +40,13 @@ internal sealed class ReplayProgram
         return exitCode;
     }
 
-    private Either<string, int> Replay()
+    /// <summary>Joins the two values of --diff, because <see cref="Arguments"/> expects one value per option.</summary>
+    private static Seq<string> JoinDiffValues(Seq<string> args)
     {
-        foreach (var replayEvent in JournalReplay.Run(options.Path))
-        {
-            hasReachedLimit = IsAfterLimit(replayEvent);
-            if (hasReachedLimit) break;
-            if (options.Diff.IsNone || replayEvent is ReplayEvent.Diverged) Print(replayEvent);
-            Record(replayEvent);
-            if (replayEvent is ReplayEvent.Stepped step && HasBreakReason(step)) return PrintState(step);
-        }
-
-        if (options.Diff.Case is (ulong, ulong)) return PrintDiff();
-        if (options.BreakOn.Case is string reason)
-            output.WriteLine($"No step{(hasReachedLimit ? " before the limit" : "")} has the reason {reason}.");
-        return hasDiverged || options.BreakOn.IsSome ? 1 : 0;
+        var all  = args.ToArray();
+        var diff = System.Array.IndexOf(all, "--diff");
+        return diff < 0 || diff + 2 >= all.Length || all[diff + 2].StartsWith('-')
+            ? args
+            : toSeq([.. all[..(diff + 1)], all[diff + 1] + " " + all[diff + 2], .. all[(diff + 3)..]]);
     }
-
-    private bool IsAfterLimit(ReplayEvent replayEvent) => replayEvent switch
-    {
-        ReplayEvent.Stepped e => IsAfterLimit(e.Number, e.Input),
-        ReplayEvent.Halted e => IsAfterLimit(e.Number, e.Input),
-        _ => false,
-    };
-
-    private bool IsAfterLimit(ulong number, Input input) =>
-        options.UntilStep.Exists(last => number > last) || options.UntilTime.Exists(last => input.At.SinceStart > last);
-
-    private void Print(ReplayEvent replayEvent)
-    {
-        foreach (var line in ReplayTranscript.GetLines(replayEvent)) output.WriteLine(line);
-    }
-
-    /// <summary>Keeps the states for --diff. Step numbers restart with the node, so only its last run counts.</summary>
-    private void Record(ReplayEvent replayEvent)
-    {
-        hasDiverged |= replayEvent is ReplayEvent.Diverged;
-        if (replayEvent is ReplayEvent.StateLoaded loaded)
-        {
-            if (loaded.IsNodeStart) (diffFrom, diffTo) = (None, None);
-            if (loaded.IsNodeStart || steps == default) steps = (loaded.Number, loaded.Number);
-            Record(loaded.Number, loaded.State);
-        }
-
-        if (replayEvent is ReplayEvent.Stepped step) Record(step.Number, step.Transition.State);
-    }
-
-    private void Record(ulong number, NodeState state)
-    {
-        steps = steps with { Last = number };
-        if (options.Diff.Case is not (ulong from, ulong to)) return;
-
-        if (number == from) diffFrom = state;
-        if (number == to) diffTo = state;
-    }
-
-    private bool HasBreakReason(ReplayEvent.Stepped step) =>
-        options.BreakOn.Case is string name && step.Transition.Reasons.Exists(reason => reason.GetType().Name == name);
-
-    private int PrintState(ReplayEvent.Stepped step)
-    {
-        output.WriteLine();
-        foreach (var line in NodeStateComparison.DescribeFields(step.Transition.State)) output.WriteLine(line);
-        return hasDiverged ? 1 : 0;
-    }
-
-    private Either<string, int> PrintDiff()
-    {
-        var (from, to) = options.Diff.IfNone((0UL, 0UL));
-        if (diffFrom.Case is not NodeState before) return DescribeMissingStep(from);
-        if (diffTo.Case is not NodeState after) return DescribeMissingStep(to);
-
-        foreach (var difference in NodeStateComparison.FindDifferences(before, after)) output.WriteLine(difference);
-        return hasDiverged ? 1 : 0;
-    }
-
-    private string DescribeMissingStep(ulong step) =>
-        $"--diff: the journal has no state after step {step}; it has those after {steps.First} to {steps.Last}";
 }

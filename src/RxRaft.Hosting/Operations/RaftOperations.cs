@@ -54,6 +54,28 @@ public sealed class RaftOperations
     public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Transfer, target?.Value), cancellationToken);
 
+    /// <summary>Takes a snapshot at this node, which shortens its log (§5.1). Needs no leader.</summary>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public async Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
+        OperatorReply.From(await Node.TakeSnapshotAsync(cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+
+    /// <summary>Takes a backup from this node, with every write that was acknowledged before the call.</summary>
+    /// <param name="allowStale">Takes the node's whole log instead, without a leader: see <see cref="BackupInfo.MayBeStale"/>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public async Task<Backup> CreateBackupAsync(bool allowStale = false, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await Node.CreateBackupAsync(new(Handler.Status.Cluster), allowStale, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            throw new RaftOperationException(RaftOperationFailure.Unavailable, $"{Node.Id} cannot take a backup: {Node.DescribeDelay()}"
+                + (allowStale || Node.State.HasNeverJoined ? "" : ". A stale backup (--stale) needs no leader"));
+        }
+    }
+
     /// <summary>Creates an empty cluster without the listed nodes that do not answer: see <see cref="RaftNode.BootstrapAsync"/>.</summary>
     /// <exception cref="RaftOperationException">The request has failed.</exception>
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>

@@ -12,6 +12,9 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
     private static readonly string Version = GetVersion(typeof(RaftNode).Assembly);
     private static readonly string ApplicationVersion = GetVersion(Assembly.GetEntryAssembly());
 
+    /// <summary>The name of the cluster.</summary>
+    public string Cluster => options.Cluster;
+
     /// <summary>Asks all peers. The members come from the leader, because only it knows their lag.</summary>
     public async Task<RaftStatus> CollectAsync(CancellationToken cancellationToken)
     {

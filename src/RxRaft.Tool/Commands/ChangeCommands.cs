@@ -54,6 +54,15 @@ internal static class ChangeCommands
             });
     }
 
+    public static Command CreateSnapshot() => new Command("snapshot", "Take a snapshot at one node, which shortens its log.")
+        .WithChange(async (_, client, output, cancellationToken) =>
+        {
+            var change = client.ChangeAsync(HttpMethod.Put, "snapshot", body: null, cancellationToken);
+            var status = await ShowWaitAsync(change, "Taking a snapshot", output);
+            output.Print(status, $"S{status.Node.Id} has a snapshot up to entry {status.Node.SnapshotIndex}, "
+                + $"{Output.FormatBytes(status.Node.SnapshotBytes)}.");
+        });
+
     public static Command CreateBootstrap() =>
         new Command("bootstrap", "Create an EMPTY cluster of blank nodes, without the listed ones that do not answer.")
             .WithChange(async (_, client, output, cancellationToken) =>

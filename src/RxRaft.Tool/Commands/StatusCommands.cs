@@ -3,22 +3,46 @@ namespace RxRaft.Tool;
 /// <summary>The commands that describe a running cluster, or the directory of a stopped node.</summary>
 internal static class StatusCommands
 {
-    public static Command CreateStatus() => new Command("status", "Show the leader, and the health of all members.")
-        .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+    public static Command CreateStatus() => Create("status", "Show the leader and the health of all members, or check a data directory.",
+        (status, output) =>
         {
-            using var client = input.Connect();
-            var status = await client.GetStatusAsync(cancellationToken);
             output.Print(status, StatusText.Format(status));
             return status.Leader is null ? ExitCode.Unavailable
                 : StatusText.FindProblems(status).Any() ? ExitCode.Degraded : ExitCode.Success;
-        });
+        },
+        (report, output) => output.Print(report, DirectoryText.Format(report)));
 
-    public static Command CreateMembers() => new Command("members", "List the voters and learners.")
-        .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+    public static Command CreateMembers() => Create("members", "List the voters and learners.",
+        (status, output) =>
         {
-            using var client = input.Connect();
-            var status = await client.GetStatusAsync(cancellationToken);
             output.Print(status.Members, StatusText.FormatMembers(status));
             return ExitCode.Success;
+        },
+        (report, output) => output.Print(report.Members, DirectoryText.FormatMembers(report)));
+
+    /// <summary>Prints what can be read from a directory, and then fails if it is damaged.</summary>
+    public static ExitCode Inspect(
+        string directory, Output output, Action<DataDirectoryContents> print, CancellationToken cancellationToken)
+    {
+        var contents = DataDirectory.Inspect(directory, output.TrackBytes("Reading"), cancellationToken);
+        print(contents);
+        return contents.Report.Damage is { } damage
+            ? throw new ToolException(ExitCode.Damaged,
+                $"{damage.Message.TrimEnd('.')}. Replace this node (rxraft remove, rxraft add), or restore a backup")
+            : ExitCode.Success;
+    }
+
+    private static Command Create(
+        string name, string description, Func<RaftStatus, Output, ExitCode> printRunning, Action<DataDirectoryReport, Output> printStopped)
+    {
+        var data = CommandExtensions.CreateDataOption();
+        return new Command(name, description) { data }.WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+        {
+            if (input.GetDirectory(data) is { } directory)
+                return Inspect(directory, output, contents => printStopped(contents.Report, output), cancellationToken);
+
+            using var client = input.Connect();
+            return printRunning(await client.GetStatusAsync(cancellationToken), output);
         });
+    }
 }

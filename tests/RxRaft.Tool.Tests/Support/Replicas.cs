@@ -67,7 +67,7 @@ internal sealed class Replicas : IAsyncDisposable
     [
         $"Urls={GetUrl(id)}", $"Token={token}", "Logging:Console:LogLevel:Default=None", "hostBuilder:reloadConfigOnChange=false",
         "Raft:Cluster=flags", $"Raft:Id={id}", $"Raft:Listen={GetRaftAddress(id)}", $"Raft:DataDirectory={GetPath(id)}",
-        $"Raft:MinElectionTimeout={TimeSpan.FromSeconds(Ids.Length == 1 ? 0.1 : 1)}", "Raft:Storage:SegmentBytes=1048576",
+        $"Raft:MinElectionTimeout={TimeSpan.FromSeconds(Ids.Length == 1 ? 0.2 : 1)}", "Raft:Storage:SegmentBytes=1048576",
         .. Ids.Append(id).Select(peer => $"Raft:Peers:{peer}={GetRaftAddress(peer)}"), .. options.Select(option => $"Raft:{option}"),
     ])).StartAsync();
 

@@ -1,13 +1,15 @@
 using System.Globalization;
 
-namespace RxRaft.Samples;
+namespace RxRaft.Tool;
+
+// Here, so that Option is not that of System.CommandLine.
+using LanguageExt;
+using static LanguageExt.Prelude;
 
 /// <summary>The options of the <c>replay</c> command.</summary>
 /// <param name="Path">The directory of a journal, or one of its files.</param>
 internal sealed record ReplayOptions(string Path)
 {
-    private const string Separator = " ";
-
     /// <summary>The number of the last step to replay.</summary>
     public Option<ulong> UntilStep { get; init; }
 
@@ -20,34 +22,21 @@ internal sealed record ReplayOptions(string Path)
     /// <summary>The two steps to compare by the states after them.</summary>
     public Option<(ulong From, ulong To)> Diff { get; init; }
 
-    /// <returns>The command, or the first problem in one line.</returns>
-    public static Either<string, Command> Parse(Seq<string> args) =>
-        args.IsEmpty || args[0].StartsWith('-')
-            ? Left<string, Command>("replay needs a journal: a file or a directory")
-            : from options in Arguments.Read(JoinDiffValues(args.Tail), Seq("--until", "--break-on", "--diff"), flags: [])
-              from until in options.Value("--until", ParseUntil)
-              from reason in options.Value("--break-on", ParseReason)
-              from diff in options.Value("--diff", ParseDiff)
-              from _ in reason.IsSome && diff.IsSome
-                  ? Left<string, Unit>("--break-on and --diff exclude each other")
-                  : Right<string, Unit>(Unit.Default)
-              select (Command)new Command.Replay(new ReplayOptions(args[0])
+    /// <param name="find">Returns the value of an option by its name. The two values of --diff are joined by a space.</param>
+    /// <returns>The options, or the first problem in one line.</returns>
+    public static Either<string, ReplayOptions> Parse(string path, Func<string, Option<string>> find) =>
+        find("--break-on").IsSome && find("--diff").IsSome
+            ? "--break-on and --diff exclude each other"
+            : from until in find("--until").Map(ParseUntil).Sequence()
+              from reason in find("--break-on").Map(ParseReason).Sequence()
+              from diff in find("--diff").Map(ParseDiff).Sequence()
+              select new ReplayOptions(path)
               {
                   UntilStep = until.Bind(limit => limit.Step),
                   UntilTime = until.Bind(limit => limit.Time),
                   BreakOn   = reason,
                   Diff      = diff,
-              });
-
-    /// <summary>Joins the two values of --diff, because <see cref="Arguments"/> expects one value per option.</summary>
-    private static Seq<string> JoinDiffValues(Seq<string> args)
-    {
-        var all  = args.ToArray();
-        var diff = System.Array.IndexOf(all, "--diff");
-        return diff < 0 || diff + 2 >= all.Length || all[diff + 2].StartsWith('-')
-            ? args
-            : toSeq([.. all[..(diff + 1)], all[diff + 1] + Separator + all[diff + 2], .. all[(diff + 3)..]]);
-    }
+              };
 
     private static Either<string, (Option<ulong> Step, Option<TimeSpan> Time)> ParseUntil(string text) =>
         ParseStep(text).Case is ulong step ? (Some(step), Option<TimeSpan>.None)
@@ -60,7 +49,7 @@ internal sealed record ReplayOptions(string Path)
             .ToEither($"--break-on must be one of {string.Join(", ", ReasonNames)}, not '{text}'");
 
     private static Either<string, (ulong From, ulong To)> ParseDiff(string text) =>
-        text.Split(Separator) is [var first, var second]
+        text.Split(' ') is [var first, var second]
         && ParseStep(first).Case is ulong from && ParseStep(second).Case is ulong to
             ? (from, to)
             : $"--diff must be the numbers of two steps, not '{text}'";

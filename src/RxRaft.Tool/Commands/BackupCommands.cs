@@ -1,0 +1,115 @@
+namespace RxRaft.Tool;
+
+/// <summary>The commands that write and check backup files.</summary>
+internal static class BackupCommands
+{
+    public static Command CreateBackup()
+    {
+        var file = new Argument<string>("file") { Description = "The file to create. It appears only when it is complete and checked." };
+        var data = CommandExtensions.CreateDataOption();
+        var stale = new Option<bool>("--stale") { Description = "Work without a leader: take the whole log of the node that answers." };
+        var force = new Option<bool>("--force") { Description = "Replace an existing file." };
+        return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, data }
+            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+            {
+                var path = input.GetRequiredValue(file);
+                var info = await SaveAsync(path, input.GetValue(force), output, async destination =>
+                {
+                    if (input.GetDirectory(data) is { } directory)
+                    {
+                        using var backup = DataDirectory.CreateBackup(directory, output.TrackBytes("Reading"), cancellationToken);
+                        await backup.WriteToAsync(destination, output.TrackBytes("Writing", backup.Info.Size), cancellationToken);
+                        return;
+                    }
+
+                    using var client = input.Connect();
+                    await DownloadAsync(client, input.GetValue(stale), destination, output, cancellationToken);
+                }, cancellationToken);
+                output.Print(info, $"Saved {path}: {Describe(info)}");
+                return ExitCode.Success;
+            });
+    }
+
+    public static Command CreateVerify()
+    {
+        var file = new Argument<string>("file") { Description = "A backup." };
+        return new Command("verify", "Check the length and the checksum of a backup.") { file }
+            .WithAction((input, output, cancellationToken) =>
+            {
+                var path = RequireFile(input.GetRequiredValue(file));
+                var info = BackupFile.Verify(path, output.TrackBytes("Checking", new FileInfo(path).Length), cancellationToken);
+                output.Print(info, $"{path} is intact: {Describe(info)}");
+                return ExitCode.Success;
+            });
+    }
+
+    /// <summary>Keeps a mistyped name from looking like a damaged backup.</summary>
+    public static string RequireFile(string path) =>
+        File.Exists(path) ? path : throw new ToolException(ExitCode.Usage, $"There is no file '{path}': name a backup");
+
+    private static string Describe(BackupInfo info) =>
+        $"cluster {info.Cluster} up to entry {info.LastIndex}, {Output.FormatBytes(info.Size)}, from S{info.Node} at {info.CreatedAt:u}"
+        + (info.MayBeStale ? ". It lacks any writes that had not reached this node." : ".");
+
+    /// <summary>Writes beside the file and renames, so that a failure never leaves half a backup, or destroys the previous one.</summary>
+    private static async Task<BackupInfo> SaveAsync(
+        string path, bool mayReplace, Output output, Func<Stream, Task> write, CancellationToken cancellationToken)
+    {
+        var folder = path == "-" || Directory.Exists(path) ? null : Path.GetDirectoryName(Path.GetFullPath(path));
+        if (!Directory.Exists(folder) || folder == "/dev")
+            throw new ToolException(ExitCode.Usage, $"Cannot create '{path}': name a file in an existing directory");
+        if (File.Exists(path) && !mayReplace) throw new ToolException(ExitCode.Refused, $"{path} exists: use another name, or --force");
+
+        var unfinished = $"{path}.{Guid.NewGuid():N}.part";
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        try
+        {
+            await using (var file = new FileStream(unfinished, options))
+            {
+                await write(file);
+                if (OperatingSystem.IsWindows()) file.Flush(flushToDisk: true); else Libc.Sync(file.SafeFileHandle, path);
+            }
+
+            var info = BackupFile.Verify(unfinished, output.TrackBytes("Checking"), cancellationToken);
+            File.Move(unfinished, path, mayReplace);
+            if (!OperatingSystem.IsWindows()) Libc.SyncDirectory(folder);
+            return info;
+        }
+        finally
+        {
+            File.Delete(unfinished);
+        }
+    }
+
+    private static async Task DownloadAsync(
+        ClusterClient client, bool allowStale, Stream destination, Output output, CancellationToken cancellationToken)
+    {
+        using var response = await client.DownloadAsync(allowStale ? "backup?stale=true" : "backup", cancellationToken);
+        await using var source = await response.Content.ReadAsStreamAsync(cancellationToken);
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var progress = output.TrackBytes("Downloading", response.Content.Headers.ContentLength);
+        var buffer = new byte[1 << 20];
+        while (await ReadAsync() is > 0 and var count)
+        {
+            await destination.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+            progress.Report(destination.Position);
+        }
+
+        async Task<int> ReadAsync()
+        {
+            try
+            {
+                silence.CancelAfter(client.MaxWait);
+                return await source.ReadAsync(buffer, silence.Token);
+            }
+            catch (Exception failure) when (failure is IOException || (failure is OperationCanceledException && !IsInterrupted()))
+            {
+                throw new ToolException(ExitCode.Unavailable,
+                    $"The download stopped after {Output.FormatBytes(destination.Position)}: see the node's log, or try another node");
+            }
+        }
+
+        bool IsInterrupted() => cancellationToken.IsCancellationRequested;
+    }
+}

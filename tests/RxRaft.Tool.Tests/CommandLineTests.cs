@@ -1,0 +1,77 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using static RxRaft.Tool.ToolRun;
+
+namespace RxRaft.Tool;
+
+/// <summary>Bad input gets one line and its exit code, and the tool chooses among several nodes safely.</summary>
+public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<SingleReplica>
+{
+    private readonly Replicas replicas = fixture.Replicas;
+
+    [Theory]
+    [InlineData("stats", "'stats' is unknown here")]
+    [InlineData("status --dta x", "'--dta' is unknown here: see rxraft status --help")]
+    [InlineData("status --data ", "The value after '--data' is empty")]
+    [InlineData("status --data x --url y", "give only one")]
+    [InlineData("status --url ftp://x", "is not the address of a service")]
+    [InlineData("status --timeout soon", "--timeout is 'soon'")]
+    [InlineData("remove", "see rxraft remove --help")]
+    [InlineData("remove 0", "'0' is not the id of a node")]
+    [InlineData("log", "--data")]
+    [InlineData("log --data x --from 5 --to 4", "--from is above --to")]
+    [InlineData("verify missing.backup", "There is no file 'missing.backup'")]
+    [InlineData("backup missing/file", "in an existing directory")]
+    [InlineData("recover --data x --survivor 2", "id=term:index")]
+    [InlineData("replay x --until never", "--until must be")]
+    public async Task Wrong_arguments_are_named(string line, string message) => (await Run(line.Split(' '))).Fails(ExitCode.Usage, message);
+
+    [Fact]
+    public async Task Help_lists_the_exit_codes() => (await Run()).Succeeds("6 outcome unknown");
+
+    [Fact]
+    public async Task Failures_of_the_cluster_keep_their_message()
+    {
+        (await replicas.RunAt(1, "remove", "9")).Fails(ExitCode.Refused, "S9 is not a member");
+        (await replicas.RunAt(1, "add", "2", "no-port")).Fails(ExitCode.Usage, "'no-port'");
+        (await Run("snapshot", "--url", replicas.GetUrl(1))).Fails(ExitCode.NotAllowed, "RXRAFT_TOKEN");
+        (await Run("status", "--data", replicas.GetPath(1))).Fails(ExitCode.Refused, "in use");
+    }
+
+    [Fact]
+    public async Task Token_is_not_sent_to_another_machine_without_encryption() =>
+        (await replicas.RunAt(1, "status", "--url", "http://other.invalid")).Fails(ExitCode.Usage, "unencrypted to other.invalid");
+
+    [Fact]
+    public async Task Dead_nodes_and_other_services_are_skipped() =>
+        (await replicas.RunAt(1, "snapshot", "--url", $"{replicas.GetUrl(2)},{replicas.GetUrl(1)}/flags")).Succeeds("S1 has a snapshot");
+
+    [Fact]
+    public async Task Change_that_may_have_arrived_is_not_sent_to_the_next_node()
+    {
+        var status = (await replicas.RunAt(1, "status", "--json")).Output;
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls(replicas.GetUrl(3));
+        await using var crashing = builder.Build();
+        crashing.Run(async context =>
+        {
+            if (context.Request.Method == "GET") await context.Response.WriteAsync(status); else context.Abort();
+        });
+        await crashing.StartAsync();
+
+        (await replicas.RunAt(1, "snapshot", "--url", replicas.GetUrl(3))).Fails(ExitCode.Unknown, "the outcome is unknown");
+    }
+
+    [Fact]
+    public async Task Bootstrap_starts_a_cluster_without_a_missing_node()
+    {
+        await using var two = new Replicas();
+        await two.Start(1);
+        await two.Start(2);
+
+        (await two.RunAt(1, "bootstrap")).Succeeds("Created the empty cluster flags");
+
+        await two.SetFlag(2, "a");
+    }
+}

@@ -1,0 +1,126 @@
+using System.Linq;
+using System.Net.Http;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Tool;
+
+/// <summary>The endpoints of MapRaft: permissions, problem details and their description.</summary>
+public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleReplica>
+{
+    private static readonly string[] Restricted =
+        ["PUT members/2", "DELETE members/2", "PUT leader", "PUT snapshot", "GET backup", "PUT bootstrap"];
+
+    private readonly HttpClient http = fixture.Replicas.Http;
+    private readonly string url = fixture.Replicas.GetUrl(1), otherUrl = $"http://{FreePorts.GetEndPoint()}";
+
+    [Theory]
+    [InlineData("PUT members/two", "", 400, "The id is 'two'")]
+    [InlineData("PUT members/0", "", 400, "start at 1")]
+    [InlineData("PUT members/2", "{", 400, "send JSON like")]
+    [InlineData("PUT members/2", """{"voter":false}""", 400, "$.voter")]
+    [InlineData("PUT members/2", """{"address":"host"}""", 400, "a colon and a port")]
+    [InlineData("GET backup?stale=maybe", "", 400, "true or false")]
+    [InlineData("DELETE members/2", "", 404, "S2 is not a member")]
+    [InlineData("PUT leader", """{"id":2}""", 404, "S2 is not a member")]
+    [InlineData("DELETE members/1", "", 409, "at least one voter")]
+    [InlineData("PUT leader", "", 409, "No other voter")]
+    public Task Failure_is_a_problem_with_its_status_code(string request, string body, int status, string detail) =>
+        AssertProblem(url, request, status, detail, body);
+
+    [Fact]
+    public Task Long_body_is_not_read() => AssertProblem(url, "PUT leader", 413, "4096 bytes", new(' ', 5000));
+
+    [Fact]
+    public async Task Wrong_token_is_challenged()
+    {
+        foreach (var request in Restricted) await AssertProblem(url, request, 401, "no valid credentials", token: "wrong");
+    }
+
+    [Fact]
+    public async Task Without_a_policy_only_the_status_works()
+    {
+        await using var app = CreateWaitingNode();
+        app.MapRaft();
+        await app.StartAsync();
+
+        foreach (var request in Restricted) await AssertProblem(otherUrl, request, 403, "disabled");
+        Assert.Null((await http.GetFromJsonAsync<RaftStatus>($"{otherUrl}/raft"))!.Leader);
+    }
+
+    [Fact]
+    public async Task Policies_hold_inside_an_anonymous_group()
+    {
+        await using var app = CreateWaitingNode();
+        app.MapGroup("").AllowAnonymous().MapRaft(new() { OperatorPolicy = "deny", StatusPolicy = "deny" });
+        await app.StartAsync();
+
+        foreach (var request in Restricted.Append("GET ")) await AssertProblem(otherUrl, request, 403, "'deny'");
+    }
+
+    [Fact]
+    public async Task Node_without_a_leader_answers_503()
+    {
+        await using var app = CreateWaitingNode();
+        app.MapRaft(new() { OperatorPolicy = "allow" });
+        await app.StartAsync();
+
+        await AssertProblem(otherUrl, "DELETE members/2", 503, "no leader");
+        await AssertProblem(otherUrl, "GET backup?stale=true", 503, "cannot take a backup");
+    }
+
+    [Fact]
+    public async Task Unknown_policy_fails_at_the_start()
+    {
+        await using var app = CreateWaitingNode();
+
+        Assert.Contains("'typo'", Assert.Throws<InvalidOperationException>(() => app.MapRaft(new() { OperatorPolicy = "typo" })).Message);
+    }
+
+    [Fact]
+    public async Task OpenAPI_describes_every_endpoint_and_the_real_status()
+    {
+        var document = (await http.GetFromJsonAsync<JsonNode>($"{url}/openapi/v1.json"))!;
+        var status = (await http.GetFromJsonAsync<JsonNode>($"{url}/raft"))!;
+
+        foreach (var request in Restricted.Select(request => request.ToLowerInvariant().Replace("2", "{id}").Split(' ')))
+            Assert.NotNull(document["paths"]![$"/raft/{request[1]}"]![request[0]]!["responses"]!["403"]);
+        Assert.Equal(GetNames(status), GetNames(document["components"]!["schemas"]!["RaftStatus"]!["properties"]));
+        Assert.Equal(GetNames(status["node"]), GetNames(document["components"]!["schemas"]!["RaftNodeStatus"]!["properties"]));
+
+        static string[] GetNames(JsonNode? node) => [.. node!.AsObject().Select(property => property.Key)];
+    }
+
+    /// <summary>An application with other JSON options, whose node never gets a leader.</summary>
+    private WebApplication CreateWaitingNode()
+    {
+        var address = FreePorts.GetEndPoint();
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls(otherUrl);
+        builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower);
+        builder.Services.AddRouting().AddRaft(new ConfigurationBuilder().AddCommandLine(
+            ["Cluster=test", "Id=1", $"Listen={address}", $"Peers:1={address}", "Join=true", "MinElectionTimeout=00:00:00.05"]).Build());
+        builder.Services.AddAuthorization().AddAuthorizationBuilder()
+            .AddPolicy("allow", policy => policy.RequireAssertion(_ => true))
+            .AddPolicy("deny", policy => policy.RequireAssertion(_ => false));
+        return builder.Build();
+    }
+
+    private async Task AssertProblem(string node, string line, int status, string detail, string body = "", string? token = null)
+    {
+        using var request = new HttpRequestMessage(new(line.Split(' ')[0]), $"{node}/raft/{line.Split(' ')[1]}");
+        if (body != "") request.Content = new StringContent(body);
+        if (token is not null) request.Headers.Authorization = new("Bearer", token);
+        using var response = await http.SendAsync(request);
+
+        Assert.Equal((status, "application/problem+json"), ((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType));
+        Assert.Contains(detail, (await response.Content.ReadFromJsonAsync<ProblemDetails>())!.Detail, StringComparison.Ordinal);
+        Assert.Equal(status == 401 ? "Bearer" : "", $"{response.Headers.WwwAuthenticate}");
+    }
+}
