@@ -12,10 +12,11 @@ public static class Raft
     /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
     /// <param name="maxFeatureLevel">The highest feature level that the node's state machine supports.</param>
+    /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId,
-        int maxFeatureLevel = 1)
+        int maxFeatureLevel = 1, string? address = null)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= ClusterMetadata.MaxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
@@ -23,7 +24,8 @@ public static class Raft
             "a storage keeps the Metadata of its writes; this one has returned a log without it");
 
         var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered) with { Failover = FailoverState.Initial };
-        return ReportStart(state).Then(now => Identification.OnStart(now, listedMembers, recovered.Metadata, startId, maxFeatureLevel))
+        return ReportStart(state)
+            .Then(now => Identification.OnStart(now, listedMembers, recovered.Metadata, startId, maxFeatureLevel, address))
             .WithDerivedEffects(before: GetRecoveredState(state, recovered));
     }
 
@@ -143,7 +145,8 @@ public static class Raft
         if (message is RaftMessage.DiscoverReply discovered) return Discovery.OnDiscoverReply(state, from, discovered);
 
         // A pre-vote never changes the receiver's term (§9.6).
-        if (message is RaftMessage.PreVote preVote) return PreVotePhase.OnPreVote(state, from, preVote);
+        if (message is RaftMessage.PreVote preVote)
+            return PreVotePhase.OnPreVote(state, from, preVote).Then(Discovery.NotifyIfRemoved, from, preVote.Sender);
         if (message.Term == state.CurrentTerm) return Dispatch(state, from, message);
         if (message.Term < state.CurrentTerm) return Terms.OnStaleMessage(state, from, message);        // §3.3
         if (message is RaftMessage.RequestVote request && !Election.MayReplaceLeader(state, request))

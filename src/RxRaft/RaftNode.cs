@@ -177,7 +177,7 @@ public class RaftNode : IAsyncDisposable
     /// <returns>
     /// <see cref="RequestOutcome.Done"/> when the cluster has its new members and no longer depends on the old ones; at once if
     /// it has them already. <see cref="RequestOutcome.Rejected"/> when the change is impossible, when a new member does not catch up, when
-    /// too few voters answer, during a leadership transfer, or when this node's transport does not know a member.
+    /// too few voters answer, during a leadership transfer, or when the address of a member is unknown, invalid or in use.
     /// <see cref="RequestOutcome.NotLeader"/> when this node is not the leader. <see cref="RequestOutcome.Unknown"/> when the leader loses
     /// its leadership meanwhile.
     /// </returns>

@@ -100,7 +100,8 @@ public sealed record RaftNodeOptions
     /// <summary>Creates the node's first transition.</summary>
     internal Transition Boot(PersistentState recovered, ulong startId) => IsAtLibraryLevel1
         ? Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered)
-        : Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered, startId, MaxFeatureLevel);
+        : Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered, startId, MaxFeatureLevel,
+            Transport.Address);
 
     /// <summary>Checks all options, and returns them with a random seed if none was given.</summary>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>

@@ -95,7 +95,9 @@ internal static class Bootstrap
             node.ConfiguredTimeouts.MinElectionTimeout > longest.MinElectionTimeout ? node.ConfiguredTimeouts : longest);
         var disks = nodes.Filter((id, _) => members.IsVoter(id)).Map(node => node.Disk);
         var level = nodes.Fold(ClusterMetadata.MaxLibraryLevel, (lowest, node) => Math.Min(lowest, node.LibraryLevel));
-        return members with { Metadata = new(level, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []) };
+        var metadata = new ClusterMetadata(level, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []);
+        var addresses = nodes.Filter(node => node.Address is not null).Map(node => node.Address!);
+        return members with { Metadata = MemberAddresses.Record(metadata, addresses) };
     }
 
     private static Transition Create(NodeState state, ClusterConfiguration members)

@@ -45,6 +45,14 @@ internal static class Discovery
         state.CurrentTerm, receiver.StartId, state.IsBlank, state.Identity!.Discovery.ListedMembers,
         state.Identity.Stored.FirstConfiguration));
 
+    /// <summary>Tells a node that campaigns that it was removed. It never receives the entry that says so (§4.2.3).</summary>
+    /// <remarks>Only nodes that announce an address, so that the journals of earlier versions replay unchanged.</remarks>
+    public static Transition NotifyIfRemoved(NodeState state, NodeId node, NodeInfo? sender) =>
+        sender?.Address is not null && state is { Identity: not null, Role: Role.Leader }
+        && state.CommittedMetadata.Removed.Contains(node) && !state.Configuration.Members.Contains(node)
+            ? Identification.Reject(state, node, sender, SenderRejectionCause.Removed)
+            : state.ToTransition();
+
     private static Transition ContinueSearch(NodeState state)
     {
         var discovery = state.Identity!.Discovery;
@@ -93,6 +101,14 @@ internal static class Discovery
         var isMember = current.Members.Contains(node);
         if (current.Metadata.Removed.Contains(node))
             return isMember ? state.ToTransition() : Identification.Reject(state, node, request.Sender, SenderRejectionCause.Removed);
+        if (!isMember && request.Sender?.Address is { } address)
+        {
+            // A mistyped address or id must not leave a member behind that never answers.
+            if (MemberAddresses.FindOtherOwner(current.Metadata.Addresses, node, address).IsSome)
+                return Identification.Reject(state, node, request.Sender, SenderRejectionCause.AddressInUse);
+            if (!request.Reached.Contains(state.Self)) return state.ToTransition();
+        }
+
         if (!isMember) return Membership.OnChangeMembership(state, request: default, new MembershipChange.AddLearner(node));
 
         // During a rolling deployment, some voters do not know the new node yet. As a voter it would only raise their quorum.

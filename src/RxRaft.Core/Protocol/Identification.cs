@@ -9,6 +9,9 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class Identification
 {
+    /// <summary>Any node of the cluster may connect, so the stored information about those that are no members needs a limit.</summary>
+    private const int MaxRememberedNonMembers = 64;
+
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Longer than a transport waits between two attempts to connect.</summary>
@@ -16,7 +19,7 @@ internal static class Identification
 
     /// <summary>Counts a start of the node, and gives new storage its disk id.</summary>
     public static Transition OnStart(
-        NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId, int maxFeatureLevel)
+        NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId, int maxFeatureLevel, string? address)
     {
         var timeouts = Timeouts.From(state.Settings);
         var info = new NodeInfo(
@@ -26,6 +29,7 @@ internal static class Identification
             MaxFeatureLevel = maxFeatureLevel,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
             ServesLeaseReads = state.Settings.LeaseReads,
+            Address = address,
         };
 
         // In term 0, the node has never answered a leader. Storage of version 1 does not say what it has promised.
@@ -62,7 +66,7 @@ internal static class Identification
         // Requests pass, because this node may be the one that is behind, and lack the entry that replaced the disk.
         return CountsInQuorum(message) ? Reject(state, from, sender, SenderRejectionCause.OtherDisk)
             : message is Discover ? Reject(state, from, sender, SenderRejectionCause.OtherDisk).Then(handle, from, message)
-            : Accept(state, from, message, handle);
+            : Accept(MemberAddresses.ObserveOtherDisk(state, from, message), from, message, handle);
     }
 
     /// <summary>Tells a node that it is rejected, and reports that at most once a minute.</summary>
@@ -146,8 +150,11 @@ internal static class Identification
     /// </remarks>
     private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
     {
-        var stored = state.Identity!.Stored;
-        var updated = state.WithStored(stored with { Peers = stored.Peers.AddOrUpdate(peer, info) });
+        var (identity, members) = (state.Identity!, state.Configuration.Members);
+        var peers = identity.Stored.Peers;
+        if (peers.Count >= members.Count + MaxRememberedNonMembers) peers = peers.Filter((node, _) => members.Contains(node));
+        var updated = (state with { Identity = identity with { ReplacedVoters = identity.ReplacedVoters.Remove(peer) } })
+            .WithStored(identity.Stored with { Peers = peers.AddOrUpdate(peer, info) });
         if (known?.Disk == info.Disk || state.Configuration.Metadata.Disks.ContainsKey(peer)) return updated;
         if (state.Role is not Role.Leader leader || leader.Followers.Find(peer).Case is not FollowerProgress old) return updated;
 

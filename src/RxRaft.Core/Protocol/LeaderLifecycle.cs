@@ -69,7 +69,7 @@ internal static class LeaderLifecycle
             ? StepDown(state, leader, new StepDownCause.StorageStalled(stallDuration))
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
                 .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)
-                .Then(FeatureLevels.RaiseIfPossible);
+                .Then(FeatureLevels.RaiseIfPossible).Then(MemberAddresses.RecordIfIdle);
     }
 
     /// <summary>Steps down because no quorum has answered for the maximum election timeout.</summary>

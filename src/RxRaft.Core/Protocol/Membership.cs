@@ -25,9 +25,13 @@ internal static class Membership
                 $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended"));
 
         var target = requestedChange.ApplyTo(current);
-        if (FindProblem(target).Case is string problem) return state.Answer(request, new RequestOutcome.Rejected(problem));
+        if ((FindProblem(target) || MemberAddresses.FindProblem(current.Metadata, requestedChange)).Case is string problem)
+            return state.Answer(request, new RequestOutcome.Rejected(problem));
 
-        var change = new PendingMembershipChange(request, target.Voters, target.Learners, GetCatchUpDeadline(state));
+        var change = new PendingMembershipChange(request, target.Voters, target.Learners, GetCatchUpDeadline(state))
+        {
+            Address = requestedChange.NamedAddress,
+        };
         return WithChange(state, leader, change)
             .WithReason(new Reason.MembershipChangeStarted(change.TargetConfiguration))
             .Then(AdvanceChange);
@@ -63,7 +67,8 @@ internal static class Membership
     {
         if (leaderRequests.Change.Case is not PendingMembershipChange change) return state.ToTransition();
 
-        var isCommitted = state.Configuration.Equals(change.TargetConfiguration) && !HasUncommittedConfiguration(state);
+        var isCommitted = state.Configuration.Equals(change.TargetConfiguration) && !HasUncommittedConfiguration(state)
+            && !MemberAddresses.IsPending(state.Configuration, change);
         return state.Answer(change.Request, isCommitted ? new RequestOutcome.Done() : new RequestOutcome.Unknown());
     }
 
@@ -76,6 +81,7 @@ internal static class Membership
 
     private static Transition ContinueChange(NodeState state, Leader leader, Simple current, PendingMembershipChange change)
     {
+        if (MemberAddresses.IsPending(current, change)) return AppendConfiguration(state, current);
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
         if (change.RollbackCause.Case is Set<NodeId> missing)
             return EndChange(state, leader, change, new RequestOutcome.Rejected(
@@ -158,6 +164,7 @@ internal static class Membership
         var log = state.Log.Append(Seq1(new LogEntry(position, new Payload.Configure(configuration))));
         return (state with { Log = log, Role = UpdateFollowers((Leader)state.Role, state, configuration) })
             .WithReason(new Reason.ConfigurationAppended(configuration, position.Index))
+            .Then(MemberAddresses.ReportChanges, state.Configuration.Metadata)
             .Then(Replication.ContactNewMembers)
             .Then(Commitment.AdvanceCommitIndex);           // a smaller quorum may already store more entries
     }

@@ -14,7 +14,8 @@ internal static class MetadataUpdates
 
         var voters = current is Joint joint ? joint.OldVoters : ((Simple)current).Voters;
         var removed = current.Members.Except(next.Members).Union(voters.Filter(voter => !next.IsVoter(voter)));
-        return metadata with { Disks = GetDisks(state, next), Removed = metadata.Removed.Union(removed) };
+        return MemberAddresses.Update(
+            state, next, metadata with { Disks = GetDisks(state, next), Removed = metadata.Removed.Union(removed) });
     }
 
     /// <summary>Raises the library level to 2 when all members understand it, and records changed timeouts.</summary>

@@ -30,6 +30,9 @@ public abstract record Reason
     /// <summary>The cluster has committed a higher library level. Older versions of RxRaft can no longer be members.</summary>
     public sealed record LibraryLevelRaised(int Level, ClusterIdentity Identity) : Reason;
 
+    /// <summary>The leader has appended a configuration with a new address of a member.</summary>
+    public sealed record AddressRecorded(NodeId Node, string Address) : Reason;
+
     /// <summary>The leader has appended the entry that activates a feature level.</summary>
     public sealed record FeatureLevelRaised(int Level) : Reason;
 

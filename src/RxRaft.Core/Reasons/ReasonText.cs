@@ -14,6 +14,7 @@ internal static class ReasonText
         Reason.WaitingToJoin r => $"Waiting to join a cluster: {r.Problem}",
         Reason.NodeRejected r => $"{r.Node} rejected: {Format(r.Cause)}",
         Reason.LibraryLevelRaised r => TextFormat.Invariant($"Library level raised to {r.Level}; the cluster's identity is {r.Identity}"),
+        Reason.AddressRecorded r => $"The address of {r.Node} is now {r.Address}",
         Reason.FeatureLevelRaised r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
         Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
         Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"
@@ -115,6 +116,8 @@ internal static class ReasonText
         SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries =>
             "its storage is a copy or was restored from a backup, and may lack acknowledged entries; remove it and add it again",
         SenderRejectionCause.Removed => "it was removed from the cluster, and returns only if an operator adds it",
+        SenderRejectionCause.AddressInUse =>
+            "it announces the address of another member: correct its id or its own entry in Peers, or remove that member",
         SenderRejectionCause.OldVersion =>
             "it is below the cluster's library level; update its version of RxRaft, or let its transport deliver RaftMessage.Sender",
         _ => throw Unreachable.Case(cause),

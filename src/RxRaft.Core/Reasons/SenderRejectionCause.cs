@@ -21,4 +21,7 @@ public enum SenderRejectionCause
 
     /// <summary>The sender lacks entries that the same disk has acknowledged to this leader.</summary>
     LostEntries = 5,
+
+    /// <summary>The node asks to join, but announces the address of a member.</summary>
+    AddressInUse = 6,
 }

@@ -14,10 +14,13 @@ public sealed record ClusterMetadata(
     int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<NodeId, DiskId> Disks, Set<NodeId> Removed)
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
-    public const int MaxLibraryLevel = 3;
+    public const int MaxLibraryLevel = 4;
 
     /// <summary>The library level that has feature levels, elapsed time and idempotency keys.</summary>
     internal const int ApplyContextLevel = 3;
+
+    /// <summary>The library level that has addresses. Older versions would drop them from the configurations that they store.</summary>
+    internal const int AddressLevel = 4;
 
     /// <summary>The metadata of library level 1, which has no identity, agreed timeouts or disks.</summary>
     public static readonly ClusterMetadata Empty = new(LibraryLevel: 1, ClusterIdentity.None, default, [], []);
@@ -28,15 +31,25 @@ public sealed record ClusterMetadata(
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
     public Map<NodeId, string> Addresses { get; init; } = [];
 
+    /// <summary>The members whose address has changed, or was set by an operator.</summary>
+    public Map<NodeId, AddressChange> AddressChanges { get; init; } = [];
+
     /// <summary>Whether the library level is 1, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 1;
 
     /// <summary>The approximate size in bytes.</summary>
-    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count;
+    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count
+        + Addresses.Fold(0, static (size, address) => size + 16 + address.Length)
+        + AddressChanges.Fold(0, static (size, change) => size + 16 + change.Previous.Length + change.Announced.Length);
 
     /// <summary>Whether a node is a voter with another disk than this one.</summary>
     internal bool HasOtherDisk(NodeId node, DiskId disk) => Disks.Find(node).IfNone(disk) != disk;
 }
+
+/// <summary>What a cluster remembers about the latest change of a member's address.</summary>
+/// <param name="Previous">The address before it, which is still needed if the new one is wrong. Empty if there was none.</param>
+/// <param name="Announced">What the member has announced; empty if nothing yet. Only another announcement changes the address.</param>
+public sealed record AddressChange(string Previous, string Announced);
 
 /// <summary>The random number that a cluster draws when it is bootstrapped. It never changes.</summary>
 /// <param name="Value">0 if there is none yet.</param>

@@ -15,6 +15,9 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
     /// <summary>When the alarm <see cref="AlarmKind.IdentityRejected"/> ends, unless the node is rejected again.</summary>
     public MonotonicTime AlarmEnd { get; init; } = MonotonicTime.Never;
 
+    /// <summary>The addresses of voters whose disks were replaced by entries that this node lacks.</summary>
+    public Map<NodeId, string> ReplacedVoters { get; init; } = [];
+
     /// <summary>What the node says about itself.</summary>
     public NodeInfo Info => Stored.Info;
 

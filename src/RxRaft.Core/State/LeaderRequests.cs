@@ -68,6 +68,9 @@ public sealed record PendingMembershipChange(RequestId Request, Set<NodeId> Vote
     /// </summary>
     public Option<Set<NodeId>> RollbackCause { get; init; }
 
+    /// <summary>The address that the operator has given for a member.</summary>
+    public Option<(NodeId Node, string Address)> Address { get; init; }
+
     /// <summary>The configuration after the change.</summary>
     public ClusterConfiguration TargetConfiguration => new ClusterConfiguration.Simple(Voters, Learners);
 }

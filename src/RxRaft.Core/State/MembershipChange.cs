@@ -28,6 +28,12 @@ public abstract record MembershipChange
     /// <param name="Learners">The learners after the change. No node is both voter and learner.</param>
     public sealed record Replace(Set<NodeId> Voters, Set<NodeId> Learners) : MembershipChange;
 
+    /// <summary>The address that the change sets, if any.</summary>
+    internal Option<(NodeId Node, string Address)> NamedAddress =>
+        this is Add { Address: { } voterAddress } voter ? (voter.Node, voterAddress)
+        : this is AddLearner { Address: { } learnerAddress } learner ? (learner.Node, learnerAddress)
+        : None;
+
     /// <summary>The nodes that the change names as members, whether they are new or not.</summary>
     internal Seq<NodeId> NamedMembers => this switch
     {

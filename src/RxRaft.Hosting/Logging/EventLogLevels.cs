@@ -19,6 +19,7 @@ internal static class EventLogLevels
 
         Reason.NodeRejected or Reason.WaitingToJoin => LogLevel.Warning,
         Reason.ClusterBootstrapped or Reason.LibraryLevelRaised or Reason.TimeoutsChanged => LogLevel.Information,
+        Reason.AddressRecorded => LogLevel.Information,
         Reason.FeatureLevelRaised => LogLevel.Information,
         Reason.CommandFailed => LogLevel.Warning,
 

@@ -56,10 +56,12 @@ public static class ReplayTranscript
         _ => throw Unreachable.Case(input),
     };
 
+    private static string FormatAddress(string? address) => address is null ? "" : $" at {address}";
+
     private static string Describe(MembershipChange change) => change switch
     {
-        MembershipChange.Add add => $"add {add.Node}",
-        MembershipChange.AddLearner add => $"add {add.Node} as a learner",
+        MembershipChange.Add add => $"add {add.Node}{FormatAddress(add.Address)}",
+        MembershipChange.AddLearner add => $"add {add.Node}{FormatAddress(add.Address)} as a learner",
         MembershipChange.Remove remove => $"remove {remove.Node}",
         MembershipChange.Replace replace =>
             $"new voters {TextFormat.Nodes(replace.Voters)}, new learners {TextFormat.Nodes(replace.Learners)}",

@@ -19,8 +19,8 @@ internal sealed class NodeRuntime : IDisposable
     private readonly Subject<Input> clientRequests = new();         // called from any thread; the input queue serializes them
     private readonly Subject<Input> reports = new();                // likewise
     private readonly RetryPauses retryPauses;
+    private readonly TransportMembership membership;
     private long rejectedMessageCount;
-    private ClusterIdentity? announcedIdentity;
     private MonotonicTime lastStepAsLeader;
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
@@ -28,6 +28,7 @@ internal sealed class NodeRuntime : IDisposable
     public NodeRuntime(RaftNodeOptions requestedOptions)
     {
         options = requestedOptions.Validate();
+        membership = new(options.Transport);
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = options.DrawStartId(recovered);
@@ -124,10 +125,9 @@ internal sealed class NodeRuntime : IDisposable
         if (change.NamedMembers.Exists(node => node == default))
             return new RequestOutcome.Rejected($"{default(NodeId)} cannot be a member: {RaftNodeOptions.IdsStartAtOne}");
 
-        var unknown = change.NamedMembers.Filter(node => node != options.Id && !options.Transport.IsKnownNode(node)).Strict();
-        return unknown.IsEmpty
+        return membership.FindProblem(ref change) is not { } problem
             ? await SubmitOperatorRequest(request => new Input.ChangeMembership(request, change), cancellationToken).ContinueInline()
-            : new RequestOutcome.Rejected($"the transport does not know {string.Join(", ", unknown)}");
+            : new RequestOutcome.Rejected(problem);
     }
 
     /// <summary>Submits a request of an operator, and waits for its outcome.</summary>
@@ -255,21 +255,13 @@ internal sealed class NodeRuntime : IDisposable
 
     private bool IsFromKnownNode(Input.Receive message) => message.From != options.Id && options.Transport.IsKnownNode(message.From);
 
-    private void AnnounceClusterIdentity(NodeState state)
-    {
-        var identity = state.Identity is null || state.IsBlank ? ClusterIdentity.None : state.Identity.Info.Cluster;
-        if (identity == announcedIdentity) return;
-        announcedIdentity = identity;
-        options.Transport.SetClusterIdentity(identity);
-    }
-
     private void OnTransition(Transition transition)
     {
         State = transition.State;
         if (State.Role is Role.Leader) lastStepAsLeader = State.Now;
         try
         {
-            AnnounceClusterIdentity(transition.State);
+            membership.OnStep(transition.State);
             options.Telemetry?.OnTransition(transition);
             transitions.OnNext(transition);
             retryPauses.OnStep(transition.State);

@@ -74,4 +74,17 @@ public interface ITransport
     /// <param name="identity"><see cref="ClusterIdentity.None"/> while the node has no log.</param>
     /// <remarks>Called when the node starts and when the identity changes, one call at a time. Must not block.</remarks>
     void SetClusterIdentity(ClusterIdentity identity) { }
+
+    /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default null: unknown.</summary>
+    string? Address => null;
+
+    /// <summary>Checks an address that an operator has given, and returns it in the form of <see cref="Address"/>. Any thread.</summary>
+    /// <exception cref="FormatException">The transport cannot use the address, by default none. The message says why.</exception>
+    string NormalizeAddress(string address) => throw new FormatException("this transport has no addresses, so omit it");
+
+    /// <summary>Tells the transport where the members are. Does nothing by default.</summary>
+    /// <param name="members">The members of the node's latest configuration, which may include the node itself.</param>
+    /// <param name="removed">Former members. They need only answers, and may become members again.</param>
+    /// <remarks>Called before the node sends to a new member, also at its start; one call at a time. Must not block.</remarks>
+    void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed) { }
 }

@@ -48,6 +48,8 @@ internal static class MetadataEncoding
         };
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
         foreach (var (node, address) in metadata.Addresses) proto.Addresses.Add(node.Value, address);
+        foreach (var (node, change) in metadata.AddressChanges)
+            proto.AddressChanges.Add(node.Value, new() { Previous = change.Previous, Announced = change.Announced });
         ConfigurationEncoding.WriteNodes(proto.Removed, metadata.Removed);
         return proto;
     }
@@ -61,6 +63,8 @@ internal static class MetadataEncoding
         {
             FeatureLevel = Math.Max(1, proto.FeatureLevel),
             Addresses    = toMap(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
+            AddressChanges = toMap(proto.AddressChanges.Select(change =>
+                (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),
         };
 
     public static Proto.IdempotencyKey ToProto(IdempotencyKey key) => new()

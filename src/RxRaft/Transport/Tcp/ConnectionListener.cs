@@ -11,11 +11,11 @@ namespace RxRaft.Transport;
 /// Accepts connections from other nodes. Limits the number of handshakes, and keeps at most one connection from each peer.
 /// </summary>
 /// <param name="gate">The lock of the transport, so that its peers and their inbound connections change together.</param>
-/// <param name="findPeer">Returns a peer by its id, or null if the node is not a peer.</param>
+/// <param name="peers">Decides which nodes may connect.</param>
 /// <param name="onReceived">Processes the messages of all peers.</param>
 /// <param name="stoppingToken">Cancelled when the transport stops. No connection is accepted after that.</param>
 internal sealed class ConnectionListener(
-    TcpTransportOptions options, TlsAuthenticator? tls, TransportMonitor monitor, Lock gate, Func<NodeId, RemotePeer?> findPeer,
+    TcpTransportOptions options, TlsAuthenticator? tls, TransportMonitor monitor, Lock gate, PeerTable peers,
     Action<Seq<Input.Receive>> onReceived, CancellationToken stoppingToken) : IConnectionOwner, IDisposable
 {
     private readonly Socket listener = new(options.Listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -24,7 +24,7 @@ internal sealed class ConnectionListener(
     private Task acceptLoop = Task.CompletedTask;
 
     /// <inheritdoc/>
-    public OperatorChannel Operators { get; } = new(findPeer, monitor);
+    public OperatorChannel Operators { get; } = new(peers.Find, monitor);
 
     /// <summary>Starts to listen. Connections wait in the backlog until <see cref="StartAccepting"/> is called.</summary>
     /// <returns>The local address, with the actual port.</returns>
@@ -117,13 +117,14 @@ internal sealed class ConnectionListener(
     public static T SelectConnectionToEvict<T>(IEnumerable<T> handshaking, Func<T, IPAddress> getAddress) =>
         handshaking.GroupBy(getAddress).MaxBy(host => host.Count())!.First();
 
-    bool IConnectionOwner.IsPeer(NodeId node) => findPeer(node) is not null;
+    PeerTable IConnectionOwner.Peers => peers;
 
     bool IConnectionOwner.TryAdmit(InboundConnection connection, NodeId peer)
     {
         lock (gate)
         {
-            if (stoppingToken.IsCancellationRequested || connection.IsClosing || findPeer(peer) is not { } remotePeer) return false;
+            if (stoppingToken.IsCancellationRequested || connection.IsClosing) return false;
+            if (peers.Admit(peer, connection.OfferedAddresses) is not { } remotePeer) return false;
 
             if (connectionsByPeer.TryGetValue(peer, out var older))
                 older.Close(connection.IsTentative
@@ -156,7 +157,7 @@ internal sealed class ConnectionListener(
         {
             connections.Remove(connection);
             foreach (var (peer, current) in connectionsByPeer)
-                if (current == connection && connectionsByPeer.Remove(peer)) refusals = findPeer(peer)?.Refusals;
+                if (current == connection && connectionsByPeer.Remove(peer)) refusals = peers.Find(peer)?.Refusals;
             refusals?.OnInboundEnded();
         }
 

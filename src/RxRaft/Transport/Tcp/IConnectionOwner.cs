@@ -3,8 +3,8 @@ namespace RxRaft.Transport;
 /// <summary>Manages the inbound connections of a node. They call it from their own threads.</summary>
 internal interface IConnectionOwner
 {
-    /// <summary>Whether a node is one of the peers.</summary>
-    bool IsPeer(NodeId node);
+    /// <summary>The nodes that may connect.</summary>
+    PeerTable Peers { get; }
 
     /// <summary>Admits a connection after its handshake. It replaces an older connection of the same peer.</summary>
     /// <returns>False if the node is no longer a peer, or the connection or the transport is closing.</returns>

@@ -37,6 +37,9 @@ internal sealed class InboundConnection(
     /// <summary>The encrypted stream, after the TLS handshake.</summary>
     public TlsStream? TlsStream { get; private set; }
 
+    /// <summary>Where the peer can be reached, according to its Hello.</summary>
+    public string[] OfferedAddresses { get; private set; } = [];
+
     /// <summary>Whether the peer has opened this connection as a possible replacement for another one.</summary>
     public bool IsTentative { get; private set; }
 
@@ -174,8 +177,11 @@ internal sealed class InboundConnection(
     {
         var hello = Handshake.ReadHello(stream);
         peer = new NodeId(hello.From);
-        var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, owner.IsPeer, options.GetClusterIdentity());
-        if (result is HandshakeResult.Rejected(var reason, var detail)) throw SendRejection(stream, reason, detail);
+        OfferedAddresses = [.. hello.Addresses];
+        var obstacle = owner.Peers.FindObstacle(new(hello.From), OfferedAddresses);
+        var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, _ => obstacle is null, options.GetClusterIdentity());
+        if (result is HandshakeResult.Rejected(var reason, var detail))
+            throw SendRejection(stream, reason, reason is ConnectionRejectionReason.UnknownNode ? detail + obstacle : detail);
 
         var (from, version, capabilities) = (HandshakeResult.Accepted)result;
         if (stream is SslStream sslStream) RequireCertificateOf(sslStream, from);
@@ -185,6 +191,7 @@ internal sealed class InboundConnection(
             Capabilities = capabilities,
             PongIntervalMs = (uint)options.KeepAliveInterval.TotalMilliseconds,
             PreviousSilenceMs = hello.IsTentative ? owner.AnswerOnCurrentConnection(from) : 0,
+            Address = owner.Peers.Book.Own ?? "",
         });
         IsTentative = hello.IsTentative;
         if (IsTentative) AdmitAfterFirstPing(stream, from, welcome.Span);

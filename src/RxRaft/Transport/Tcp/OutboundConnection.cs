@@ -26,6 +26,12 @@ internal sealed class OutboundConnection(
     /// <summary>The stream to write frames to, after the connection is established.</summary>
     public Stream Stream { get; private set; } = Stream.Null;
 
+    /// <summary>The address to connect to, which may be a name.</summary>
+    public EndPoint Address => address;
+
+    /// <summary>The address that the peer has announced in the handshake; empty if none.</summary>
+    public string AnnouncedAddress => welcome.Address;
+
     /// <summary>The address of the peer.</summary>
     public EndPoint RemoteEndPoint { get; private set; } = address;
 
@@ -108,6 +114,7 @@ internal sealed class OutboundConnection(
 
         var hello = Handshake.CreateHello(options.Cluster, options.NodeId, peer, options.GetClusterIdentity());
         hello.IsTentative = isTentative;
+        hello.Addresses.Add(options.GetOwnAddresses());
         var sentAt = Age;
         await Stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), timeout.Token).ConfigureAwait(false);
 

@@ -9,7 +9,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>Opens connections to one peer. Only <see cref="RetryNow"/> may be called concurrently with other methods.</summary>
+/// <summary>Opens connections to one peer. Only <see cref="RetryNow"/> and <see cref="Addresses"/> are thread-safe.</summary>
 /// <remarks>
 /// TCP repeats a lost request to connect only after a second or more. So while an attempt gets no answer, further ones start beside
 /// it, and the first to succeed is used. The earlier ones continue, because the peer may only be far away.
@@ -23,11 +23,10 @@ internal sealed class PeerConnector(
 
     private readonly SemaphoreSlim wakeUp = new(0);
     private readonly List<Attempt> attempts = [];                       // oldest first
-    private readonly List<string> reportedFailures = [];                // since the last connection
+    private readonly List<(EndPoint, string)> reportedFailures = [];    // since the last connection
+    private readonly Dictionary<DnsEndPoint, (Task<IPAddress[]> Result, TimeSpan Expiry)> lookups = [];
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private TimeSpan nextAttempt;
-    private Task<IPAddress[]>? lookup;
-    private TimeSpan lookupExpiry;
     private int failures;
     private long handshakes;                                            // begun since the last connection
     private bool mustRetryNow;
@@ -36,6 +35,9 @@ internal sealed class PeerConnector(
 
     // Known from the previous connection. Peers without keep-alive close a connection when the Hello of the next one arrives.
     private bool canOverlapHandshakes;
+
+    /// <summary>The addresses that the attempts use.</summary>
+    public AddressRotation Addresses { get; } = new(address);
 
     /// <summary>Called for each attempt that the address of the peer refuses.</summary>
     public Action? OnRefused { get; init; }
@@ -67,7 +69,12 @@ internal sealed class PeerConnector(
             connected = await AdvanceAttemptsAsync(cancellationToken).ConfigureAwait(false);
             if (connected is not null) break;
 
-            if (Interlocked.Exchange(ref mustRetryNow, false)) (failures, nextAttempt, lookupExpiry) = (0, TimeSpan.Zero, TimeSpan.Zero);
+            if (Interlocked.Exchange(ref mustRetryNow, false))
+            {
+                (failures, nextAttempt) = (0, TimeSpan.Zero);
+                ForgetLookups(expiredAt: TimeSpan.MaxValue);
+            }
+
             if (clock.Elapsed >= nextAttempt) StartAttempt(cancellationToken);
             var milliseconds = (int)Math.Max(1, (nextAttempt - clock.Elapsed).TotalMilliseconds);
             await ((Task)wakeUp.WaitAsync(milliseconds, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -91,16 +98,17 @@ internal sealed class PeerConnector(
         nextAttempt = clock.Elapsed + options.KeepAliveInterval;
         if (attempts.Count >= MaxAttempts || (!canOverlapHandshakes && attempts.Exists(attempt => attempt.IsOpen))) return;
 
+        var target = Addresses.GetNext();
         try
         {
-            var connection = new OutboundConnection(options, peer, address, tls);       // throws if there is no free socket
+            var connection = new OutboundConnection(options, peer, target, tls);        // throws if there is no free socket
             var attempt = new Attempt(connection);
             attempts.Add(attempt);
             attempt.Run(connection.OpenAsync(ResolveAsync, cancellationToken), wakeUp);
         }
         catch (Exception failure)
         {
-            OnFailure(failure, hasReachedPeer: false);
+            OnFailure(target, failure, hasReachedPeer: false);
         }
     }
 
@@ -111,9 +119,16 @@ internal sealed class PeerConnector(
     /// </remarks>
     private Task<IPAddress[]> ResolveAsync(DnsEndPoint name)
     {
-        if (lookup is null || lookup.Exception is not null || (lookup.IsCompleted && clock.Elapsed >= lookupExpiry))
-            (lookup, lookupExpiry) = (options.Platform.Resolve(name), clock.Elapsed + options.MaxReconnectDelay);
-        return lookup;
+        ForgetLookups(expiredAt: clock.Elapsed);
+        if (!lookups.TryGetValue(name, out var lookup))
+            lookups[name] = lookup = (options.Platform.Resolve(name), clock.Elapsed + options.MaxReconnectDelay);
+        return lookup.Result;
+    }
+
+    private void ForgetLookups(TimeSpan expiredAt)
+    {
+        foreach (var (name, (result, expiry)) in lookups)
+            if (result.Exception is not null || (result.IsCompleted && expiredAt >= expiry)) lookups.Remove(name);
     }
 
     /// <summary>Starts the handshake of an attempt whose socket has connected, and returns the first complete connection.</summary>
@@ -126,18 +141,20 @@ internal sealed class PeerConnector(
             {
                 attempts.Remove(attempt);
                 attempt.Connection.Dispose();
-                if (!cancellationToken.IsCancellationRequested) OnFailure(failure, attempt.Connection.IsPeerAuthenticated);
+                if (!cancellationToken.IsCancellationRequested)
+                    OnFailure(attempt.Connection.Address, failure, attempt.Connection.IsPeerAuthenticated);
             }
             else if (attempt.IsOpen)
             {
                 attempts.Remove(attempt);
                 canOverlapHandshakes = attempt.Connection.HasKeepAlive;
+                Addresses.OnConnected(attempt.Connection.Address);
                 return attempt.Connection;
             }
             else
             {
                 attempt.IsOpen = true;
-                Abandon(other => !other.IsOpen);
+                Abandon(other => !other.IsOpen && other.Connection.Address.Equals(attempt.Connection.Address));
                 attempt.Run(attempt.Connection.HandshakeAsync(isTentative: canOverlapHandshakes, cancellationToken), wakeUp);
 
                 // Unlike a lost request to connect, a handshake costs the peer a thread and processor time. A peer that is slower than
@@ -163,14 +180,15 @@ internal sealed class PeerConnector(
         failure is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.NotConnected };
 
     /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
-    private void OnFailure(Exception failure, bool hasReachedPeer)
+    private void OnFailure(EndPoint target, Exception failure, bool hasReachedPeer)
     {
         // The network may recover at any moment. A relay shows such a failure by closing the connection to a peer that worked before.
         // Other failures persist, and each attempt costs the peer a log message, or the name server a query.
         var isNetworkFailure = failure is OperationCanceledException
             or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
             || (failure is IOException && canOverlapHandshakes && !hasReachedPeer);
-        if (failure is SocketException { SocketErrorCode: SocketError.ConnectionRefused }) OnRefused?.Invoke();
+        if (failure is SocketException { SocketErrorCode: SocketError.ConnectionRefused } && target.Equals(Addresses.Current))
+            OnRefused?.Invoke();
         else if (immediateRetries > 0 && !hasReachedPeer && IsReset(failure))
             (nextAttempt, immediateRetries) = (TimeSpan.Zero, immediateRetries - 1);
         else if (!isNetworkFailure) BackOff();
@@ -186,11 +204,11 @@ internal sealed class PeerConnector(
                 $"The peer closed the connection during the handshake: {tls?.LikelyDisconnectReason ?? "it may require TLS"}"),
             _ => (Option<ConnectionRejectionReason>.None, failure.Message),
         };
-        if (reportedFailures.Contains(detail)) return;
+        if (reportedFailures.Contains((target, detail))) return;
 
         if (reportedFailures.Count == MaxRememberedFailures) reportedFailures.RemoveAt(0);
-        reportedFailures.Add(detail);
-        monitor.Report(new TransportEvent.ConnectFailed(peer, address, reason, detail));
+        reportedFailures.Add((target, detail));
+        monitor.Report(new TransportEvent.ConnectFailed(peer, target, reason, detail));
     }
 
     /// <summary>One attempt. It has two steps: opening the socket, and the handshake.</summary>

@@ -29,8 +29,8 @@ internal sealed class RemotePeer(
     /// <summary>The id of the peer.</summary>
     public NodeId Id => id;
 
-    /// <summary>The address of the peer.</summary>
-    public EndPoint Address => address;
+    /// <summary>The address in use.</summary>
+    public EndPoint Address => connector.Addresses.Current;
 
     /// <summary>Notices that the process of the peer has ended.</summary>
     public RefusalDetector Refusals => refusals;
@@ -69,6 +69,25 @@ internal sealed class RemotePeer(
 
     /// <summary>Ends the current delay between two attempts to connect, because the peer is known to be running.</summary>
     public void ReconnectNow() => connector.RetryNow();
+
+    /// <summary>Sets the addresses for further attempts to connect. A working connection stays: the new addresses may be wrong.</summary>
+    public void SetAddresses(EndPoint[] addresses)
+    {
+        if (connector.Addresses.Replace(addresses)) connector.RetryNow();
+    }
+
+    /// <summary>Leaves a process that answers at an earlier address of the peer, to try the other addresses. Called periodically.</summary>
+    /// <remarks>Not at once: the peer may have moved there, and its messages then change what is expected.</remarks>
+    public void CheckAnnouncement(Seq<string> expected)
+    {
+        OutboundConnection? current;
+        lock (gate) current = sendQueue is null ? null : connection;
+        if (current is not { AnnouncedAddress: not "" and var announced } || expected.IsEmpty || expected.Exists(announced.Equals)) return;
+        if (current.Age < options.HandshakeTimeout || !connector.Addresses.HasAlternativeTo(current.Address)) return;
+
+        connector.Addresses.Skip(current.Address);
+        current.Abort($"{id} has moved to {expected.Head}, but a process at {current.Address} also runs as {id}: stop it");
+    }
 
     /// <summary>Sends a Ping if needed, and checks the answers. Called every <see cref="TcpTransportOptions.KeepAliveInterval"/>.</summary>
     public void CheckAnswers()

@@ -41,7 +41,7 @@ public sealed partial class TcpTransport
             {
                 certificates.Check();
                 listener.CheckCertificates();
-                foreach (var peer in peers) peer.CheckCertificates();
+                foreach (var peer in peers.All) peer.CheckCertificates();
             }
             catch (CryptographicException failure)
             {

@@ -28,14 +28,19 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     private readonly ConnectionListener listener;
     private readonly DedicatedThreadScheduler checkThread;
     private readonly DedicatedThreadScheduler keepAliveThread;          // separate, so that no observer of events delays Pongs
-    private volatile RemotePeer[] peers = [];                           // replaced as a whole
+    private readonly PeerTable peers;
     private ulong clusterIdentity;
 
     private TcpTransport(TcpTransportOptions options)
     {
-        this.options = options with { GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)) };
+        peers        = new(options, monitor, gate, CreatePeer, node => listener!.RemovePeer(node));
+        this.options = options with
+        {
+            GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)),
+            GetOwnAddresses    = () => peers.Book.OwnAddresses,
+        };
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster, options.Platform.Clock) : null;
-        listener     = new ConnectionListener(this.options, tls, monitor, gate, FindPeer, PublishReceived, stopping.Token);
+        listener     = new ConnectionListener(this.options, tls, monitor, gate, peers, PublishReceived, stopping.Token);
         checkThread  = new($"raft {options.NodeId} connection checks");
         keepAliveThread = new($"raft {options.NodeId} keep-alive");
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
@@ -87,11 +92,14 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     public TransportCounters Counters => monitor.Counters;
 
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
-    public Map<NodeId, SendQueueSize> SendQueueSizes => toMap(peers.Select(peer => (peer.Id, peer.SendQueueSize)));
+    public Map<NodeId, SendQueueSize> SendQueueSizes => toMap(peers.All.Select(peer => (peer.Id, peer.SendQueueSize)));
 
     /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
-    public Map<NodeId, string> PeerAddresses => toMap(peers.Select(peer => (peer.Id, $"{peer.Address}")).Concat(
-        options.Peers.Where(peer => peer.Key == NodeId).Select(own => (own.Key, $"{PrintableDnsEndPoint.FromEndPoint(own.Value)}"))));
+    public Map<NodeId, string> PeerAddresses => peers.Book.OwnAddresses.HeadOrNone().Fold(
+        toMap(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own));
+
+    /// <summary>This node's own entry in <see cref="TcpTransportOptions.Peers"/>; null if it has none that others could use.</summary>
+    public string? Address => peers.Book.Own;
 
     /// <inheritdoc cref="OperatorChannel"/>
     internal OperatorChannel Operators => listener.Operators;
@@ -100,12 +108,24 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     public long MaxMessageBytes => options.MaxFrameBytes;
 
     /// <inheritdoc/>
-    public bool IsKnownNode(NodeId node) => node == NodeId || FindPeer(node) is not null;
+    public bool IsKnownNode(NodeId node) => node == NodeId || peers.Find(node) is not null || peers.Book.Configured.ContainsKey(node);
+
+    /// <inheritdoc/>
+    public string NormalizeAddress(string address)
+    {
+        ArgumentNullException.ThrowIfNull(address);
+        return PeerAddress.FindProblem(address, options) is { } problem
+            ? throw new FormatException(problem)
+            : PeerAddress.Format(PeerAddress.Parse(address)!);
+    }
+
+    /// <inheritdoc/>
+    public void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed) => peers.SetMembers(members, removed);
 
     /// <inheritdoc/>
     public void Send(NodeId to, RaftMessage message)
     {
-        if (FindPeer(to) is { } peer) peer.Send(message);
+        if (peers.Find(to) is { } peer) peer.Send(message);
         else monitor.CountDropped(1);
     }
 
@@ -115,10 +135,10 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     /// <inheritdoc/>
     public void Flush()
     {
-        foreach (var peer in peers) peer.Flush();
+        foreach (var peer in peers.All) peer.Flush();
     }
 
-    /// <summary>Adds a peer, or changes its address. This node connects to it and accepts its connections.</summary>
+    /// <summary>Adds or changes an entry of <see cref="TcpTransportOptions.Peers"/>, for this transport only.</summary>
     /// <exception cref="ArgumentException">
     /// The node is this node or has id 0, or the address is invalid. The message names the problem.
     /// </exception>
@@ -132,27 +152,12 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(stopping.IsCancellationRequested, this);
-            var previous = FindPeer(node);
-            if (previous?.Address.Equals(address) == true) return;
-            var refusals = new RefusalDetector(() => PublishRefusal(node));
-            if (listener.HasConnectionFrom(node)) refusals.OnInboundOpened();
-            var added = new RemotePeer(options, node, PrintableDnsEndPoint.FromEndPoint(address), tls, monitor, refusals);
-            peers = [.. peers.Where(peer => peer.Id != node), added];
-            _ = previous?.DisposeAsync().AsTask();
-            added.Start();
+            peers.Configure(node, PrintableDnsEndPoint.FromEndPoint(address));
         }
     }
 
-    /// <summary>Removes a peer. This node closes the connections with it and rejects new ones.</summary>
-    public void RemovePeer(NodeId node)
-    {
-        lock (gate)
-        {
-            _ = FindPeer(node)?.DisposeAsync().AsTask();
-            peers = [.. peers.Where(peer => peer.Id != node)];
-            listener.RemovePeer(node);
-        }
-    }
+    /// <summary>Removes a peer. This node closes the connections with it and rejects new ones, until it is added again.</summary>
+    public void RemovePeer(NodeId node) => peers.Block(node);
 
     /// <summary>
     /// Closes all connections. Completes when the threads of the transport have ended, except the calling thread. An observer
@@ -168,7 +173,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
         }
 
         var listenerClosed = listener.CloseAsync();
-        await Task.WhenAll(peers.Select(peer => peer.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await peers.CloseAsync().ConfigureAwait(false);
         await listenerClosed.ConfigureAwait(false);
         checkThread.Dispose();
         keepAliveThread.Dispose();
@@ -180,11 +185,11 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
         monitor.Complete();
     }
 
-    private RemotePeer? FindPeer(NodeId node)
+    private RemotePeer CreatePeer(NodeId node, EndPoint address)
     {
-        foreach (var peer in peers)
-            if (peer.Id == node) return peer;
-        return null;
+        var refusals = new RefusalDetector(() => PublishRefusal(node));
+        if (listener.HasConnectionFrom(node)) refusals.OnInboundOpened();
+        return new(options, node, address, tls, monitor, refusals);
     }
 
     private void StartListening()
@@ -203,7 +208,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
 
     private void PublishReceived(Seq<Input.Receive> messages)
     {
-        FindPeer(messages[0].From)?.LastReceivedAt = Environment.TickCount64;
+        peers.Find(messages[0].From)?.LastReceivedAt = Environment.TickCount64;
         if (!stopping.IsCancellationRequested) received.OnNext(messages);
     }
 
@@ -223,7 +228,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     private void KeepConnectionsAlive()
     {
         listener.SendPongs();
-        foreach (var peer in peers) peer.CheckAnswers();
+        foreach (var peer in peers.All) peer.CheckAnswers();
     }
 
     /// <summary>
@@ -239,7 +244,8 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     {
         var now = Environment.TickCount64;
         listener.CheckDeadlines(now);
-        foreach (var peer in peers) peer.CheckSendProgress(now);
+        peers.Check(now, listener.HasConnectionFrom);
+        foreach (var peer in peers.All) peer.CheckSendProgress(now);
         monitor.ReportSuppressedEvents();
         PrepareStackTraces();                                           // here it does not delay the start
     }

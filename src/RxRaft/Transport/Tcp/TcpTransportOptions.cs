@@ -11,12 +11,13 @@ namespace RxRaft.Transport;
 public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEndPoint Listen)
 {
     /// <summary>
-    /// The other nodes and their addresses. Connections from nodes that are not in this map are rejected. Default: empty. Peers
-    /// can be added later with <see cref="TcpTransport.AddPeer"/>.
+    /// Nodes and their addresses. Default: empty. The transport learns further addresses from the cluster's log, and from nodes that
+    /// connect. For a member that has never moved, it uses only the address given here, which may be that of a relay.
     /// </summary>
     /// <remarks>
     /// An address is an <see cref="IPEndPoint"/> or a <see cref="DnsEndPoint"/>, with a port above 0. DNS names are resolved
-    /// for each attempt to connect. Ids must not be 0. An entry for this node itself is ignored.
+    /// again after a failure. Ids must not be 0. The entry for this node itself is the address that it announces, unless others
+    /// could not use it, such as 0.0.0.0 or port 0.
     /// </remarks>
     public IReadOnlyDictionary<NodeId, EndPoint> Peers { get; init; } =
         ImmutableDictionary<NodeId, EndPoint>.Empty;
@@ -110,6 +111,9 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     /// <summary>Returns the identity for handshakes, on any thread. The transport sets it.</summary>
     internal Func<ClusterIdentity> GetClusterIdentity { get; init; } = () => ClusterIdentity.None;
 
+    /// <summary>Returns the addresses of this node for a Hello, on any thread. The transport sets it.</summary>
+    internal Func<Seq<string>> GetOwnAddresses { get; init; } = () => [];
+
     /// <summary>The operating system functions to use.</summary>
     internal TransportPlatform Platform { get; init; } = TransportPlatform.Default;
 
@@ -175,7 +179,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
         $"{name} is {PrintableDnsEndPoint.FromEndPoint(address)}: without {nameof(Tls)} it must be a loopback address, unless "
         + $"{nameof(AllowPlaintext)} is true";
 
-    private static bool IsLoopback(EndPoint address) => address switch
+    internal static bool IsLoopback(EndPoint address) => address switch
     {
         IPEndPoint ip => IPAddress.IsLoopback(ip.Address),
         DnsEndPoint dns => dns.Host == "localhost"
