@@ -29,6 +29,7 @@ public class ReasonTextTests
         },
         { new LibraryLevelRaised(2, new(1)), "Library level raised to 2; the cluster's identity is 0000000000000001" },
         { new FeatureLevelRaised(2), "Feature level raised to 2" },
+        { new AddressRecorded(S2, "kv-1.kv:7000"), "The address of S2 is now kv-1.kv:7000" },
         { new CommandFailed(new(7), "it threw"), "Command at #7 failed and changed nothing: it threw" },
         {
             new TimeoutsChanged(new(Ms(2), Ms(3), Ms(1), 0.1), new(Ms(4), Ms(6), Ms(1), 0.1)),

@@ -65,7 +65,7 @@ public sealed class GoldenTests
     [InlineData("cluster\nrun 5\n----\n", "f.txt:2: '5' is not a duration such as 300ms or 2s")]
     [InlineData("cluster\nrun until S1 sleeps\n----\n", "f.txt:2: 'run until S1 sleeps' has an unknown condition")]
     [InlineData("cluster\nrun until S1 is leader\n----\n", "f.txt:2: 'run until S1 is leader' did not happen within 10 s")]
-    [InlineData("cluster\nshow Votes\n----\n", "f.txt:2: there is no event 'Votes'. Events: AlarmCleared, ")]
+    [InlineData("cluster\nshow Votes\n----\n", "f.txt:2: there is no event 'Votes'. Events: AddressRecorded, AlarmCleared, ")]
     [InlineData("cluster\nstorage S1 term=1 log=1,2\n----\n", "f.txt:2: the log has an entry of term 2, but term= is 1")]
     [InlineData("cluster\n", "f.txt:1: ---- is missing after 'cluster'")]
     [InlineData("cluster\n\n----\n", "f.txt:2: ---- is missing after 'cluster'")]

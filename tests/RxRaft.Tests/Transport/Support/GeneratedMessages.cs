@@ -35,6 +35,7 @@ internal static class GeneratedMessages
                 MaxFeatureLevel = level - 1,
                 FeatureLevelLimit = usesOther ? level : null,
                 ServesLeaseReads = level % 2 == 0 ? usesOther : null,
+                Address = usesOther ? $"node:{level}" : null,
             });
 
     private static readonly Gen<ClusterMetadata> Metadata = Gen.OneOf(
@@ -43,6 +44,8 @@ internal static class GeneratedMessages
             new ClusterMetadata(2, new(identity), timeouts, toMap(toSeq(voters).Map(id => (id, new DiskId(~id.Value)))), removed)
             {
                 FeatureLevel = 1 + removed.Count,
+                Addresses = toMap(toSeq(voters).Map(id => (id, $"{id}:7000"))),
+                AddressChanges = toMap(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
 
     private static readonly Gen<ClusterConfiguration> Members =

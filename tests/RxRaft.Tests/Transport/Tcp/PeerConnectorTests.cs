@@ -87,6 +87,21 @@ public sealed class PeerConnectorTests
         await Connect(connector);
     }
 
+    [Fact]
+    public async Task Name_is_resolved_again_after_its_address_has_stopped_working()
+    {
+        var (port, host) = (FreePorts.GetEndPoint().Port, IPAddress.Loopback);
+        var options = CreateOptions(S1) with { Platform = new() { Resolve = _ => Task.FromResult<IPAddress[]>([host]) } };
+        await using var connector = new PeerConnector(options, S2, new DnsEndPoint("peer", port), null, monitor);
+        await using (StartPeer(port)) await Connect(connector);
+
+        await using var moved = Start(CreateOptions(S2) with { Listen = new(IPAddress.Parse("127.0.0.2"), port) });
+        moved.Transport.AddPeer(S1, FreePorts.GetEndPoint());
+        using var subscription = monitor.Events.Subscribe(_ => host = moved.Transport.LocalEndPoint.Address);
+
+        await Connect(connector);
+    }
+
     private static TestTransport StartPeer(int port = 0, TlsOptions? tls = null)
     {
         var peer = Start(CreateOptions(S2, port) with { Tls = tls, HandshakeTimeout = Never });
