@@ -45,6 +45,7 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
             ConfigureSocket();
             while (!session.IsClosing && await ReceiveAsync(stopReceiving).ConfigureAwait(false) is > 0 and var count)
             {
+                while (count == buffer.Length && memory.MustWait) await Task.Delay(1, stopSending).ConfigureAwait(false);
                 var input = ReceiveMore(ref count);
                 executingBytes = input.Length;
                 await ExecuteReceivedAsync(input.AsMemory(0, count), stopReceiving, stopSending).ConfigureAwait(false);
@@ -61,7 +62,7 @@ internal sealed class ClientConnection(Socket socket, ClientSession session, Tim
         }
         finally
         {
-            memory.Release();
+            memory.Close();
             authenticationTimeout?.Dispose();
         }
     }

@@ -17,6 +17,7 @@ internal sealed class ClientMemory(long maxBytes)
     private readonly Lock gate = new();
     private readonly LinkedList<Account> accounts = [];                 // those with bytes, oldest first
     private long usedBytes, evictedClients;
+    private long closingBytes;                                          // of evicted clients whose connections have not ended yet
 
     public long MaxBytes => maxBytes;
 
@@ -31,8 +32,14 @@ internal sealed class ClientMemory(long maxBytes)
     {
         private readonly Action disconnect = disconnect;
         private LinkedListNode<Account>? position;
-        private long heldBytes;
+        private long heldBytes, evictedBytes;
         private bool isEvicted;
+
+        /// <summary>
+        /// Whether this client must wait before it receives much. An evicted connection frees its memory only when it runs again, and
+        /// hundreds of new connections may be before it in the queue of the thread pool.
+        /// </summary>
+        public bool MustWait => Interlocked.Read(ref memory.closingBytes) > memory.MaxBytes / 8 && !Volatile.Read(ref isEvicted);
 
         /// <summary>Sets the bytes that this client occupies. This may disconnect other clients, or this one.</summary>
         public void Hold(long bytes)
@@ -70,8 +77,16 @@ internal sealed class ClientMemory(long maxBytes)
             }
         }
 
+        /// <summary>Call it when the connection has ended.</summary>
+        public void Close()
+        {
+            Release();
+            lock (memory.gate) (memory.closingBytes, evictedBytes) = (memory.closingBytes - evictedBytes, 0);
+        }
+
         private Action Evict()
         {
+            (memory.closingBytes, evictedBytes) = (memory.closingBytes + heldBytes, heldBytes);
             Release();
             isEvicted = true;
             memory.evictedClients++;

@@ -55,6 +55,17 @@ public sealed class ClientMemoryTests
         Assert.Empty(evicted);
     }
 
+    [Fact]
+    public void Other_clients_wait_until_an_evicted_one_has_freed_its_memory()
+    {
+        var (stalled, other) = (Connect("stalled", 6 * MiB), Connect("other", 6 * MiB));
+        Assert.Equal((false, true), (stalled.MustWait, other.MustWait));
+
+        stalled.Close();
+
+        Assert.False(other.MustWait);
+    }
+
     private ClientMemory.Account Connect(string name, long bytes)
     {
         var account = new ClientMemory.Account(memory, () => evicted.Add(name));
