@@ -28,10 +28,13 @@ internal static class Program
             {
                 Command.Help => Print(output, HelpText.Text, exitCode: 0),
                 Command.Cluster(var options) => ClusterProgram.Run(options, output, errors),
-                Command.Node(var options) => NodeProgram.Run(options, output, errors),
+                Command.Node(var options) => NodeProgram.Run(options with { OperatorPassword = GetOperatorPassword() }, output, errors),
                 Command.Probe(var options) => ProbeProgram.Run(options, output, errors),
                 _ => throw Unreachable.Case(command),
             });
+
+    private static Option<string> GetOperatorPassword() =>
+        Environment.GetEnvironmentVariable(CommandLine.OperatorPasswordVariable) is { Length: > 0 } password ? password : None;
 
     private static int Print(TextWriter writer, string text, int exitCode)
     {

@@ -2,6 +2,13 @@
 #   dotnet publish samples/RxRaft.Samples.KeyValue -c Release -t:PublishContainer -p:ContainerImageTag=0.1.0
 # Two secrets have to be there before: 'keyvalue' with the key 'password', and 'keyvalue-tls' with ca.pem and, for each pod,
 # its certificate and key: keyvalue-0.pem names node 1, as rxraft://kv/1, and goes with keyvalue-0.key; and so on.
+# Renewed certificates in that secret need no restart.
+#
+# To change the members, give 'keyvalue' the key 'operator-password' before the pods start, and connect to a healthy pod:
+#   kubectl port-forward keyvalue-0 6379 &
+#   redis-cli --user operator --askpass
+# If keyvalue-2 (node 3) has lost its volume: RAFT REMOVE 3; delete its claim and the pod; when it runs again, RAFT ADD 3.
+# RAFT MEMBERS shows the result.
 apiVersion: v1
 kind: Service
 metadata:
@@ -40,7 +47,7 @@ metadata:
   name: keyvalue
 spec:
   serviceName: keyvalue
-  replicas: 3                         # for more, first add them to --cluster and --clients below
+  replicas: 3                         # for more, first add them to --cluster and --clients below; for fewer, first RAFT REMOVE
   podManagementPolicy: Parallel       # the first would wait for a quorum before there are two
   selector:
     matchLabels: { app: keyvalue }
@@ -83,6 +90,9 @@ spec:
             - name: RXRAFT_KV_PASSWORD
               valueFrom:
                 secretKeyRef: { name: keyvalue, key: password }
+            - name: RXRAFT_KV_OPERATOR_PASSWORD
+              valueFrom:
+                secretKeyRef: { name: keyvalue, key: operator-password, optional: true }
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: raft, containerPort: 7000 }

@@ -59,6 +59,7 @@ internal static class CommandTable
         ["QUIT"]      = new(0, 0, _ => ConnectionCommands.Quit()),
         ["CLUSTER"]   = new(1, Unlimited, ConnectionCommands.Cluster),
         ["WAIT"]      = new(2, 2, ConnectionCommands.Wait),
+        ["RAFT"]      = new(0, Unlimited, RaftCommands.CreatePlan),
 
         ["POST"]      = new(0, Unlimited, _ => ConnectionCommands.RejectHttp()),
         ["HOST:"]     = new(0, Unlimited, _ => ConnectionCommands.RejectHttp()),

@@ -134,7 +134,7 @@ internal static class ConnectionCommands
     }
 
     private static Reply Authenticate(ClientSession session, Bytes user, Bytes password) =>
-        session.Server.Password.IsNone
+        session.Server.IsOpen
             ? Reply.GenericError("AUTH <password> called without any password configured for the default user. "
                 + "Are you sure your configuration is correct?")
             : session.TryAuthenticate(user, password) ? Reply.Ok : WrongPassword;

@@ -70,8 +70,8 @@ internal static class NodeHost
     /// <summary>Logs to standard error. Standard output is for the messages of the program.</summary>
     private static void AddConsoleLog(ILoggingBuilder logging, LogLevel minLevel) => logging
         .SetMinimumLevel(minLevel)
-        .AddSimpleConsole(format => (format.SingleLine, format.TimestampFormat) = (true, "HH:mm:ss.fff "))
-        .Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        .AddConsole(console => (console.FormatterName, console.LogToStandardErrorThreshold) = (nameof(LogFormatter), LogLevel.Trace))
+        .AddConsoleFormatter<LogFormatter, ConsoleFormatterOptions>();
 
     private sealed class ShutdownSignalLifetime(Task shutdownRequested, IHostApplicationLifetime host) : IHostLifetime
     {

@@ -62,7 +62,7 @@ internal static class NodeInfo
                 ("raft_commit_index", state.CommitIndex.Value), ("raft_applied_index", state.LastApplied.Value),
                 ("raft_lag", state.CommitIndex.Value - state.LastApplied.Value),
                 ("raft_health", $"{health.Status}".ToLowerInvariant()),
-                ("raft_health_reason", StartupFailure.ToSingleLine(health.Description ?? "")))
+                ("raft_health_reason", StartupFailure.ToSingleLine(RaftCommands.AddAdvice(health.Description ?? ""))))
             .Concat(GetFollowerFields(state)).Strict();
     }
 

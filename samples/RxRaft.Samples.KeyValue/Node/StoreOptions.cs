@@ -41,6 +41,9 @@ internal sealed record StoreOptions(
     /// <summary>Password that clients must send. Without one, only clients on this host can connect.</summary>
     public Option<string> Password { get; init; }
 
+    /// <summary>Password of the user "operator". The password of the applications must not be enough to remove members.</summary>
+    public Option<string> OperatorPassword { get; init; }
+
     /// <summary>How long a request waits for a leader and for its result.</summary>
     public TimeSpan RequestTimeout { get; init; } = DefaultRequestTimeout;
 

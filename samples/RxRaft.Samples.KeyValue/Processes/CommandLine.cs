@@ -8,6 +8,9 @@ internal static class CommandLine
     /// <summary>Environment variable for the password, which would be visible to other users as an argument.</summary>
     public const string PasswordVariable = "RXRAFT_KV_PASSWORD";
 
+    /// <summary>Environment variable for <see cref="StoreOptions.OperatorPassword"/>. The nodes of a local cluster inherit it.</summary>
+    public const string OperatorPasswordVariable = "RXRAFT_KV_OPERATOR_PASSWORD";
+
     /// <summary>Number of nodes of a cluster on this host.</summary>
     public const int NodeCount = 3;
 

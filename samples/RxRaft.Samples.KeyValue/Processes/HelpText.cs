@@ -44,11 +44,15 @@ internal static class HelpText
           --clients <list>          Addresses of the nodes for clients, in the same form. Required.
           --listen <addr>:<port>, --listen-clients <addr>:<port>
                                     Where this node listens, if not at its address in the lists.
-          --join                    With a new disk, the node neither creates a cluster nor asks to join one.
+          --join                    With a new disk, the node creates no cluster, and waits for RAFT ADD.
           --tls-cert <file>, --tls-key <file>, --tls-ca <file>
                                     TLS 1.3 between the nodes, with PEM files: the certificate of the node, which
                                     contains the name rxraft://<name>/<id>, its private key, and the authority.
           --allow-plaintext         Allows nodes to connect without TLS on addresses other than loopback.
+
+        To change the members, send to any node: RAFT MEMBERS, RAFT ADD <id> [<host>:<port>], RAFT REMOVE <id> or
+        RAFT TRANSFER [<id>]. With a password, changes need the user 'operator', whose password is in the environment
+        variable RXRAFT_KV_OPERATOR_PASSWORD.
 
         Exit codes: 0 success, 1 a node failed or does not answer, 2 invalid arguments.
         """;

@@ -42,7 +42,7 @@ internal static class NodeProgram
 
     private static int Fail(TextWriter errors, string problem, int exitCode)
     {
-        errors.WriteLine(problem);
+        errors.WriteLine(RaftCommands.AddAdvice(problem));
         return exitCode;
     }
 }

@@ -8,8 +8,8 @@ internal sealed class ClientSession(RespServer server)
 {
     private static long lastId;
 
-    /// <summary>The only user that exists.</summary>
-    public static readonly Bytes DefaultUser = Bytes.FromText("default");
+    /// <summary>The two users that exist.</summary>
+    public static readonly Bytes DefaultUser = Bytes.FromText("default"), OperatorUser = Bytes.FromText("operator");
 
     /// <summary>Maximum duration of a connection without authentication.</summary>
     public static readonly TimeSpan AuthenticationTimeout = TimeSpan.FromSeconds(10);
@@ -28,15 +28,19 @@ internal sealed class ClientSession(RespServer server)
     /// <summary>Whether the client has sent the password, or the server needs none.</summary>
     public bool IsAuthenticated { get; private set; } = server.Password.IsNone;
 
+    /// <summary>Whether the client may change the members and the leader.</summary>
+    public bool IsOperator { get; private set; } = server.IsOpen;
+
     /// <summary>Whether the connection closes after the pending replies are sent.</summary>
     public bool IsClosing { get; set; }
 
     /// <summary>Checks a password. The duration does not reveal how much of it was right.</summary>
     public bool TryAuthenticate(Bytes user, Bytes password)
     {
-        var isPasswordRight = server.Password.Case is Bytes expected
+        var isPasswordRight = (user == OperatorUser ? server.OperatorPassword : server.Password).Case is Bytes expected
             && CryptographicOperations.FixedTimeEquals(SHA256.HashData(expected.Span), SHA256.HashData(password.Span));
-        var isValid = isPasswordRight && user == DefaultUser;
+        var isValid = isPasswordRight && (user == DefaultUser || user == OperatorUser);
+        if (isValid) IsOperator = user == OperatorUser;
         IsAuthenticated |= isValid;
         return isValid;
     }
@@ -44,5 +48,6 @@ internal sealed class ClientSession(RespServer server)
     public void Reset()
     {
         (ClientName, Writer.UsesResp3, IsAuthenticated) = (Bytes.Empty, false, server.Password.IsNone);
+        IsOperator = server.IsOpen;
     }
 }

@@ -5,11 +5,13 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Hosting;
 
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>Accepts clients after the node has started, and until it stops.</summary>
-internal sealed class RespServer(StoreNode node, HealthCheckService health) : IHostedLifecycleService, IAsyncDisposable
+internal sealed class RespServer(StoreNode node, HealthCheckService health, RaftOperations operations)
+    : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Time for sending the last errors after the node has stopped.</summary>
     private static readonly TimeSpan FinalReplyTimeout = TimeSpan.FromSeconds(1);
@@ -26,10 +28,18 @@ internal sealed class RespServer(StoreNode node, HealthCheckService health) : IH
 
     public StoreNode Node => node;
 
+    public RaftOperations Operations => operations;
+
     public ClientMemory ClientMemory { get; } = new(node.Options.MaxClientMemoryBytes);
 
     /// <summary>Password that clients must send; none if it is not needed.</summary>
     public Option<Bytes> Password { get; } = node.Options.Password.Map(Bytes.FromText);
+
+    /// <summary>Password of the user that may change the cluster.</summary>
+    public Option<Bytes> OperatorPassword { get; } = node.Options.OperatorPassword.Map(Bytes.FromText);
+
+    /// <summary>Whether there is no password at all. Then only clients on this host can connect, and all are operators.</summary>
+    public bool IsOpen => Password.IsNone && OperatorPassword.IsNone;
 
     /// <summary>Number of connected clients.</summary>
     public int ClientCount => Volatile.Read(ref clientCount);

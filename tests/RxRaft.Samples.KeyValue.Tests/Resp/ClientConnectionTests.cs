@@ -144,6 +144,26 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         await WaitUntil(() => session.Server.ClientMemory.UsedBytes == 0);
     }
 
+    [Theory]
+    [InlineData(null, null, "PING", true)]
+    [InlineData("app", "op", "AUTH operator op", true)]
+    [InlineData(null, "op", "AUTH operator op", true)]
+    [InlineData(null, "op", "HELLO 3 AUTH operator op", true)]
+    [InlineData(null, "op", "PING", false)]
+    [InlineData("app", null, "AUTH app\nAUTH operator app", false)]
+    [InlineData("app", "op", "AUTH app\nAUTH operator app\nAUTH op", false)]
+    [InlineData("app", "op", "AUTH operator op\nAUTH app", false)]
+    [InlineData(null, "op", "AUTH operator op\nRESET", false)]
+    public async Task Only_an_operator_may_change_the_cluster(string? password, string? operatorPassword, string requests, bool isOperator)
+    {
+        var session = CreateSession(password, operatorPassword);
+        await SendAsync($"{requests}\n{(isOperator ? "" : "RAFT ADD 2\nRAFT REMOVE 1\nRAFT TRANSFER\n")}QUIT\n");
+
+        await new ClientConnection(server, session).RunAsync(stop.Token, stop.Token).WaitAsync(TestTimeout);
+
+        Assert.Equal((isOperator, isOperator ? 0 : 3), (session.IsOperator, (await ReceiveAsync()).AsSpan().Count("-NOPERM")));
+    }
+
     public async Task InitializeAsync()
     {
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -177,7 +197,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         return Encoding.ASCII.GetString(buffer, 0, await client.ReceiveAsync(buffer).WaitAsync(TestTimeout));
     }
 
-    private static ClientSession CreateSession(string? password)
+    private static ClientSession CreateSession(string? password, string? operatorPassword = null)
     {
         var (nodeId, endPoint) = (new NodeId(1), new IPEndPoint(IPAddress.Loopback, 1));
         var addresses = Map((nodeId, (EndPoint)endPoint));
@@ -186,8 +206,9 @@ public sealed class ClientConnectionTests : IAsyncLifetime
             RaftEndPoint   = endPoint,
             ClientEndPoint = endPoint,
             Password       = Optional(password),
+            OperatorPassword = Optional(operatorPassword),
         };
         var node = new StoreNode(options, Observable.Never<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>>());
-        return new ClientSession(new RespServer(node, null!));
+        return new ClientSession(new RespServer(node, null!, null!));
     }
 }
