@@ -43,6 +43,14 @@ internal sealed class StoreCluster : IDisposable
         foreach (var id in ids) await nodes[id].WaitForLine($"S{id}: process");
     }
 
+    /// <summary>Kills a node and deletes its data.</summary>
+    public async Task WipeAsync(int id)
+    {
+        nodes[id].Kill();
+        await nodes[id].WaitForExit();
+        Directory.Delete(Path.Combine(directory, $"{id}"), recursive: true);
+    }
+
     /// <summary>Waits until a node has a leader, and returns the leader's id.</summary>
     /// <param name="reportingNode">The node that reports the leader.</param>
     public async Task<int> WaitForLeaderAsync(int reportingNode)
