@@ -25,6 +25,7 @@ internal static class Program
             LogCommand.Create(),
             ReplayCommand.Create(),
             ChangeCommands.CreateBootstrap(),
+            CertsCommand.Create(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),
             new VersionOption(),

@@ -55,6 +55,8 @@ internal sealed class Replicas : IAsyncDisposable
 
     public RaftNode GetNode(ulong id) => apps[id].Services.GetRequiredService<RaftNode>();
 
+    public Transport.TcpTransport GetTransport(ulong id) => apps[id].Services.GetRequiredService<Transport.TcpTransport>();
+
     /// <summary>Starts the first members, and waits until they are healthy voters.</summary>
     public async Task StartAll(params string[] options)
     {

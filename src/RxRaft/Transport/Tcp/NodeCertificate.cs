@@ -17,6 +17,14 @@ internal static class NodeCertificate
     /// <summary>Returns the DNS name that identifies a node.</summary>
     public static string GetDnsName(ClusterId cluster, NodeId node) => TextFormat.Invariant($"node-{node.Value}.{cluster}.rxraft");
 
+    /// <summary>Creates the extension that names a node. <see cref="Uri"/> would reject or rewrite some names of clusters.</summary>
+    public static X509SubjectAlternativeNameExtension CreateAlternativeName(ClusterId cluster, NodeId node)
+    {
+        var writer = new AsnWriter(AsnEncodingRules.DER);
+        using (writer.PushSequence()) writer.WriteCharacterString(UniversalTagNumber.IA5String, GetUriName(cluster, node), UriTag);
+        return new(writer.Encode());
+    }
+
     /// <summary>Whether a certificate belongs to the given node. Ignores case, as host names do, also in the name of the cluster.</summary>
     public static bool IsForNode(X509Certificate2 certificate, ClusterId cluster, NodeId node)
     {

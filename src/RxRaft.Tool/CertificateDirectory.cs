@@ -1,0 +1,119 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using RxRaft.Transport;
+
+namespace RxRaft.Tool;
+
+/// <summary>A directory with an authority (ca.pem, ca.key) and the certificates that it has issued (node-1.pem, node-1.key).</summary>
+internal sealed class CertificateDirectory(string directory, ClusterId cluster)
+{
+    /// <summary>The lifetime of a new authority.</summary>
+    public const int AuthorityDays = 3650;
+
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1", ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+
+    /// <summary>Certificates begin this much earlier, for nodes whose clocks are behind.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromHours(1);
+
+    private readonly DateTimeOffset now = DateTimeOffset.UtcNow;
+
+    public string AuthorityPath => GetPath("ca.pem");
+
+    public string AuthorityKeyPath => GetPath("ca.key");
+
+    public bool HasAuthority => Path.Exists(AuthorityPath) || Path.Exists(AuthorityKeyPath);
+
+    /// <exception cref="IOException">One of its files exists.</exception>
+    public X509Certificate2 CreateAuthority()
+    {
+        // The random part distinguishes the old and the new authority in logs and bundles.
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = CreateRequest($"RxRaft authority {RandomNumberGenerator.GetHexString(8)}", key, X509KeyUsageFlags.KeyCertSign);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
+        var authority = request.CreateSelfSigned(now - ClockTolerance, now.AddDays(AuthorityDays));
+
+        Directory.CreateDirectory(directory);
+        CreateFile(AuthorityKeyPath, key.ExportPkcs8PrivateKeyPem(), isSecret: true);
+        CreateFile(AuthorityPath, authority.ExportCertificatePem(), isSecret: false);
+        return authority;
+    }
+
+    /// <exception cref="ToolException">The authority is incomplete, damaged, for another cluster, or not valid now.</exception>
+    public X509Certificate2 LoadAuthority()
+    {
+        const string Advice = "or choose another --out for a new authority";
+        foreach (var path in new[] { AuthorityPath, AuthorityKeyPath })
+            if (!File.Exists(path)) throw new ToolException(ExitCode.Refused, $"{path} is missing: put it back, {Advice}");
+
+        X509Certificate2 authority;
+        try
+        {
+            authority = X509Certificate2.CreateFromPemFile(AuthorityPath, AuthorityKeyPath);
+        }
+        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        {
+            throw new ToolException(ExitCode.Damaged,
+                $"{AuthorityKeyPath} is not the unencrypted key of the first certificate in {AuthorityPath}: restore both, {Advice}");
+        }
+
+        using var key = authority.GetECDsaPublicKey();
+        if (key is null || !authority.Extensions.OfType<X509BasicConstraintsExtension>().Any(limits => limits.CertificateAuthority))
+            throw new ToolException(ExitCode.Refused, $"{AuthorityPath} is not an ECDSA authority: use the tool that made it, {Advice}");
+        if (authority.Subject.Split(", O=") is [var name, var owner] && name.StartsWith("CN=RxRaft", StringComparison.Ordinal)
+            && owner != cluster.Name)
+            throw new ToolException(ExitCode.Refused, $"{AuthorityPath} is for the cluster {owner}: correct --cluster, {Advice}");
+        return NodeCertificate.FindDateProblem(authority, now).Case is string problem
+            ? throw new ToolException(ExitCode.Refused, $"The authority {problem}: correct the clock, {Advice}")
+            : authority;
+    }
+
+    /// <summary>Creates or replaces the certificate and the key of a node. It expires with the authority at the latest.</summary>
+    public IssuedCertificate Issue(X509Certificate2 authority, NodeId node, int days)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = CreateRequest($"{node}", key, X509KeyUsageFlags.DigitalSignature);
+        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeName(cluster, node));
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new(ServerAuthentication), new(ClientAuthentication)], false));
+        if (authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } issuerKey)
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(issuerKey));
+
+        DateTimeOffset[] starts = [now - ClockTolerance, authority.NotBefore], ends = [now.AddDays(days), authority.NotAfter];
+        using var certificate = request.Create(authority, starts.Max(), ends.Min(), RandomNumberGenerator.GetBytes(16));
+        var issued = new IssuedCertificate(
+            node.Value, GetPath($"node-{node.Value}.pem"), GetPath($"node-{node.Value}.key"), certificate.NotAfter.ToUniversalTime());
+        ReplaceFile(issued.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem(), isSecret: true);
+        ReplaceFile(issued.CertificatePath, certificate.ExportCertificatePem(), isSecret: false);
+        return issued;
+    }
+
+    private CertificateRequest CreateRequest(string name, ECDsa key, X509KeyUsageFlags usage)
+    {
+        var request = new CertificateRequest($"CN={name}, O={cluster}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(usage, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
+
+    private string GetPath(string name) => Path.GetFullPath(Path.Combine(directory, name));
+
+    /// <summary>Renames a complete file, because a running node may be reading the old one.</summary>
+    private static void ReplaceFile(string path, string text, bool isSecret)
+    {
+        var temporary = path + ".new";
+        File.Delete(temporary);
+        CreateFile(temporary, text, isSecret);
+        File.Move(temporary, path, overwrite: true);
+    }
+
+    private static void CreateFile(string path, string text, bool isSecret)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (isSecret && !OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var file = new StreamWriter(path, options);
+        file.Write(text + "\n");                                        // so that cat makes a valid bundle of two files
+    }
+}
+
+/// <summary>The files of one node.</summary>
+internal sealed record IssuedCertificate(ulong Id, string CertificatePath, string PrivateKeyPath, DateTimeOffset Expires);
