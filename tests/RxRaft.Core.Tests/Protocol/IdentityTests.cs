@@ -17,6 +17,29 @@ public class IdentityTests
     }
 
     [Fact]
+    public void Storage_counts_as_an_old_copy_from_the_proof_until_it_is_trusted()
+    {
+        var member = Member();
+        var proof  = new SenderRejected(T(0), SenderRejectionCause.EarlierStart, member.Identity!.Info with { StartCount = 9 });
+
+        var restarted = Boot(S1, GetStorage(member.Receive(S2, proof).State), startId: 7).State;
+        var trusted   = restarted.Process(new Input.TrustStorage(Samples.Request(1))).State;
+
+        Assert.False(RestoredStorage.IsOldCopy(GetStorage(member), S1));
+        Assert.True(RestoredStorage.IsOldCopy(GetStorage(restarted), S1));
+        Assert.False(RestoredStorage.IsOldCopy(GetStorage(trusted), S1));
+    }
+
+    [Fact]
+    public void Foreign_peer_raises_an_alarm_that_lasts_five_seconds()
+    {
+        var alarmed = Member().Process(new Input.ForeignPeerFound(S2)).State;
+
+        Assert.Equal(AlarmKind.IdentityRejected, Assert.Single(alarmed.TickAfter(4_999).State.Alarms).Kind);
+        Assert.Empty(alarmed.TickAfter(5_000).State.Alarms);
+    }
+
+    [Fact]
     public void Blank_node_bootstraps_only_when_all_listed_members_have_answered()
     {
         var waiting = Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State;

@@ -1,0 +1,138 @@
+using System.IO;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The recipes for backups and lost disks, with real files and sockets.</summary>
+public sealed class DisasterRecoveryTests
+{
+    private static readonly ClusterId Cluster = new("test");
+
+    [Theory]
+    [InlineData("test", 10)]
+    [InlineData("staging", 50_000)]         // without a snapshot, the joining nodes replay the whole log
+    public async Task Backup_under_load_restores_all_acknowledged_writes_and_their_keys(string name, int snapshotEntries)
+    {
+        using var old = new DurableHosts(snapshotEntries: snapshotEntries);
+        await old.Start(1, 2, 3);
+        await old[1].ProposeAsync("first", "key");
+        using var end = new CancellationTokenSource();
+        var load = Task.Run(async () =>
+        {
+            for (var i = 0; !end.IsCancellationRequested; i++) await old[1].ProposeAsync($"{i}");
+        });
+        for (var i = 0; i < 20; i++) await old[1].ProposeAsync("more");
+        var acknowledged = await old[1].ProposeAsync("last");
+        var backup = await old[old[2].State.Role is Role.Leader ? 3 : 2].CreateBackupAsync(Cluster);
+        for (var i = 0; i < 30; i++) await old[1].ProposeAsync("later");
+        var path = await old.Save(backup);
+        await end.CancelAsync();
+        await load;
+
+        using var restored = new DurableHosts(name);
+        DataDirectory.Restore(path, restored.GetPath(3), new(3), name == "test" ? null : new(name));
+        await restored.Start(1, 2, 3);
+
+        var state = await restored.ReadEverywhere();
+        Assert.Equal((await old.ReadEverywhere()).Take(Math.Max(acknowledged, state.Count)), state);
+        Assert.DoesNotContain("later", state);
+        Assert.Equal(1, await restored[1].ProposeAsync("first", "key"));
+    }
+
+    [Fact]
+    public async Task Backup_keeps_its_snapshot_while_the_node_replaces_it()
+    {
+        using var hosts = await StartWithOneWrite();
+        Assert.IsType<RequestOutcome.Done>(await hosts[1].TakeSnapshotAsync());
+        var backup = await hosts[1].CreateBackupAsync(Cluster);
+        await hosts[1].ProposeAsync("b");
+        Assert.IsType<RequestOutcome.Done>(await hosts[1].TakeSnapshotAsync());
+        hosts.Stop(1);
+
+        Assert.True(DataDirectory.Inspect(hosts.GetPath(1)).Report.SnapshotIndex > backup.Info.LastIndex);
+        Assert.Equal(backup.Info, BackupFile.Verify(await hosts.Save(backup)));
+    }
+
+    [Fact]
+    public async Task Survivor_of_two_lost_disks_explains_the_loss_and_is_recovered()
+    {
+        using var hosts = await StartWithOneWrite();
+        hosts.Stop(1, 2, 3);
+        hosts.Wipe(1);
+        hosts.Wipe(3);
+        await hosts.Start(1, 2);
+        await hosts.WaitForLog(2, "S1 has answered with a wiped or replaced disk, S3 does not answer");
+        Assert.Contains("'rxraft recover'", await hosts.DescribeReadiness(2));
+        Assert.Equal(LogIndex.Zero, hosts[2].State.CommitIndex);        // the acknowledged write looks uncommitted
+        hosts.Stop(1, 2);
+
+        await DataDirectory.RecoverAsync(hosts.GetPath(2), new() { Lost = [1, 3] });
+        await hosts.Start(1, 2, 3);
+
+        Assert.Equal("a", Assert.Single(await hosts.ReadEverywhere()));
+    }
+
+    [Fact]
+    public async Task Returning_old_node_is_kept_out_until_its_directory_is_emptied()
+    {
+        using var hosts = await StartWithOneWrite();
+        hosts.Stop(1, 2, 3);
+        await DataDirectory.RecoverAsync(hosts.GetPath(1), new() { Lost = [2, 3] });
+        hosts.Wipe(2);
+        await hosts.Start(1, 2, 3);
+
+        await hosts[1].ProposeAsync("b");
+        await hosts.WaitForLog(3, "all other nodes must start with empty directories");
+        Assert.DoesNotContain(new NodeId(3), hosts[1].State.Configuration.Members.AsEnumerable());
+
+        hosts.Stop(3);
+        hosts.Wipe(3);
+        await hosts.Start(3);
+        Assert.Equal(Array("a", "b"), await hosts.ReadEverywhere());
+    }
+
+    [Fact]
+    public async Task Restore_at_every_node_raises_an_alarm_at_every_node()
+    {
+        using var old = await StartWithOneWrite();
+        var backup = await old.Save(await old[1].CreateBackupAsync(Cluster));
+        using var hosts = new DurableHosts();
+        for (var id = 1UL; id <= 3; id++) DataDirectory.Restore(backup, hosts.GetPath(id), new(id));
+
+        await hosts.Start(1, 2, 3);
+
+        for (var id = 1; id <= 3; id++) await hosts.WaitForLog(id, "After 'rxraft recover' or 'rxraft restore' at one node");
+    }
+
+    [Fact]
+    public async Task Node_does_not_start_again_on_a_directory_that_peers_proved_old()
+    {
+        using var hosts = await StartWithOneWrite();
+        hosts.Stop(3);
+        var copy = Directory.CreateDirectory(hosts.GetPath("copy")).FullName;
+        foreach (var file in Directory.GetFiles(hosts.GetPath(3))) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        await hosts.Start(3);
+        await hosts[3].ProposeAsync("b");
+        hosts.Stop(3);
+        hosts.Wipe(3);
+        Directory.Move(copy, hosts.GetPath(3));
+        await hosts.Start(3);
+        await hosts.WaitFor(3, state => !state.IsVoter);
+        await hosts[3].BootstrapAsync();                                // is rejected, after the earlier writes are durable
+        hosts.Stop(3);
+
+        Assert.Contains("is an old copy", (await Assert.ThrowsAsync<StorageUnusableException>(() => hosts.Start(3))).Message);
+    }
+
+    private static async Task<DurableHosts> StartWithOneWrite()
+    {
+        var hosts = new DurableHosts();
+        await hosts.Start(1, 2, 3);
+        await hosts[1].ProposeAsync("a");
+        await hosts.ReadEverywhere();
+        for (var id = 1; id <= 3; id++) await hosts.WaitFor(id, state => state.DurableIndex >= state.CommitIndex);
+        return hosts;
+    }
+}

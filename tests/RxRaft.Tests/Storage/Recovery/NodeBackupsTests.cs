@@ -1,0 +1,56 @@
+using System.IO;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+public sealed class NodeBackupsTests
+{
+    private static readonly ClusterConfiguration ThreeVoters = ClusterConfiguration.Of(1, 2, 3);
+
+    [Fact]
+    public async Task Node_without_a_quorum_gives_no_backup_by_default()
+    {
+        await using var node = StartAlone(CreateUsedStorage(), TimeSpan.FromMilliseconds(50));
+
+        Assert.Contains(
+            "no leader", (await Assert.ThrowsAsync<RaftRequestException>(() => node.CreateBackupAsync(OldCluster.Name))).Message);
+    }
+
+    [Fact]
+    public async Task Stale_backup_has_the_snapshot_and_the_entries_that_look_uncommitted()
+    {
+        await using var node = StartAlone(CreateUsedStorage(), TimeSpan.FromMinutes(1));
+
+        var bytes = await (await node.CreateBackupAsync(OldCluster.Name, allowStale: true)).ToBytes();
+
+        var backup = BackupFile.Read(new MemoryStream(bytes), "b", _ => { });
+        Assert.Equal((2UL, 6UL, true), (node.State.CommitIndex.Value, backup.Log.LastIndex.Value, backup.MayBeStale));
+        Assert.Equal("state"u8.ToArray(), bytes[^37..^32]);
+    }
+
+    [Fact]
+    public async Task Blank_node_gives_no_backup()
+    {
+        await using var node = StartAlone(new InMemoryStorage(), TimeSpan.FromMinutes(1));
+
+        await Assert.ThrowsAsync<RaftRequestException>(() => node.CreateBackupAsync(OldCluster.Name, allowStale: true));
+    }
+
+    private static InMemoryStorage CreateUsedStorage()
+    {
+        var storage = new InMemoryStorage();
+        StorageTestData.Complete(storage.WriteSnapshotChunk(StorageTestData.Chunk(StorageTestData.SnapshotOf5Bytes, 0, "state")));
+        StorageTestData.Complete(storage.Persist(StorageTestData.CreateSnapshotChange(StorageTestData.SnapshotOf5Bytes)));
+        StorageTestData.Complete(storage.Persist(StorageTestData.Entries(from: 3, count: 4)));
+        return storage;
+    }
+
+    private static RaftNode StartAlone(IStorage storage, TimeSpan requestTimeout) => RaftNode.Start(new()
+    {
+        Id = OldCluster.S1,
+        InitialConfiguration = ThreeVoters,
+        Transport = new InMemoryNetwork(ThreeVoters).Connect(OldCluster.S1),
+        Storage = storage,
+        RequestTimeout = requestTimeout,
+    });
+}
