@@ -74,7 +74,8 @@ internal sealed class StorageEngine : IDisposable
         {
             directoryLock?.Dispose();
             if (exception is UnauthorizedAccessException)
-                throw new StorageUnusableException(files.Directory, $"it is not writable ({exception.Message})", exception);
+                throw new StorageUnusableException(
+                    files.Directory, $"it is not writable ({exception.Message}); all files must belong to the node's user", exception);
             if (exception is IOException) throw new StorageFailureException(files.Directory, exception);
             throw;
         }

@@ -24,7 +24,10 @@ public class SnapshotRequestsTests
         var waiting = CreateFollower(commit: 2).Process(Request).State.Receive(S2, Messages.Heartbeat(3, At(1, 4), commit: 4)).State;
         Assert.Empty(waiting.Process(new Input.TakeSnapshot(Samples.Request(8))).Into(out waiting).Effects);
 
-        Assert.Equal(Samples.Request(7), Assert.Single(waiting.SnapshotTaken().Into(out waiting).Answers()).Request);
+        var first = waiting.SnapshotTaken(new(At(1, 2), waiting.Configuration, Size: 1)).Into(out waiting);
+
+        Assert.Equal(Samples.Request(7), Assert.Single(first.Answers()).Request);
+        Assert.Equal(At(1, 4), Assert.Single(first.Effects.OfType<Effect.TakeSnapshot>()).LastIncluded);
         Assert.Equal(Samples.Request(8), Assert.Single(waiting.SnapshotTaken().Into(out waiting).Answers()).Request);
         Assert.Equal(At(1, 4), waiting.Snapshot.LastIncluded);
     }

@@ -64,7 +64,7 @@ public static class DataDirectory
                 .Restore(state, BackupFile.ReadChunks(file, old.Log.Snapshot.Size), () => Report((file.Length + file.Position) / 2));
             progress?.Report(file.Length);
 
-            var stale = old.MayBeStale ? Some($"No quorum has confirmed this backup: it lacks writes that had not reached {old.Node}") : None;
+            var stale = old.MayBeStale ? Some($"No quorum confirmed this backup: it lacks writes that had not reached {old.Node}") : None;
             var owner = files.NewFileOwner is { User: not 0 } ? None : WarnAboutRoot(files);
             return NewCluster.Describe(files.Directory, name, node, state) with { Warnings = [.. Seq(stale, owner).Somes()] };
         }

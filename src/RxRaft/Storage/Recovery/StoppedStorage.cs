@@ -1,5 +1,3 @@
-using System.Linq;
-
 namespace RxRaft.Storage;
 
 /// <summary>The storage of a stopped node, read without any change, and without knowing its cluster or node.</summary>
