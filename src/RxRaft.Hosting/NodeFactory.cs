@@ -72,7 +72,10 @@ internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory log
         IStorage storage, Action closeStorage, Journal? journal, ResolvedRaftOptions resolved, NodeEventLogger eventLogger,
         NodeStarter startNode, Func<Task> stopNode)
     {
-        var transport = TcpTransport.Start(resolved.Transport with { OnEvent = eventLogger.LogTransportEvent });
+        // A connection from before the node's first step would pass as that of a blank node, and hide a peer of another cluster.
+        var identity  = (storage as FileStorage)?.RecoveredIdentity ?? ClusterIdentity.None;
+        var transport = TcpTransport.Start(
+            resolved.Transport with { OnEvent = eventLogger.LogTransportEvent, GetClusterIdentity = () => identity });
         try
         {
             RaftNode? node = null;

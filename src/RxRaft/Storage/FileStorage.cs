@@ -58,6 +58,10 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
     /// <summary>What was found when the storage was opened.</summary>
     public StorageRecoveryReport RecoveryReport { get; }
 
+    /// <summary>The cluster to which the storage belonged when it was opened; none if it had not joined one.</summary>
+    internal ClusterIdentity RecoveredIdentity =>
+        engine.RecoveredState is { Log.Configuration.IsEmpty: false, Metadata: { } metadata } ? metadata.Info.Cluster : default;
+
     /// <summary>Opens the storage of a node. Creates it if the directory is empty or does not exist.</summary>
     /// <param name="directory">The directory of this node. It must not contain other files.</param>
     /// <param name="cluster">The cluster of the node. It must be the same at each start.</param>

@@ -34,6 +34,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     private TcpTransport(TcpTransportOptions options)
     {
         peers        = new(options, monitor, gate, CreatePeer, node => listener!.RemovePeer(node));
+        clusterIdentity = options.GetClusterIdentity().Value;
         this.options = options with
         {
             GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)),
