@@ -13,7 +13,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     private static readonly JsonSerializerOptions Strict =
         new(JsonSerializerOptions.Web) { RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true };
 
-    private bool hasReachedNode;
+    private readonly HashSet<Uri> reached = [];
 
     /// <summary>The longest wait for a change.</summary>
     public TimeSpan MaxWait => maxWait;
@@ -59,7 +59,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
 
     private async Task<T> TryNodesAsync<T>(Func<Uri, Task<T>> attempt)
     {
-        var problems = new List<string>();
+        var problems = new List<(Uri Url, string Message)>();
         foreach (var url in urls)
             try
             {
@@ -67,11 +67,11 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
             }
             catch (ToolException failure) when (failure.Code == ExitCode.Unavailable)
             {
-                problems.Add(failure.Message);
+                problems.Add((url, failure.Message));
             }
 
-        var hint = hasReachedNode ? "" : ". Give the HTTP address of a running node with --url";
-        throw new ToolException(ExitCode.Unavailable, string.Join(". ", problems.Distinct()) + hint);
+        throw new ToolException(ExitCode.Unavailable, problems.Find(problem => reached.Contains(problem.Url)).Message
+            ?? string.Concat(problems.Select(problem => $"{problem.Message}. ")) + "Give the HTTP address of a running node with --url");
     }
 
     /// <summary>Keeps a request from a frozen process, which would accept it now and execute it at any later time.</summary>
@@ -91,7 +91,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         var status = await SendAsync(request, maxWait < StatusTimeout ? maxWait : StatusTimeout, ReadStatusAsync, cancellationToken);
-        hasReachedNode = true;
+        reached.Add(url);
         return status;
     }
 

@@ -39,7 +39,7 @@ internal static class StatusText
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
 
     private static string GetRole(RaftMemberStatus member) =>
-        member.Node is null ? "unreachable" : member.IsVoter ? member.Node.Role : "learner";
+        member.Node is null ? "unreachable" : !member.IsVoter ? "learner" : member.Node.CanVote ? member.Node.Role : "not-voting";
 
     private static string[] FormatMember(RaftMemberStatus member, string role) =>
     [

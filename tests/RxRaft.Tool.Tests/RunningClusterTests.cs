@@ -94,7 +94,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     {
         await replicas.SetFlag(3, "a");
         await replicas.Wipe(1, 2);
-        await Replicas.WaitUntil(async () => (await replicas.RunAt(3, "status")).Code == ExitCode.Unavailable);
+        await Replicas.WaitUntil(async () => await replicas.RunAt(3, "status") is { Code: ExitCode.Unavailable });
         (await replicas.RunAt(3, "backup", replicas.GetPath("last.backup"), "--stale")).Succeeds("It lacks any writes");
         await replicas.Stop(3);
         string[] recover = ["recover", "--data", replicas.GetPath(3)];

@@ -35,6 +35,9 @@ public sealed record RaftNodeStatus
     /// <summary><c>leader</c>, <c>follower</c>, <c>pre-candidate</c> or <c>candidate</c>.</summary>
     public required string Role { get; init; }
 
+    /// <summary>Whether the node's own log names it as a voter, with the disk that it has now.</summary>
+    public required bool CanVote { get; init; }
+
     /// <summary>Distinguishes clusters with the same name: 16 hexadecimal digits, or <c>none</c>.</summary>
     public required string ClusterIdentity { get; init; }
 

@@ -72,6 +72,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
     {
         Id = state.Self.Value,
         Role = TextFormat.Name(state.Role),
+        CanVote = state.IsVoter,
         ClusterIdentity = $"{state.Identity!.Info.Cluster}",
         Disk = $"{state.Identity.Info.Disk}",
         LastTerm = state.LastLog.Term.Value,
@@ -88,7 +89,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
         ApplicationVersion = ApplicationVersion,
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],
         Problem = running.Node.Completion.IsCompleted ? $"{state.Self} has stopped: see its log"
-            : !RaftHealthCheck.MayServe(state) ? running.Node.DescribeDelay()
+            : !RaftHealthCheck.MayServe(state) ? QuorumLoss.Describe(state).IfNone(running.Node.DescribeDelay)
             : RaftHealthCheck.FindProblem(state, running.Storage.CurrentWriteDuration, options.Health).Case as string,
     };
 

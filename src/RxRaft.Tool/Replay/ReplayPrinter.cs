@@ -42,7 +42,8 @@ internal sealed class ReplayPrinter(ReplayOptions options, Action<string, ulong,
     private bool IsAfterLimit(ulong number, Input input) =>
         options.UntilStep.Exists(last => number > last) || options.UntilTime.Exists(last => input.At.SinceStart > last);
 
-    private void Print(ReplayEvent replayEvent) => print(replayEvent.GetType().Name, replayEvent.Number, ReplayTranscript.GetLines(replayEvent));
+    private void Print(ReplayEvent replayEvent) =>
+        print(replayEvent.GetType().Name, replayEvent.Number, ReplayTranscript.GetLines(replayEvent));
 
     /// <summary>Keeps the states for --diff. Step numbers restart with the node, so only its last run counts.</summary>
     private void Record(ReplayEvent replayEvent)

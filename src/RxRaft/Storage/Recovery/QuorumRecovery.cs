@@ -90,7 +90,7 @@ internal static class QuorumRecovery
 
         if (configuration.Members.Filter(node => configuration.IsVoter(node) && !named.Contains(node)) is { IsEmpty: false } unnamed)
             throw new RecoveryRefusedException(
-                $"{TextFormat.Nodes(unnamed)} may have acknowledged writes that {own.Node} lacks: name each as lost or as a survivor");
+                $"{TextFormat.Nodes(unnamed)} may have acknowledged writes that {own.Node} lacks: name each with --lost or --survivor");
     }
 
     private static Seq<string> FindWarnings(StoppedStorage own, Seq<Candidate> otherSurvivors, Seq<NodeId> named) =>

@@ -14,7 +14,7 @@ public sealed class HandshakeTests
     [InlineData(1, 9, 2)]
     [InlineData(0, 9, 2)]
     public void Nodes_use_the_latest_version_that_both_support(uint minVersion, uint maxVersion, uint version) =>
-        Assert.Equal(new HandshakeResult.Accepted(S2, version, KeepAlive.Capability),
+        Assert.Equal(new HandshakeResult.Accepted(S2, version, KeepAlive.Capability | OperatorChannel.Capability),
             EvaluateHello(hello => (hello.MinVersion, hello.MaxVersion, hello.Capabilities) = (minVersion, maxVersion, 0xff)));
 
     [Theory]
