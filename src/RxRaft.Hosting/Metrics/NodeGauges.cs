@@ -21,7 +21,7 @@ internal static class NodeGauges
             "rxraft.proposal.pending", "{proposal}", "Unapplied entries, and forwarded or held proposals", CountPendingProposals);
         AddSum("rxraft.read.pending", "{read}", "Reads that wait for the leader or for a quorum", CountPendingReads);
         AddSum(
-            "rxraft.member.count", "{node}", "Members of the current configuration, including learners",
+            "rxraft.cluster.size", "{node}", "Members of the current configuration, including learners",
             state => state.Configuration.Members.Count);
 
         meter.CreateObservableUpDownCounter(

@@ -24,7 +24,7 @@ public sealed class NodeGaugesTests : IDisposable
         Assert.Equal($"{state.Log.Size}", Format(meter, "rxraft.backlog.size"));
         Assert.Equal("6", Format(meter, "rxraft.proposal.pending"));       // 3 in the log, 1 forwarded, 2 held by the transfer
         Assert.Equal("15", Format(meter, "rxraft.read.pending"));          // 1 + 2 + 3 of this node, 4 + 5 of the leader
-        Assert.Equal("4", Format(meter, "rxraft.member.count"));
+        Assert.Equal("4", Format(meter, "rxraft.cluster.size"));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class NodeGaugesTests : IDisposable
         Assert.Equal((long)state.CurrentTerm.Value, Assert.Single(Observe(hosts, "rxraft.term", leader)).Value);
         Assert.InRange(Assert.Single(Observe(hosts, "rxraft.applied.index", leader)).Value, 3, 100);
         Assert.InRange(Assert.Single(Observe(hosts, "rxraft.commit.index", leader)).Value, 3, 100);
-        Assert.Equal(3, Assert.Single(Observe(hosts, "rxraft.member.count", leader)).Value);
+        Assert.Equal(3, Assert.Single(Observe(hosts, "rxraft.cluster.size", leader)).Value);
         Assert.Equal(
             ["candidate 0", "follower 0", "leader 1", "pre_candidate 0"],
             Observe(hosts, "rxraft.role", leader).Select(role => $"{role.Tags["rxraft.role"]} {role.Value}").Order());
