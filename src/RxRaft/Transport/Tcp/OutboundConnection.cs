@@ -162,6 +162,25 @@ internal sealed class OutboundConnection(
         if (Age - untrustedSince > options.HandshakeTimeout) problem.IfSome(Abort);
     }
 
+    /// <summary>Pauses the queue, and closes the connection when the peer has read all of it. A lost proposal costs seconds.</summary>
+    /// <remarks>Heartbeats wait too, so it gives up after one keep-alive interval and a round trip.</remarks>
+    /// <param name="closed">Completes after <see cref="WaitForCloseAsync"/>.</param>
+    public async Task DrainAsync(SendQueue? queue, Task closed, string reason)
+    {
+        abortReason ??= reason;
+        using var timeout = new CancellationTokenSource(options.KeepAliveInterval + handshakeTime);
+        try
+        {
+            if (queue is not null) await queue.PauseAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
+            socket.Shutdown(SocketShutdown.Send);
+            await closed.WaitAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or SocketException or ObjectDisposedException)
+        {
+            Abort(reason);
+        }
+    }
+
     /// <summary>Closes the connection at once. May be called from any thread.</summary>
     public void Abort(string reason)
     {

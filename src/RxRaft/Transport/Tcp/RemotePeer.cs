@@ -193,7 +193,9 @@ internal sealed class RemotePeer(
 
             if (current.NeedsNewHandshake)
             {
-                current.Abort("A connection with the current certificates replaces this one");
+                var queue = next.HasKeepAlive ? Volatile.Read(ref sendQueue) : null;
+                await current.DrainAsync(queue, closed, "A connection with the current certificates replaces this one")
+                    .ConfigureAwait(false);
                 return next;
             }
 
@@ -241,8 +243,10 @@ internal sealed class RemotePeer(
 
     private void OnConnected(OutboundConnection connected)
     {
-        var queue = new SendQueue(connected.Stream, options, monitor, failure => connected.Abort(failure.Message));
-        if (connected.HasKeepAlive) queue.PingIfIdle();                 // confirms a tentative connection
+        void Abort(Exception failure) => connected.Abort(failure.Message);
+        var queue = sendQueue ?? new SendQueue(connected.Stream, options, monitor, Abort);
+        if (queue.IsPaused) queue.Resume(connected.Stream, Abort);
+        else if (connected.HasKeepAlive) queue.PingIfIdle();            // confirms a tentative connection
         lock (gate)
         {
             if (pendingMessage is not null) queue.Enqueue(pendingMessage);
@@ -257,6 +261,8 @@ internal sealed class RemotePeer(
     {
         lock (gate)
         {
+            if (sendQueue is { IsPaused: true }) return;                // it continues on the next connection
+
             sendQueue?.Close();
             dropped += sendQueue?.DroppedMessages ?? 0;
             sendQueue = null;

@@ -26,6 +26,7 @@ internal sealed class SendQueue(
     private bool isClosed;
     private bool hasWrittenMessages;                // since the last call of PingIfIdle
     private long writeStartedAt;
+    private TaskCompletionSource? pause;
 
     /// <summary>Total number of dropped messages.</summary>
     public long DroppedMessages { get; private set; }
@@ -38,6 +39,37 @@ internal sealed class SendQueue(
             lock (gate)
                 return isClosed ? default : new(queuedFrames + writingFrames, (long)queuedBuffer.Count + writingBuffer.Count);
         }
+    }
+
+    /// <summary>Whether <see cref="PauseAsync"/> has completed, so that <see cref="Resume"/> may be called.</summary>
+    public bool IsPaused
+    {
+        get
+        {
+            lock (gate) return pause is not null && !isWriting && !isClosed;
+        }
+    }
+
+    /// <summary>Starts no further writes, but still accepts messages. Completes when the current write has succeeded.</summary>
+    public Task PauseAsync()
+    {
+        lock (gate)
+        {
+            pause = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return isWriting ? pause.Task : Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Continues on another connection, beginning with the Ping that confirms it.</summary>
+    public void Resume(Stream nextStream, Action<Exception> onNextFailure)
+    {
+        lock (gate)
+        {
+            writingBuffer.Append(KeepAlive.Ping);
+            (stream, onFailure, pause, isWriting, writeStartedAt) = (nextStream, onNextFailure, null, true, Environment.TickCount64);
+        }
+
+        WriteQueuedFrames();
     }
 
     /// <summary>Adds a message at the end of the queue. It is sent with the next <see cref="Flush"/>, or earlier.</summary>
@@ -79,7 +111,7 @@ internal sealed class SendQueue(
     {
         lock (gate)
         {
-            var isIdle = !hasWrittenMessages && !isWriting && !isClosed;
+            var isIdle = !hasWrittenMessages && !isWriting && !isClosed && pause is null;
             hasWrittenMessages = false;
             if (!isIdle) return;
 
@@ -148,10 +180,11 @@ internal sealed class SendQueue(
     }
 
     /// <summary>Makes the queued messages the ones to write next.</summary>
-    /// <returns>False if there are none or the queue is closed.</returns>
+    /// <returns>False if there are none or the queue is closed or paused.</returns>
     private bool SwapBuffers()
     {
-        if (isClosed || queuedBuffer.Count == 0) return isWriting = false;
+        pause?.TrySetResult();
+        if (isClosed || pause is not null || queuedBuffer.Count == 0) return isWriting = false;
 
         (queuedBuffer, writingBuffer, queuedFrames, writingFrames) = (writingBuffer, queuedBuffer, 0, queuedFrames);
         writeStartedAt = Environment.TickCount64;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
 using static RxRaft.Tests.TestCertificates;
@@ -36,6 +37,24 @@ public sealed class CertificateRenewalTests
             {
                 Reason: ConnectionRejectionReason.TlsFailed,
             });
+    }
+
+    [Fact]
+    public async Task No_message_is_lost_or_reordered_when_a_connection_moves_over()
+    {
+        await using var node1 = StartNode(S1, CreateTlsOptions(S1));
+        await using var node2 = StartNode(S2, CreateTlsOptions(S2));
+        await Connect(node1, node2);
+        RaftMessage[] messages = [.. Enumerable.Range(1, 300).Select(term => new RaftMessage.TimeoutNow(new((ulong)term), new(1)))];
+        using var betweenConnections = node1.Transport.Events.OfType<TransportEvent.Disconnected>().Take(1)
+            .Subscribe(_ => node1.Send(S2, messages[100..200]));
+
+        node1.Send(S2, messages[..100]);
+        await Renew(node1, CreateTlsOptions(S1), node2, connections: 2);
+        node1.Send(S2, messages[200..]);
+
+        await node2.WaitForMessage(messages[^1]);
+        Assert.Equal(messages, node2.ReceivedMessages.Select(received => received.Message));
     }
 
     [Fact]
