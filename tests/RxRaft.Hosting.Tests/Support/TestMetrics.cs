@@ -20,7 +20,7 @@ internal static class TestMetrics
         return collector.GetMeasurementSnapshot();
     }
 
-    /// <summary>Returns the current values of a gauge or total as sorted text, such as <c>rxraft.peer.id=2 11, rxraft.peer.id=3 13</c>.</summary>
+    /// <summary>Returns the values of a gauge or total as sorted text, such as <c>rxraft.peer.id=2 11, rxraft.peer.id=3 13</c>.</summary>
     public static string Format(Meter meter, string instrument)
     {
         using var collector = new MetricCollector<long>(meter.Scope, meter.Name, instrument);

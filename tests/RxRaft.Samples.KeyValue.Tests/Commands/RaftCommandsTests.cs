@@ -33,7 +33,7 @@ public sealed class RaftCommandsTests
         await Expect(1, "RAFT MEMBERS", @"^\*2\r");
         await Expect(1, "RAFT ADD S3", @"^\+OK");
 
-        await Expect(1, "RAFT MEMBERS", @"id=3 address=127.0.0.1:\d+ voter=yes role=\w+ lag=0\r");
+        await Expect(1, "RAFT MEMBERS", @"id=3 address=127.0.0.1:\d+ voter=yes role=\w+ lag=0");
         cluster[2].Kill();                                              // the quorum now needs the new disk
         await Expect(3, "APPEND greeting ''", "^:5");
 

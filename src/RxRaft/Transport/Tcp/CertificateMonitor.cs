@@ -21,6 +21,25 @@ internal sealed class CertificateMonitor(TcpTransportOptions options, TlsAuthent
 
     private DateTimeOffset Now => options.Platform.Clock.GetUtcNow();
 
+    /// <summary>Starts the periodic checks. They get a thread of their own, because reading a file may block.</summary>
+    public DedicatedThreadScheduler Start(Action checkConnections)
+    {
+        var thread = new DedicatedThreadScheduler($"raft {options.NodeId} certificates");
+        thread.Repeat(options.Platform.CertificateCheckInterval, () =>
+        {
+            try
+            {
+                Check();
+                checkConnections();
+            }
+            catch (CryptographicException failure)
+            {
+                report(new TransportEvent.OperationFailed("check the certificates", failure.Message));
+            }
+        });
+        return thread;
+    }
+
     /// <summary>Replaces the certificates for new connections. Thread-safe.</summary>
     /// <param name="next">The new certificates.</param>
     /// <param name="expected">If given, nothing happens unless these are still the current ones.</param>

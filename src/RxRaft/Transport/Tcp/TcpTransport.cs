@@ -14,12 +14,13 @@ namespace RxRaft.Transport;
 /// raft.proto specifies the wire format. While there is no connection to a peer, only the latest message to it is kept, and
 /// the others are dropped: Raft repeats those that still matter.
 /// </remarks>
-public sealed partial class TcpTransport : ITransport, IAsyncDisposable
+public sealed class TcpTransport : ITransport, IAsyncDisposable
 {
     private static bool hasPreparedStackTraces;
 
     private readonly TcpTransportOptions options;
     private readonly TlsAuthenticator? tls;
+    private readonly CertificateMonitor? certificates;
     private readonly TransportMonitor monitor = new();
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stopping = new();
@@ -30,6 +31,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     private readonly DedicatedThreadScheduler keepAliveThread;          // separate, so that no observer of events delays Pongs
     private readonly PeerTable peers;
     private ulong clusterIdentity;
+    private DedicatedThreadScheduler? certificateThread;
 
     private TcpTransport(TcpTransportOptions options)
     {
@@ -41,6 +43,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
             GetOwnAddresses    = () => peers.Book.OwnAddresses,
         };
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster, options.Platform.Clock) : null;
+        certificates = tls is null ? null : new(options, tls, monitor.Publish);
         listener     = new ConnectionListener(this.options, tls, monitor, gate, peers, PublishReceived, stopping.Token);
         checkThread  = new($"raft {options.NodeId} connection checks");
         keepAliveThread = new($"raft {options.NodeId} keep-alive");
@@ -105,6 +108,9 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     /// <inheritdoc cref="OperatorChannel"/>
     internal OperatorChannel Operators => listener.Operators;
 
+    /// <summary>When the certificate of this node or one of its issuers expires, whichever is first. Null without TLS.</summary>
+    public DateTimeOffset? CertificateExpiry => tls?.Credentials.OwnChain.FirstToExpire.NotAfter.ToUniversalTime();
+
     /// <inheritdoc/>
     public long MaxMessageBytes => options.MaxFrameBytes;
 
@@ -160,6 +166,25 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     /// <summary>Removes a peer. This node closes the connections with it and rejects new ones, until it is added again.</summary>
     public void RemovePeer(NodeId node) => peers.Block(node);
 
+    /// <summary>Replaces the certificate of this node and the authorities that it trusts. May be called from any thread.</summary>
+    /// <remarks>
+    /// Within a second, the node opens a new connection to each peer. The old one stays in use until the peer has accepted the new
+    /// one. Connections with peers that are no longer trusted end. For files, use <see cref="TlsOptions.WatchPemFiles"/> instead.
+    /// </remarks>
+    /// <param name="tlsOptions">The new certificates. Do not dispose of these or the previous ones while the transport runs.</param>
+    /// <exception cref="ArgumentException">
+    /// The certificate has no private key, does not name this node, is not valid now, or is not trusted by the given authorities
+    /// although the previous one was. Nothing has changed.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The transport runs without TLS.</exception>
+    public void UpdateTls(TlsOptions tlsOptions)
+    {
+        ArgumentNullException.ThrowIfNull(tlsOptions);
+        if (certificates is null)
+            throw new InvalidOperationException($"The transport runs without TLS: set {nameof(options.Tls)} when you start it");
+        certificates.Renew(tlsOptions);
+    }
+
     /// <summary>
     /// Closes all connections. Completes when the threads of the transport have ended, except the calling thread. An observer
     /// of <see cref="Received"/> may block until then. Observers of the other streams must not block, but may await it.
@@ -203,7 +228,7 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
         var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
         checkThread.Repeat(period, CheckConnections);
         keepAliveThread.Repeat(options.KeepAliveInterval, KeepConnectionsAlive);
-        StartCertificateChecks();
+        certificateThread = certificates?.Start(CheckCertificates);
         listener.StartAccepting();
     }
 
@@ -239,6 +264,12 @@ public sealed partial class TcpTransport : ITransport, IAsyncDisposable
     private static void PrepareStackTraces()
     {
         if (!Interlocked.Exchange(ref hasPreparedStackTraces, true)) _ = new StackTrace(fNeedFileInfo: true).ToString();
+    }
+
+    private void CheckCertificates()
+    {
+        listener.CheckCertificates();
+        foreach (var peer in peers.All) peer.CheckCertificates();
     }
 
     private void CheckConnections()
