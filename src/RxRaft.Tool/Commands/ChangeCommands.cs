@@ -7,6 +7,8 @@ namespace RxRaft.Tool;
 /// <summary>The commands that change a running cluster. Their JSON is the status after the change.</summary>
 internal static class ChangeCommands
 {
+    private const double MaxSilenceSeconds = 10;
+
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
     public static Command CreateAdd()
@@ -89,11 +91,10 @@ internal static class ChangeCommands
         var elapsed = Stopwatch.StartNew();
         while (true)
         {
-            RaftMemberStatus? member = null;
             var change = client.ChangeAsync(HttpMethod.Put, $"members/{id.Value}", body, cancellationToken);
             while (await IsRunningAsync(change))
             {
-                member = await FindMemberAsync(client, id, cancellationToken);
+                var member = await FindMemberAsync(client, id, cancellationToken);
                 output.ShowProgress($"Adding {id} for {elapsed.Elapsed.TotalSeconds:0} s: "
                     + (member is { Node: not null, Lag: { } lag } ? $"it is {lag} entries behind" : "it does not answer"));
             }
@@ -102,12 +103,14 @@ internal static class ChangeCommands
             {
                 return await change;
             }
-            catch (ToolException failure) when (failure.Code == ExitCode.Refused && member is { IsVoter: false })
+            catch (ToolException failure) when (failure.Message.EndsWith("remains a learner", StringComparison.Ordinal))
             {
-                if (member.Node is null)
+                // A missing report alone proves little: the request for it may wait behind the chunks of a snapshot.
+                var member = await FindMemberAsync(client, id, cancellationToken);
+                if (member is { Node: null, LastContactSeconds: null or > MaxSilenceSeconds })
                     throw new ToolException(ExitCode.Refused, $"{id} does not answer at {member.Address}, and remains a learner: "
                         + "start it with an empty directory and add it again, or remove it");
-                if (elapsed.Elapsed > client.MaxWait || member.Lag == 0 || member.Node.Alarms.Count > 0) throw;
+                if (elapsed.Elapsed > client.MaxWait || member is null or { Node.Alarms.Count: > 0 }) throw;
             }
         }
     }
