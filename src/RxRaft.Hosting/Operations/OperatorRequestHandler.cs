@@ -38,7 +38,8 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         try
         {
             var reply = await DispatchAsync(state, request).ConfigureAwait(false);
-            logger.OperatorRequestEnded(node.Id, request, from, reply.Message ?? "done");
+            if (reply.Failure != RaftOperationFailure.Unavailable)          // those are repeated many times per second
+                logger.OperatorRequestEnded(node.Id, request, from, reply.Message ?? "done");
             return reply;
         }
         catch (ObjectDisposedException)
@@ -73,8 +74,14 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         }
     }
 
-    private async Task<OperatorReply> ChangeAsync(MembershipChange change) =>
-        OperatorReply.From(await node.ChangeMembershipAsync(change).ConfigureAwait(false));
+    /// <remarks>The leader may start a change of its own at any moment, so only its answer shows that one is in the way.</remarks>
+    private async Task<OperatorReply> ChangeAsync(MembershipChange change)
+    {
+        var outcome = await node.ChangeMembershipAsync(change).ConfigureAwait(false);
+        return outcome is RequestOutcome.Rejected(var reason) && reason.Contains("is in progress", StringComparison.Ordinal)
+            ? new(RaftOperationFailure.Unavailable, $"The leader is busy, so try again: {reason}")
+            : OperatorReply.From(outcome);
+    }
 
     private async Task<OperatorReply> TransferAsync(NodeId target) =>
         OperatorReply.From(await node.TransferLeadershipAsync(target).ConfigureAwait(false));

@@ -21,7 +21,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
         var peers = running.Transport.PeerAddresses.Remove(running.Node.Id).Keys;
         var answers = await Task.WhenAll(peers.Select(peer => RequestReportAsync(peer, cancellationToken))).ConfigureAwait(false);
         var own = GetOwnReport();
-        var reports = answers.OfType<RaftStatus>().Prepend(own).ToList();
+        var reports = answers.OfType<RaftStatus>().Where(report => !AreOfDifferentClusters(own.Node, report.Node)).Prepend(own).ToList();
         var best = reports.Where(report => report.Leader is not null).MaxBy(report => (report.Term, report.Leader == report.Node.Id))
             ?? reports.Find(report => report.Members.Count > 0) ?? own;
         return best with
@@ -57,6 +57,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
             options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
             [.. state.Configuration.Members.AsEnumerable().Select(member => DescribeMember(state, member))]);
     }
+
+    /// <remarks>The handshake does not exclude that: a node that was blank then may have joined another cluster since.</remarks>
+    private static bool AreOfDifferentClusters(RaftNodeStatus own, RaftNodeStatus other) =>
+        own.ClusterIdentity != other.ClusterIdentity && HasJoined(own) && HasJoined(other);
+
+    private static bool HasJoined(RaftNodeStatus node) => node.LastIndex > 0 && node.ClusterIdentity != $"{ClusterIdentity.None}";
 
     private RaftMemberStatus DescribeMember(NodeState state, NodeId member)
     {

@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -55,6 +56,32 @@ public sealed class RaftOperationsTests : IAsyncLifetime
         await Get<RaftOperations>(follower).RemoveMemberAsync(follower);
 
         Assert.DoesNotContain(follower, hosts.GetNode(leader).State.Configuration.Members);
+    }
+
+    [Fact]
+    public async Task Change_can_be_repeated_if_another_one_waits_between_its_configurations()
+    {
+        var handler = Get<RaftHost>(leader).Operators!;
+        _ = handler.Node.ChangeMembershipAsync(new MembershipChange.Add(new(9)) { Address = MovableHosts.CreateAddress() });
+        await WebHosts.WaitUntil(() =>
+            handler.Node.State is { Configuration.Members.Count: 4 } state && state.Log.ConfigurationIndex <= state.CommitIndex);
+
+        var reply = await handler.ExecuteAsync(follower, new(OperatorRequest.Add, 9, Term: handler.Node.State.CurrentTerm.Value));
+
+        Assert.Equal(RaftOperationFailure.Unavailable, reply.Failure);
+    }
+
+    [Fact]
+    public async Task Status_ignores_the_leader_of_another_cluster()
+    {
+        // A connection from the time when one of the nodes was blank stays open.
+        await WebHosts.WaitUntil(() => hosts.GetNode(follower).State.CommitIndex > LogIndex.Zero);
+        var own = Get<RaftHost>(follower).Operators!.Status.GetOwnReport();
+        var foreign = own with { Leader = 9, Term = 1_000, Node = own.Node with { ClusterIdentity = $"{new ClusterIdentity(7)}" } };
+        Get<TcpTransport>(follower).Operators.Handler = (_, _) =>
+            Task.FromResult(JsonSerializer.SerializeToUtf8Bytes(new OperatorReply(Status: foreign), JsonSerializerOptions.Web));
+
+        Assert.NotEqual(9UL, (await Get<RaftOperations>(leader).GetStatusAsync()).Leader);
     }
 
     private T Get<T>(NodeId id) where T : notnull => hosts[id].Services.GetRequiredService<T>();
