@@ -82,9 +82,14 @@ internal static class RecoveryCommands
             .. report.Warnings.Select(warning => $"Warning: {warning}."),
             isDryRun ? "Nothing was changed."
                 : $"Start S{report.Node}, and the other nodes with empty directories: they join by themselves.",
+            .. isDryRun ? [] : new[] { DescribePeers(report.Node) },
         ]);
         return ExitCode.Success;
     }
+
+    /// <remarks>A node that was added later is usually missing there, and blank nodes that all answer each other bootstrap.</remarks>
+    private static string DescribePeers(ulong node) =>
+        $"Each must have S{node}, at its current address, in Peers: otherwise they may create a second, empty cluster.";
 
     private static Survivor ParseSurvivor(string text) =>
         text.Split('=', ':') is [var id, var termText, var indexText]

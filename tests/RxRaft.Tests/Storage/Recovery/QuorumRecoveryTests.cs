@@ -119,6 +119,18 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
+    public async Task Node_at_an_address_that_no_leader_has_recorded_prevents_the_recovery()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var moved = OldCluster.Stored.Info with { Disk = new(22), Address = $"{listener.LocalEndpoint}" };
+        var files = OldCluster.Create(
+            addressOfS2: $"{FreePorts.GetEndPoint()}", stored: OldCluster.Stored with { Peers = Map((new NodeId(2), moved)) });
+
+        Assert.StartsWith($"S2 answers at {moved.Address}", await Refuse(files, TwoLost));
+    }
+
+    [Fact]
     public async Task Member_without_an_address_is_reported() => Assert.StartsWith(
         "S3 was not probed",
         Assert.Single((await Recover(OldCluster.Create(addressOfS2: $"{FreePorts.GetEndPoint()}"), TwoLost)).Warnings));
