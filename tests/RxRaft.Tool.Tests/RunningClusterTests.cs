@@ -102,10 +102,23 @@ public sealed class RunningClusterTests : IAsyncLifetime
         (await ToolRun.Run(recover)).Fails(ExitCode.Refused, "S1 S2");
         (await ToolRun.Run([.. recover, "--lost", "1", "--survivor", "2=1:1"])).Fails(ExitCode.Refused, "No recovery is needed");
         (await ToolRun.Run([.. recover, "--lost", "1,2", "--dry-run"])).Succeeds("Nothing was changed");
-        (await ToolRun.Run([.. recover, "--lost", "1,2"])).Succeeds("S3 is now the only member");
+        (await ToolRun.Run([.. recover, "--lost", "1,2"])).Succeeds("S3 is now the only member").Succeeds("must have S3");
         await replicas.StartAll();
 
         await replicas.SetFlag(1, "b");
         Assert.Equal(["a", "b"], await replicas.GetFlags(2));
+    }
+
+    [Fact]
+    public async Task Blank_node_answers_a_leader_that_has_moved_from_its_address_in_Peers()
+    {
+        var (moved, address) = (replicas.Followers[0], replicas.GetRaftAddress(5));
+        await replicas.Stop(moved);
+        await replicas.Start(moved, $"Listen={address}", $"Peers:{moved}={address}");
+        await Replicas.WaitUntil(async () => (await replicas.RunAt(moved, "members")).Output.Contains(address));
+        await Replicas.WaitUntil(async () => await replicas.RunAt(moved, "transfer", $"{moved}") is { Code: ExitCode.Success });
+        await replicas.Start(4, "Join=true");
+
+        (await replicas.RunAt(moved, "add", "4", replicas.GetRaftAddress(4))).Succeeds("S4 is a voter");
     }
 }

@@ -45,7 +45,8 @@ internal sealed record AddressBook(TcpTransportOptions Options)
             .Select(address => PrintableDnsEndPoint.FromEndPoint(PeerAddress.Parse(address)!)).ToArray();
         if (Configured.Find(node).Case is not EndPoint configured) return learned;
 
-        var mayHaveMoved = route?.MayHaveMoved ?? Removed.Contains(node);
+        // A blank node has no log that tells it about a move. But only a node that has moved offers more than one address.
+        var mayHaveMoved = route?.MayHaveMoved ?? (Removed.Contains(node) || learned.Length > 1);
         return !mayHaveMoved ? [configured] : learned.Contains(configured) ? learned : [configured, .. learned];
     }
 
