@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace RxRaft.Tool;
 
 /// <summary>When <c>rxraft add</c> repeats its request. The endpoints refuse the first attempt, and accept the second.</summary>
-public sealed class AddCommandTests(SingleReplica single) : IClassFixture<SingleReplica>
+public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<SingleReplica>
 {
     private const string TooSlow = "Rejected: S4 did not catch up in time and remains a learner";
 
@@ -18,7 +18,7 @@ public sealed class AddCommandTests(SingleReplica single) : IClassFixture<Single
     public async Task Request_is_repeated_only_while_the_node_catches_up(
         string refusal, double silence, ulong lag, bool hasReport, string expected)
     {
-        var status = (await single.Replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>();
+        var status = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>();
         var attempts = 0;
         await using var app = WebApplication.Create(
             ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);
