@@ -74,7 +74,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
             ?? string.Concat(problems.Select(problem => $"{problem.Message}. ")) + "Give the HTTP address of a running node with --url");
     }
 
-    /// <summary>Keeps a request from a frozen process, which would accept it now and execute it at any later time.</summary>
+    /// <summary>Checks that the node answers. A frozen process would accept a change now, and execute it at any later time.</summary>
     private async Task RequireAnswerAsync(Uri url, CancellationToken cancellationToken)
     {
         try

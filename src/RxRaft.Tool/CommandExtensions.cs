@@ -17,7 +17,7 @@ internal static class CommandExtensions
         return command;
     }
 
-    /// <summary>Sets what a command does that blocks. It gets a thread, so that Ctrl+C ends the program in any case.</summary>
+    /// <summary>Sets a blocking action for a command. It gets a thread, so that Ctrl+C ends the program in any case.</summary>
     public static Command WithAction(this Command command, Func<ParseResult, Output, CancellationToken, ExitCode> action) =>
         command.WithAction((input, output, cancellationToken) => Task.Run(() => action(input, output, cancellationToken)));
 

@@ -9,7 +9,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class Identification
 {
-    /// <summary>Any node of the cluster may connect, so the stored information about those that are no members needs a limit.</summary>
+    /// <summary>Any node of the cluster may connect, so the stored information about those that are not members needs a limit.</summary>
     private const int MaxRememberedNonMembers = 64;
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);

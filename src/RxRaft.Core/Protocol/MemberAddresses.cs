@@ -55,7 +55,7 @@ internal static class MemberAddresses
         return announced.Filter((node, address) => FindOtherOwner(wanted, node, address).IsNone).Fold(metadata, RecordAnnouncement);
     }
 
-    /// <summary>Returns another node that has an address.</summary>
+    /// <summary>Returns another node that has this address.</summary>
     public static Option<NodeId> FindOtherOwner(Map<NodeId, string> addresses, NodeId node, string address) =>
         addresses.Filter((other, owned) => other != node && owned == address).Keys.HeadOrNone();
 
@@ -100,7 +100,7 @@ internal static class MemberAddresses
         var inLog = change is { Announced: not "" } ? change.Announced : recorded;
         var heard = state.Identity?.ReplacedVoters.Find(member).Case as string ?? FindAnnouncement(state, member) ?? inLog;
 
-        // This node may have missed the move. And any disk can speak for a learner.
+        // This node may have missed the move. A learner has no recorded disk, so its announcement may be from a duplicate.
         var mayLogBeRight = heard == change?.Previous || !metadata.Disks.ContainsKey(member);
         return new(
             GetDistinct(Seq(recorded, heard, inLog, change?.Previous ?? "")),

@@ -14,7 +14,7 @@ public sealed record Alarm(AlarmKind Kind, string Message)
 /// <remarks>The numbers are part of the journal format and must not change.</remarks>
 public enum AlarmKind
 {
-    /// <summary>Another node rejects this one, because of the cluster or the disk that its storage belongs to.</summary>
+    /// <summary>Another node rejects this one, for example because of its cluster, its disk or its address.</summary>
     IdentityRejected = 0,
 
     /// <summary>The latest snapshot could not be stored, or not be read back. The log grows until a snapshot succeeds.</summary>

@@ -9,7 +9,7 @@ public abstract record MembershipChange
     /// <summary>Adds a voter. A new node is a learner until it has caught up (§4.2.1).</summary>
     public sealed record Add(NodeId Node) : MembershipChange
     {
-        /// <summary>Where the node can be reached; for TCP, host:port. Null if the leader knows that. Corrects that of a member.</summary>
+        /// <summary>The node's address; for TCP, host:port. Null if the leader knows it. For a member, it replaces the old one.</summary>
         public string? Address { get; init; }
     }
 

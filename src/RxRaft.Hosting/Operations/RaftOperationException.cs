@@ -24,6 +24,6 @@ public enum RaftOperationFailure
     /// <summary>The state of the cluster does not allow the request. A node that was to be added may remain a learner.</summary>
     Rejected = 3,
 
-    /// <summary>The node does not run, or reaches no leader. Nothing was done: try again, or at another node.</summary>
+    /// <summary>The node does not run or reaches no leader, or another change is in progress. Nothing was done: try again.</summary>
     Unavailable = 4,
 }

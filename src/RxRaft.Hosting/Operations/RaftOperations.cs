@@ -6,8 +6,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>Inspects and changes the cluster from any member. Inject it; all methods are thread-safe.</summary>
 /// <remarks>
-/// Requests for the leader travel over the Raft connection, and wait for one for up to two maximum election timeouts. Nothing here checks
-/// permissions: the caller must. A cancellation ends only the wait, so the request may still take effect.
+/// Requests for the leader travel over the Raft connection, and wait up to two maximum election timeouts for a leader. Nothing here
+/// checks permissions: the caller must. A cancellation ends only the wait, so the request may still take effect.
 /// </remarks>
 public sealed class RaftOperations
 {

@@ -22,7 +22,7 @@ public sealed record RaftStatus(
 /// <param name="LastContactSeconds">
 /// The time since its last message to the leader or, without an answer from the leader, to the node that was asked. Null if there was none.
 /// </param>
-/// <param name="Node">Its own report; null if it did not answer within a second, or runs a version that cannot.</param>
+/// <param name="Node">Its own report; null if it did not answer within a second, or runs a version without reports.</param>
 public sealed record RaftMemberStatus(
     ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, RaftNodeStatus? Node);
 

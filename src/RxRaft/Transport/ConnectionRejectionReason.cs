@@ -22,7 +22,10 @@ public enum ConnectionRejectionReason
     /// <summary>The connection reached a different node than the intended one: an address is wrong.</summary>
     WrongTarget = 4,
 
-    /// <summary>The other node is not among this node's peers, or sent no id.</summary>
+    /// <summary>
+    /// The other node sent no id, or was blocked by <see cref="TcpTransport.RemovePeer"/>. Or it is unknown, and either offers no usable
+    /// address or exceeds the limit for unknown nodes.
+    /// </summary>
     UnknownNode = 5,
 
     /// <summary>

@@ -79,7 +79,7 @@ public interface ITransport
     string? Address => null;
 
     /// <summary>Checks an address that an operator has given, and returns it in the form of <see cref="Address"/>. Any thread.</summary>
-    /// <exception cref="FormatException">The transport cannot use the address, by default none. The message says why.</exception>
+    /// <exception cref="FormatException">The transport cannot use the address; the message says why. By default always.</exception>
     string NormalizeAddress(string address) => throw new FormatException("this transport has no addresses, so omit it");
 
     /// <summary>Tells the transport where the members are. Does nothing by default.</summary>

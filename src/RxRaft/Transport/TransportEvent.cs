@@ -89,9 +89,9 @@ public abstract record TransportEvent
     /// <param name="PreventsConnections">Whether other nodes already reject this one.</param>
     public sealed record CertificateProblem(string Detail, bool PreventsConnections) : TransportEvent;
 
-    /// <summary>An operation of the operating system failed. The transport retries after a pause.</summary>
+    /// <summary>An operation of the transport failed. The transport keeps running.</summary>
     /// <param name="Operation">
-    /// The operation: <c>accept</c>, if a connection could not be accepted or no thread could be started for it.
+    /// For example <c>accept</c> (an inbound connection), <c>connect to a member</c> or <c>check the certificates</c>.
     /// </param>
     /// <param name="Detail">The error.</param>
     public sealed record OperationFailed(string Operation, string Detail) : TransportEvent;

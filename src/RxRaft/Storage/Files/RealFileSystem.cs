@@ -22,7 +22,7 @@ internal sealed class RealFileSystem : IFileSystem
 
     private Action<int>? OnRead { get; init; }
 
-    /// <summary>Returns the files of a directory for an operator, whose user may be another one than that of the node.</summary>
+    /// <summary>Returns the files of a directory for an operator, whose account may differ from that of the node.</summary>
     /// <param name="access">With <see cref="FileAccess.Read"/>, the lock is shared with other readers, and creates no file.</param>
     /// <param name="onRead">Receives the number of bytes of each read.</param>
     /// <exception cref="StorageUnusableException">There is no such directory.</exception>

@@ -60,7 +60,7 @@ public sealed record DataDirectoryReport(string Directory, string? Cluster, ulon
     /// <summary>Whether another node has proved that this is an old copy, see <see cref="FileStorageOptions.AllowOldCopy"/>.</summary>
     public bool IsOldCopy { get; init; }
 
-    /// <summary>A write that a crash interrupted. It is no damage: the next start removes it.</summary>
+    /// <summary>A write that a crash interrupted. It is not damage: the next start removes it.</summary>
     public TornTail? TornTail { get; init; }
 
     /// <summary>The first damage that was found, if any.</summary>

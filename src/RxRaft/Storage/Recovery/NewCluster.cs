@@ -7,7 +7,7 @@ namespace RxRaft.Storage;
 /// </remarks>
 internal static class NewCluster
 {
-    /// <summary>More elections than any cluster has.</summary>
+    /// <summary>A distance between terms that exceeds the number of elections in any cluster.</summary>
     private const ulong TermsAhead = 1_000_000_000;
 
     /// <summary>The first library level with an identity.</summary>

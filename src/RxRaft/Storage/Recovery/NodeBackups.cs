@@ -9,7 +9,7 @@ namespace RxRaft.Storage;
 public static class NodeBackups
 {
     /// <summary>Takes a backup from a leader, follower or learner, while the node continues to work. Runs on the thread pool.</summary>
-    /// <param name="node">The node. With another storage than <see cref="FileStorage"/>, its snapshot is read into memory.</param>
+    /// <param name="node">The node. With a storage other than <see cref="FileStorage"/>, its snapshot is read into memory.</param>
     /// <param name="cluster">The name of the node's cluster, which a restored cluster gets by default.</param>
     /// <param name="allowStale">
     /// False makes a linearizable read first, so that the backup has every write that was acknowledged before the call. True needs no

@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// <summary>What an operator knows about the other nodes of a cluster without a quorum. Each other voter must be named once.</summary>
 public sealed record RecoveryOptions
 {
-    /// <summary>The ids of the members whose data is lost for good.</summary>
+    /// <summary>The ids of the members whose data is permanently lost.</summary>
     public IReadOnlyList<ulong> Lost { get; init; } = [];
 
     /// <summary>The data directories of other survivors. They are only read.</summary>

@@ -151,7 +151,7 @@ internal sealed class OutboundConnection(
     }
 
     /// <summary>Sets <see cref="NeedsNewHandshake"/>, and closes the connection to an untrusted peer. Called periodically.</summary>
-    /// <remarks>The peer has probably renewed its certificate since the handshake. It gets the time for one more to show that.</remarks>
+    /// <remarks>It waits one handshake timeout before closing, because a new handshake may show a renewed certificate.</remarks>
     public void CheckCertificates()
     {
         if (tls is null || Stream is not TlsStream stream) return;

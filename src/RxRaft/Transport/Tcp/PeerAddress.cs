@@ -26,7 +26,7 @@ internal static class PeerAddress
         ? $"{new IPEndPoint(ip, name.Port)}"
         : $"{PrintableDnsEndPoint.FromEndPoint(address)}";
 
-    /// <summary>Says why a transport must not announce an address, or connect to it at the word of others; null if it may.</summary>
+    /// <summary>Says why a transport must not announce an address, or use one that it has learned; null if it may.</summary>
     public static string? FindProblem(string text, TcpTransportOptions options) => Parse(text) switch
     {
         null => Syntax,

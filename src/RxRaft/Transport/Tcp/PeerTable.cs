@@ -18,7 +18,7 @@ internal sealed class PeerTable(
     TcpTransportOptions options, TransportMonitor monitor, Lock gate, Func<NodeId, EndPoint, RemotePeer> createPeer,
     Action<NodeId> closeInbound)
 {
-    /// <summary>Each costs a thread and a send queue.</summary>
+    /// <summary>The limit for temporary peers. Each costs a thread and a send queue.</summary>
     public const int MaxTemporaryPeers = 16;
 
     private readonly Dictionary<NodeId, (long Added, long LastNeeded)> times = [];
@@ -125,7 +125,7 @@ internal sealed class PeerTable(
         reportedProblems = problems;
     }
 
-    /// <summary>Stops all peers for good. Call it only once.</summary>
+    /// <summary>Stops all peers permanently. Call it only once.</summary>
     public Task CloseAsync()
     {
         lock (gate) isClosed = true;

@@ -76,7 +76,7 @@ internal sealed class RemotePeer(
         if (connector.Addresses.Replace(addresses)) connector.RetryNow();
     }
 
-    /// <summary>Leaves a process that answers at an earlier address of the peer, to try the other addresses. Called periodically.</summary>
+    /// <summary>Disconnects from a process at an earlier address of the peer, to try the other addresses. Called periodically.</summary>
     /// <remarks>Not at once: the peer may have moved there, and its messages then change what is expected.</remarks>
     public void CheckAnnouncement(Seq<string> expected)
     {
@@ -177,7 +177,7 @@ internal sealed class RemotePeer(
         }
     }
 
-    /// <summary>Tries to open another connection whenever the current one is overdue or outdated. If that succeeds, closes it.</summary>
+    /// <summary>Tries to open a new connection whenever the current one is overdue or outdated. On success, closes the old one.</summary>
     /// <returns>Null if the current one ended without being overdue, or the transport stops.</returns>
     private async Task<OutboundConnection?> FindReplacementAsync(OutboundConnection current, Task closed)
     {

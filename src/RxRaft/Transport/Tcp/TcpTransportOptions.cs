@@ -108,7 +108,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     /// <remarks>Spinning threads use at most half of the cores of this process. Has no effect with <see cref="Tls"/>.</remarks>
     public TimeSpan ReceiveSpinTime { get; init; } = TimeSpan.FromMicroseconds(60);
 
-    /// <summary>Returns the identity for handshakes, on any thread. The transport takes its first value, and replaces it.</summary>
+    /// <summary>Returns the identity for handshakes, on any thread. The transport calls it once, then uses its own function.</summary>
     internal Func<ClusterIdentity> GetClusterIdentity { get; init; } = () => ClusterIdentity.None;
 
     /// <summary>Returns the addresses of this node for a Hello, on any thread. The transport sets it.</summary>

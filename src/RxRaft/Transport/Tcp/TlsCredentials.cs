@@ -18,7 +18,7 @@ internal sealed class TlsCredentials
 
     public SslStreamCertificateContext Context { get; }
 
-    /// <summary>What a peer with the same authorities made of this node's certificate, at the time of loading.</summary>
+    /// <summary>The result of checking this node's certificate against its own authorities, at the time of loading.</summary>
     public VerifiedChain OwnChain { get; }
 
     public X509ChainPolicy CreateChainPolicy(DateTimeOffset now)
