@@ -26,6 +26,8 @@ public sealed class Journal : IDisposable
     private readonly BatchWorker<JournalItem> worker;
     private readonly IDisposable directoryLock;
     private readonly ISubject<string> problems = Subject.Synchronize(new ReplaySubject<string>(bufferSize: 16));
+    private readonly Lock gate = new();         // another thread may stop the node during a step
+    private bool isRecording;
     private long queuedWeight;
     private long droppedStepCount;
     private long droppedSteps;              // since the last recorded step; used by one step at a time, like the next field
@@ -103,17 +105,26 @@ public sealed class Journal : IDisposable
     /// <summary>Starts to record a run of a node.</summary>
     /// <param name="initialState">The state with which the node starts.</param>
     /// <param name="step">The step function.</param>
+    /// <param name="onRecorded">Receives the state after each step that precedes the recorded end of the run.</param>
     /// <returns>A step function that also records each step.</returns>
-    internal Func<NodeState, Input, Transition> StartRecording(NodeState initialState, Func<NodeState, Input, Transition> step)
+    internal Func<NodeState, Input, Transition> StartRecording(
+        NodeState initialState, Func<NodeState, Input, Transition> step, Action<NodeState>? onRecorded = null)
     {
-        (droppedSteps, stateAfterDropped) = (0, null);
+        (droppedSteps, stateAfterDropped, isRecording) = (0, null, true);
         worker.Post(new(JournalItemKind.Begin, null, initialState, 0, 0));
         return (state, input) =>
         {
             try
             {
                 var transition = step(state, input);
-                RecordStep(input, transition.State);
+                lock (gate)
+                {
+                    if (!isRecording) return transition;
+
+                    RecordStep(input, transition.State);
+                    onRecorded?.Invoke(transition.State);
+                }
+
                 return transition;
             }
             catch (Exception)
@@ -127,6 +138,7 @@ public sealed class Journal : IDisposable
     /// <summary>Records that the node has stopped.</summary>
     internal void StopRecording()
     {
+        lock (gate) isRecording = false;
         ResumeAfterDroppedSteps();
         worker.Post(new(JournalItemKind.End, null, null, 0, 0));
     }

@@ -197,7 +197,9 @@ internal sealed class NodeRuntime : IDisposable
         var interpreter = new EffectInterpreter(
             options.Transport, options.Storage, stateMachineWork, Requests, inputQueue.RunExclusively);
         var perform = options.InterceptEffects(interpreter.Perform);
-        var step = options.Journal?.StartRecording(bootTransition.State, options.Step) ?? options.Step;
+
+        // A stop can keep the last step from being published. The node's last state must still be that of its journal.
+        var step = options.Journal?.StartRecording(bootTransition.State, options.Step, state => State = state) ?? options.Step;
 
         pipeline.Disposable = new CompositeDisposable(
             RaftPipeline.Run(bootTransition, inputSources, perform, inputQueue, Threads.Node, now, step)
