@@ -53,14 +53,15 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
 
         worker = new($"raft storage {self}", engine.ProcessBatch);
         (Owner, RecoveryReport, recoveredState) = (self, engine.RecoveryReport, engine.RecoveredState);
+        if (recoveredState is { Log.Configuration.IsEmpty: false, Metadata: { } metadata }) RecoveredIdentity = metadata.Info.Cluster;
+        engine.RecoveredState = PersistentState.Empty;          // otherwise the log of the start would stay in memory
     }
 
     /// <summary>What was found when the storage was opened.</summary>
     public StorageRecoveryReport RecoveryReport { get; }
 
     /// <summary>The cluster to which the storage belonged when it was opened; none if it had not joined one.</summary>
-    internal ClusterIdentity RecoveredIdentity =>
-        engine.RecoveredState is { Log.Configuration.IsEmpty: false, Metadata: { } metadata } ? metadata.Info.Cluster : default;
+    internal ClusterIdentity RecoveredIdentity { get; }
 
     /// <summary>Opens the storage of a node. Creates it if the directory is empty or does not exist.</summary>
     /// <param name="directory">The directory of this node. It must not contain other files.</param>

@@ -48,7 +48,7 @@ internal sealed class StorageEngine : IDisposable
     public StorageRecoveryReport RecoveryReport { get; }
 
     /// <summary>The durable state when the storage was opened.</summary>
-    public PersistentState RecoveredState { get; }
+    public PersistentState RecoveredState { get; set; }
 
     /// <summary>The first failure, after which the storage accepts no more work; null if none has happened.</summary>
     public StorageFailureException? Failure => failure;
