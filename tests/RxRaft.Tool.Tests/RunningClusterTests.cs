@@ -48,6 +48,8 @@ public sealed class RunningClusterTests : IAsyncLifetime
         await replicas.SetFlag(1, "a");
         await replicas.Start(4, "Join=true");
 
+        (await replicas.RunAt(leader, "add", "4", replicas.GetRaftAddress(4), "--learner")).Succeeds("S4 is a learner");
+        await replicas.WaitUntilHealthy(voters: 3);
         (await replicas.RunAt(replicas.Followers[0], "add", "4", replicas.GetRaftAddress(4))).Succeeds("S4 is a voter");
         (await replicas.RunAt(4, "remove", $"{leader}")).Succeeds($"S{leader} is removed");
 
@@ -61,6 +63,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         var (asked, wiped) = (replicas.Followers[0], replicas.Followers[1]);
         await replicas.SetFlag(asked, "a");
         await replicas.Wipe(wiped);
+        (await replicas.RunAt(asked, "add", $"{wiped}")).Fails(ExitCode.Refused, "does not answer");
         await replicas.Start(wiped);
         await Replicas.WaitUntil(async () => (await replicas.RunAt(replicas.Leader, "status")).Output.Contains("IdentityRejected"));
 

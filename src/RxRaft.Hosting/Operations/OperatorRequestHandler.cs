@@ -53,8 +53,8 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         var (target, members) = (new NodeId(request.Node ?? 0), state.Configuration);
         switch (request.Operation)
         {
-            case OperatorRequest.Add when await HasOtherDiskAsync(state, target).ConfigureAwait(false):
-                return new(RaftOperationFailure.Rejected, $"{target} is a voter with another disk: remove it first, then add it again");
+            case OperatorRequest.Add when await FindVoterProblemAsync(state, target, request.Address).ConfigureAwait(false) is { } problem:
+                return new(RaftOperationFailure.Rejected, $"{target} is already a voter, {problem} remove it first, then add it again");
             case OperatorRequest.Add:
                 return await ChangeAsync(new MembershipChange.Add(target) { Address = request.Address }).ConfigureAwait(false);
             case OperatorRequest.AddLearner:
@@ -87,8 +87,14 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         OperatorReply.From(await node.TransferLeadershipAsync(target).ConfigureAwait(false));
 
     /// <remarks>Adding a voter again would succeed without an effect, and hide that a wiped node counts in no quorum.</remarks>
-    private async Task<bool> HasOtherDiskAsync(NodeState state, NodeId voter) =>
-        state.Configuration.Metadata.Disks.Find(voter).Case is DiskId disk
-        && await status.RequestReportAsync(voter, CancellationToken.None).ConfigureAwait(false) is { } report
-        && report.Node.Disk != $"{disk}";
+    private async Task<string?> FindVoterProblemAsync(NodeState state, NodeId voter, string? address)
+    {
+        var metadata = state.Configuration.Metadata;
+        if (voter == node.Id || metadata.Disks.Find(voter).Case is not DiskId disk) return null;
+        if (await status.RequestReportAsync(voter, CancellationToken.None).ConfigureAwait(false) is { } report)
+            return report.Node.Disk == $"{disk}" ? null : "but with another disk:";
+
+        var hasMoved = address is not null && address != metadata.Addresses.Find(voter).Case as string;
+        return hasMoved ? null : "but does not answer: start it or, if its disk is lost,";
+    }
 }

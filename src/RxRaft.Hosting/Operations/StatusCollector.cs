@@ -96,8 +96,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],
         Problem = running.Node.Completion.IsCompleted ? $"{state.Self} has stopped: see its log"
             : !RaftHealthCheck.MayServe(state) ? QuorumLoss.Describe(state).IfNone(running.Node.DescribeDelay)
+            : IsIntendedLearner(state) && state.Alarms.IsEmpty ? null
             : RaftHealthCheck.FindProblem(state, running.Storage.CurrentWriteDuration, options.Health).Case as string,
     };
+
+    /// <summary>Whether the node is a learner that does not ask to become a voter.</summary>
+    private static bool IsIntendedLearner(NodeState state) => !state.IsVoter && state.Identity!.Discovery.Deadline == MonotonicTime.Never;
 
     private static string GetVersion(Assembly? assembly) =>
         assembly?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
