@@ -45,7 +45,7 @@ internal sealed class RaftEndpoints(RaftOperations operations)
 
         var backup = await operations.CreateBackupAsync(allowStale, aborted).ConfigureAwait(false);
         response.RegisterForDispose(backup);
-        response.ContentLength = backup.Info.Size;
+        response.ContentLength = backup.Info.FileBytes;
         return Results.Stream(
             body => backup.WriteToAsync(body, progress: null, aborted), "application/octet-stream",
             fileDownloadName: $"{backup.Info.Cluster}-{backup.Info.LastIndex}.backup");

@@ -58,7 +58,7 @@ public static class Raft
             var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
             if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
             if (Compaction.MayRetry(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
-            if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.Continue, input);
+            if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.AdvanceRequests, input);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }

@@ -21,7 +21,7 @@ internal static class QuorumLoss
         var missing = state.GetOtherVoters().Filter(voter => !answered.Contains(voter))
             .Map(voter => IsRejected(state, voter) ? $"{voter} has answered with a wiped or replaced disk" : $"{voter} does not answer");
         return $"{state.Self} has no quorum: {string.Join(", ", missing)}. Start these nodes with their data, and check the network. "
-            + "Only if their data is lost for good, stop all nodes and run 'rxraft recover' on the directory of a survivor";
+            + "Only if their data is permanently lost, stop all nodes and run 'rxraft recover' on the directory of a survivor";
     }
 
     private static bool IsRejected(NodeState state, NodeId voter) =>

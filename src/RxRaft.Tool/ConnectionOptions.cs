@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Net.Http;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;

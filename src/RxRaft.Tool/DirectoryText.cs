@@ -6,7 +6,7 @@ namespace RxRaft.Tool;
 internal static class DirectoryText
 {
     public static IEnumerable<string> Format(DataDirectoryReport report) => FormatTable(
-        ["Node", report.Node is { } node ? $"S{node} of cluster {report.Cluster} (identity {report.Identity})" : "unknown"],
+        ["Node", report.Node is { } node ? $"S{node} of cluster {report.Cluster} (identity {report.ClusterIdentity})" : "unknown"],
         ["Members", DescribeMembers(report)],
         ["Term", $"{report.Term}" + (report.VotedFor is { } vote ? $", voted for S{vote}" : "")],
         ["Last entry", $"{report.LastTerm}:{report.LastIndex} (term:index)"],

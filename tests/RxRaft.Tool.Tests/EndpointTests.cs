@@ -26,6 +26,7 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
     [InlineData("PUT members/2", "{", 400, "send JSON like")]
     [InlineData("PUT members/2", """{"voter":false}""", 400, "$.voter")]
     [InlineData("PUT members/2", """{"address":"host"}""", 400, "a colon and a port")]
+    [InlineData("PUT members/2", """{"address":"0.0.0.0:7000"}""", 400, "0.0.0.0:7000")]
     [InlineData("GET backup?stale=maybe", "", 400, "true or false")]
     [InlineData("DELETE members/2", "", 404, "S2 is not a member")]
     [InlineData("PUT leader", """{"id":2}""", 404, "S2 is not a member")]

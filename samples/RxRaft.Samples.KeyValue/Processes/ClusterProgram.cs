@@ -116,7 +116,7 @@ internal static class ClusterProgram
         return existing.IsEmpty || existing.Count == CommandLine.NodeCount
             ? None
             : $"--data '{options.DataDirectory}' has data of only {existing.Count} of {CommandLine.NodeCount} nodes "
-              + $"({string.Join(", ", existing.Map(node => node.Value))}): restore the others, or use a new directory. "
+              + $"({string.Join(", ", existing.Map(node => node.Value))}): put the others back, or use a new directory. "
               + "To replace one lost node, give it an empty directory, then use RAFT REMOVE <id> and RAFT ADD <id>";
     }
 }

@@ -60,7 +60,7 @@ internal static class Bootstrap
     public static string DescribeProblem(NodeState state, DiscoveryState discovery) =>
         FindConflict(state, discovery).IfNone(() => GetMissing(state, discovery) is { IsEmpty: false } missing
             ? $"no answer from {TextFormat.Nodes(missing)}. A new cluster is created only when all listed members answer and are blank: "
-                + "start them, or call BootstrapAsync to begin without them and their data"
+                + "start them, or run 'rxraft bootstrap' (BootstrapAsync) to begin without them and their data"
             : $"{GetLowestId(state, discovery)} creates the cluster when it reaches all listed members");
 
     private static Set<NodeId> GetMissing(NodeState state, DiscoveryState discovery) =>

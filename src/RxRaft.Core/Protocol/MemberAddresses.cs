@@ -43,7 +43,7 @@ internal static class MemberAddresses
                     Addresses = metadata.Addresses.Remove(node),
                     AddressChanges = metadata.AddressChanges.Remove(node),
                 };
-        return requested.Filter(request => members.Contains(request.Node)).Fold(Record(metadata, announced), Overrule);
+        return requested.Filter(request => members.Contains(request.Node)).Fold(Record(metadata, announced), RecordRequested);
     }
 
     /// <summary>Records new announcements, except addresses that two members would have.</summary>
@@ -127,7 +127,7 @@ internal static class MemberAddresses
             ? Change(metadata, node, GetRecordedAnnouncement(metadata, node) == "" ? recorded : announced, announced)
             : metadata with { Addresses = metadata.Addresses.Add(node, announced), AddressChanges = metadata.AddressChanges.Remove(node) };
 
-    private static ClusterMetadata Overrule(ClusterMetadata metadata, (NodeId Node, string Address) request) =>
+    private static ClusterMetadata RecordRequested(ClusterMetadata metadata, (NodeId Node, string Address) request) =>
         metadata.Addresses.Find(request.Node) == Some(request.Address)
             ? metadata
             : Change(metadata, request.Node, request.Address, GetRecordedAnnouncement(metadata, request.Node));

@@ -12,17 +12,20 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class Membership
 {
+    /// <summary>Parts of the rejections after which other nodes and rxraft repeat a request, also in older versions.</summary>
+    public const string InProgress = "is in progress", RemainsLearner = "remains a learner";
+
     /// <summary>Starts a change at the request of an operator.</summary>
     public static Transition OnChangeMembership(NodeState state, RequestId request, MembershipChange requestedChange)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
         if (leader.Requests.Change.IsSome || HasUncommittedConfiguration(state) || state.Configuration is not Simple current)
             return state.Answer(request, new RequestOutcome.Rejected(
-                $"another membership change is in progress ({state.Configuration})"));
+                $"another membership change {InProgress} ({state.Configuration})"));
 
         if (leader.Requests.Transfer.Case is PendingTransfer transfer)
             return state.Answer(request, new RequestOutcome.Rejected(
-                $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended"));
+                $"a leadership transfer to {transfer.Target} {InProgress}; repeat the change when it has ended"));
 
         var target = requestedChange.ApplyTo(current);
         if ((FindProblem(target) || MemberAddresses.FindProblem(current.Metadata, requestedChange)).Case is string problem)
@@ -108,7 +111,7 @@ internal static class Membership
             ? state.ToTransition()
             : EndChange(state, leader, change, new RequestOutcome.Rejected(
                 $"{TextFormat.Nodes(behind)} did not catch up in time and "
-                + (behind.Count == 1 ? "remains a learner" : "remain learners")));
+                + (behind.Count == 1 ? RemainsLearner : "remain learners")));
     }
 
     /// <summary>Starts a round for the change. Earlier replies prove nothing: their senders may have failed since.</summary>
@@ -146,7 +149,7 @@ internal static class Membership
             ? $"the voters {TextFormat.Nodes(change.Voters)} would have no quorum: {TextFormat.Nodes(missing)} did not answer or "
                 + "cannot accept entries; repair or remove such nodes first"
             : $"{TextFormat.Nodes(unready)} did not answer or fell behind, and "
-                + (unready.Count == 1 ? "remains a learner" : "remain learners")));
+                + (unready.Count == 1 ? RemainsLearner : "remain learners")));
     }
 
     /// <summary>Replaces the leader's pending change.</summary>

@@ -11,7 +11,7 @@ internal static class SnapshotRequests
             : WithRequests(state, state.Compaction.Requests.Add((request, state.CommitIndex))).ToTransition();
 
     /// <summary>Answers the requests that a step has decided, and starts a snapshot for the others.</summary>
-    public static Transition Continue(NodeState state, Input input)
+    public static Transition AdvanceRequests(NodeState state, Input input)
     {
         var (requests, included) = (state.Compaction.Requests, state.Snapshot.LastIncluded.Index);
         var done = requests.Filter(pending => pending.Index <= included).Map(pending => pending.Request).Strict();

@@ -86,7 +86,7 @@ internal static partial class LogMessages
     [LoggerMessage(18, LogLevel.Warning, "{Node} has an incomplete journal: {Error}")]
     public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
 
-    [LoggerMessage(30, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
+    [LoggerMessage(31, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
     public static partial void OperatorRequestEnded(
         this ILogger logger, NodeId node, OperatorRequest request, NodeId receiver, string result);
 }

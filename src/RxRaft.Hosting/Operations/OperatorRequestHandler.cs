@@ -78,7 +78,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
     private async Task<OperatorReply> ChangeAsync(MembershipChange change)
     {
         var outcome = await node.ChangeMembershipAsync(change).ConfigureAwait(false);
-        return outcome is RequestOutcome.Rejected(var reason) && reason.Contains("is in progress", StringComparison.Ordinal)
+        return outcome is RequestOutcome.Rejected(var reason) && reason.Contains(Membership.InProgress, StringComparison.Ordinal)
             ? new(RaftOperationFailure.Unavailable, $"The leader is busy, so try again: {reason}")
             : OperatorReply.From(outcome);
     }
@@ -92,7 +92,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         var metadata = state.Configuration.Metadata;
         if (voter == node.Id || metadata.Disks.Find(voter).Case is not DiskId disk) return null;
         if (await status.RequestReportAsync(voter, CancellationToken.None).ConfigureAwait(false) is { } report)
-            return report.Node.Disk == $"{disk}" ? null : "but with another disk:";
+            return report.Node.DiskId == $"{disk}" ? null : "but with another disk:";
 
         var hasMoved = address is not null && address != metadata.Addresses.Find(voter).Case as string;
         return hasMoved ? null : "but does not answer: start it or, if its disk is lost,";

@@ -84,9 +84,7 @@ public sealed class RaftOperations
     private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
         if (request.Node == 0) throw new RaftOperationException(RaftOperationFailure.Invalid, "The id is 0: ids of nodes start at 1");
-        if (request.Address is { } address)
-            OptionParsing.ParseAddress("The address", Handshake.SanitizeForLog(address))
-                .IfFail(void (problems) => throw new RaftOperationException(RaftOperationFailure.Invalid, problems.Head));
+        if (request.Address is { } address) request = request with { Address = NormalizeAddress(address) };
 
         var (start, maxWait) = (Stopwatch.GetTimestamp(), 2 * Node.State.Settings.MaxElectionTimeout);
         var reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
@@ -97,6 +95,19 @@ public sealed class RaftOperations
         }
 
         reply.ThrowIfFailed();
+    }
+
+    private string NormalizeAddress(string address)
+    {
+        try
+        {
+            return host.Running?.Transport.NormalizeAddress(address) ?? address;
+        }
+        catch (FormatException failure)
+        {
+            throw new RaftOperationException(
+                RaftOperationFailure.Invalid, $"The address is '{Handshake.SanitizeForLog(address)}': {failure.Message}");
+        }
     }
 
     private async Task<OperatorReply> TryAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)

@@ -42,7 +42,7 @@ public sealed record RaftNodeStatus
     public required string ClusterIdentity { get; init; }
 
     /// <summary>The id of the data directory: 16 hexadecimal digits. A wiped directory gets a new one.</summary>
-    public required string Disk { get; init; }
+    public required string DiskId { get; init; }
 
     /// <summary>The term of the last log entry.</summary>
     public required ulong LastTerm { get; init; }

@@ -80,7 +80,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
         Role = TextFormat.Name(state.Role),
         CanVote = state.IsVoter,
         ClusterIdentity = $"{state.Identity!.Info.Cluster}",
-        Disk = $"{state.Identity.Info.Disk}",
+        DiskId = $"{state.Identity.Info.Disk}",
         LastTerm = state.LastLog.Term.Value,
         LastIndex = state.LastLog.Index.Value,
         CommitIndex = state.CommitIndex.Value,

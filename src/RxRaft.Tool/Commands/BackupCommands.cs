@@ -1,3 +1,5 @@
+using System.CommandLine;
+
 namespace RxRaft.Tool;
 
 /// <summary>The commands that write and check backup files.</summary>
@@ -18,7 +20,7 @@ internal static class BackupCommands
                     if (input.GetDirectory(data) is { } directory)
                     {
                         using var backup = DataDirectory.CreateBackup(directory, output.TrackBytes("Reading"), cancellationToken);
-                        await backup.WriteToAsync(destination, output.TrackBytes("Writing", backup.Info.Size), cancellationToken);
+                        await backup.WriteToAsync(destination, output.TrackBytes("Writing", backup.Info.FileBytes), cancellationToken);
                         return;
                     }
 
@@ -48,7 +50,8 @@ internal static class BackupCommands
         File.Exists(path) ? path : throw new ToolException(ExitCode.Usage, $"There is no file '{path}': name a backup");
 
     private static string Describe(BackupInfo info) =>
-        $"cluster {info.Cluster} up to entry {info.LastIndex}, {Output.FormatBytes(info.Size)}, from S{info.Node} at {info.CreatedAt:u}"
+        $"cluster {info.Cluster} up to entry {info.LastIndex}, {Output.FormatBytes(info.FileBytes)}, "
+        + $"from S{info.Node} at {info.CreatedAt:u}"
         + (info.MayBeStale ? ". It lacks any writes that had not reached this node." : ".");
 
     /// <summary>Writes beside the file and renames, so that a failure never leaves half a backup, or destroys the previous one.</summary>

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using static RxRaft.Tool.CommandExtensions;
 
 namespace RxRaft.Tool;

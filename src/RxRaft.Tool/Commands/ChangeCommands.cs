@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Diagnostics;
 using System.Net.Http;
 using static RxRaft.Tool.CommandExtensions;
@@ -103,7 +104,7 @@ internal static class ChangeCommands
             {
                 return await change;
             }
-            catch (ToolException failure) when (failure.Message.EndsWith("remains a learner", StringComparison.Ordinal))
+            catch (ToolException failure) when (failure.Message.EndsWith(Membership.RemainsLearner, StringComparison.Ordinal))
             {
                 // A missing report alone proves little: the request for it may wait behind the chunks of a snapshot.
                 var member = await FindMemberAsync(client, id, cancellationToken);

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using static RxRaft.Tool.CommandExtensions;
 
 namespace RxRaft.Tool;
@@ -31,7 +32,7 @@ internal static class RecoveryCommands
             Description = "The directory of a survivor. Repeat it for several: the one with the latest log is taken.",
             Required = true,
         };
-        var lost = new Option<string[]>("--lost") { HelpName = "ids", Description = "The nodes whose data is lost for good, such as 2,3." };
+        var lost = new Option<string[]>("--lost") { HelpName = "ids", Description = "The nodes whose data is gone, such as 2,3." };
         var survivors = new Option<string[]>("--survivor")
         {
             HelpName = "id=term:index",

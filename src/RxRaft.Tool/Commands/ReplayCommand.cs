@@ -1,3 +1,5 @@
+using System.CommandLine;
+
 namespace RxRaft.Tool;
 
 /// <summary>The command that shows what a node has done, from its journal.</summary>

@@ -1,3 +1,5 @@
+using System.CommandLine;
+
 namespace RxRaft.Tool;
 
 /// <summary>The commands that describe a running cluster, or the directory of a stopped node.</summary>

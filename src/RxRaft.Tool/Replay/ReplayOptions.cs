@@ -1,10 +1,9 @@
 using System.Globalization;
-
-namespace RxRaft.Tool;
-
-// Here, so that Option is not that of System.CommandLine.
+#pragma warning disable IDE0005     // the console sample, which also compiles this file, has these as global usings
 using LanguageExt;
 using static LanguageExt.Prelude;
+
+namespace RxRaft.Tool;
 
 /// <summary>The options of the <c>replay</c> command.</summary>
 /// <param name="Path">The directory of a journal, or one of its files.</param>

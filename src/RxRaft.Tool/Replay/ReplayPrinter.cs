@@ -1,8 +1,8 @@
-namespace RxRaft.Tool;
-
-// Here, so that Option is not that of System.CommandLine.
+#pragma warning disable IDE0005     // the console sample, which also compiles this file, has these as global usings
 using LanguageExt;
 using static LanguageExt.Prelude;
+
+namespace RxRaft.Tool;
 
 /// <summary>Replays a journal through the algorithm, and prints each step.</summary>
 /// <param name="print">Receives the kind of a result, the number of its step, and its lines.</param>

@@ -125,7 +125,7 @@ internal sealed class NodeRuntime : IDisposable
         if (change.NamedMembers.Exists(node => node == default))
             return new RequestOutcome.Rejected($"{default(NodeId)} cannot be a member: {RaftNodeOptions.IdsStartAtOne}");
 
-        return membership.FindProblem(ref change) is not { } problem
+        return membership.NormalizeOrReject(ref change) is not { } problem
             ? await SubmitOperatorRequest(request => new Input.ChangeMembership(request, change), cancellationToken).ContinueInline()
             : new RequestOutcome.Rejected(problem);
     }

@@ -25,7 +25,7 @@ internal sealed class TransportMembership(ITransport transport)
 
     /// <summary>Says why the transport could not reach the members that a change names; null if it could. For any thread.</summary>
     /// <param name="change">Gets its address in the transport's form.</param>
-    public string? FindProblem(ref MembershipChange change)
+    public string? NormalizeOrReject(ref MembershipChange change)
     {
         if (change.NamedAddress.Case is not (NodeId node, string address))
         {

@@ -28,6 +28,22 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public void Last_reported_state_is_the_last_recorded_one_also_if_a_step_follows_the_stop()
+    {
+        var first = NodeState.Boot(new(1), ClusterConfiguration.Of(1), ProtocolSettings.Default, PersistentState.Empty);
+        var reported = first;
+        using (var journal = Journal.Open(files, JournalOptions.Default))
+        {
+            var step = journal.StartRecording(first, Raft.Step, state => reported = state);
+            var second = step(first, new Input.Tick { At = first.NextDeadline }).State;
+            journal.StopRecording();
+            step(second, new Input.Tick { At = second.NextDeadline });
+        }
+
+        Assert.Equal(reported, Assert.IsType<ReplayEvent.Stopped>(files.ReplayJournal()[^1]).State);
+    }
+
+    [Fact]
     public void Journal_deletes_its_oldest_files_to_stay_within_MaxBytes()
     {
         var maxTotal = 0L;

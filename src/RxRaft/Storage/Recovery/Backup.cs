@@ -50,7 +50,7 @@ public sealed class Backup : IDisposable
 
         await destination.WriteAsync(hash.GetHashAndReset(), cancellationToken).ConfigureAwait(false);
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
-        progress?.Report(Info.Size);
+        progress?.Report(Info.FileBytes);
     }
 
     /// <summary>Releases the snapshot.</summary>
@@ -58,7 +58,7 @@ public sealed class Backup : IDisposable
 
     private IEnumerable<ReadOnlyMemory<byte>> GetParts()
     {
-        yield return BackupFile.CreateHeader(Info.Size);
+        yield return BackupFile.CreateHeader(Info.FileBytes);
 
         foreach (var block in contents.EncodeBlocks())
         {

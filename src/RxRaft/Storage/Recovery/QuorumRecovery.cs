@@ -21,8 +21,8 @@ internal static class QuorumRecovery
         foreach (var other in others) RequireSameCluster(own, other);
 
         var remote    = toSeq(options.Survivors).Map(node =>
-            new Candidate(new(node.Node), new(new Term(node.LastTerm), new LogIndex(node.LastIndex)), CanVote: true));
-        var survivors = own.Cons(others).Map(storage => ToCandidate(storage, own.Log.Configuration)).Concat(remote).Strict();
+            new SurvivorLog(new(node.Node), new(new Term(node.LastTerm), new LogIndex(node.LastIndex)), CanVote: true));
+        var survivors = own.Cons(others).Map(storage => Summarize(storage, own.Log.Configuration)).Concat(remote).Strict();
         var lost      = toSeq(options.Lost.Distinct()).Map(id => new NodeId(id)).Strict();
         var named     = survivors.Map(survivor => survivor.Id).Concat(lost).Strict();
         RequireDistinct(own, named);
@@ -42,7 +42,7 @@ internal static class QuorumRecovery
         };
     }
 
-    private static Candidate ToCandidate(StoppedStorage storage, ClusterConfiguration configuration) => new(
+    private static SurvivorLog Summarize(StoppedStorage storage, ClusterConfiguration configuration) => new(
         storage.Node, storage.Log.Last,
         CanVote: storage.State.Metadata is not { } stored || !configuration.Metadata.HasOtherDisk(storage.Node, stored.Info.Disk));
 
@@ -63,7 +63,7 @@ internal static class QuorumRecovery
                 : $"{twice} is named twice: name it either as lost or as a survivor");
     }
 
-    private static void RequireLostQuorum(ClusterConfiguration configuration, Seq<Candidate> survivors)
+    private static void RequireLostQuorum(ClusterConfiguration configuration, Seq<SurvivorLog> survivors)
     {
         var voters = survivors.Filter(survivor => survivor.CanVote).Map(survivor => survivor.Id).Filter(configuration.IsVoter).Strict();
         if (configuration.GetQuorumValue(node => voters.Contains(node)))
@@ -72,7 +72,7 @@ internal static class QuorumRecovery
     }
 
     /// <remarks>Equal logs are decided by id, so that the same command on all survivors creates only one cluster.</remarks>
-    private static void RequireBest(StoppedStorage own, Seq<Candidate> survivors)
+    private static void RequireBest(StoppedStorage own, Seq<SurvivorLog> survivors)
     {
         var best = survivors.OrderByDescending(survivor => survivor.Last).ThenBy(survivor => survivor.Id).First();
         if (best.Id == own.Node) return;
@@ -93,7 +93,7 @@ internal static class QuorumRecovery
                 $"{TextFormat.Nodes(unnamed)} may have acknowledged writes that {own.Node} lacks: name each with --lost or --survivor");
     }
 
-    private static Seq<string> FindWarnings(StoppedStorage own, Seq<Candidate> otherSurvivors, Seq<NodeId> named) =>
+    private static Seq<string> FindWarnings(StoppedStorage own, Seq<SurvivorLog> otherSurvivors, Seq<NodeId> named) =>
         toSeq(own.Log.Configuration.Members).Filter(node => !named.Contains(node))
             .Map(learner => $"The learner {learner} was not named as a survivor: its log may be later than that of {own.Node}")
             .Concat(otherSurvivors.Map(other => $"{other.Id} still belongs to the old cluster: empty its directory before you start it"))
@@ -120,5 +120,5 @@ internal static class QuorumRecovery
         NewCluster.Write(contents, active, allocator, writer => writer.Add(change, snapshotFile));
     }
 
-    private sealed record Candidate(NodeId Id, LogPosition Last, bool CanVote);
+    private sealed record SurvivorLog(NodeId Id, LogPosition Last, bool CanVote);
 }

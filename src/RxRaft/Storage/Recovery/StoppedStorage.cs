@@ -74,7 +74,7 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
         var (log, configuration, metadata) = (state.Log, state.Log.Configuration, state.Log.Configuration.Metadata);
         return new(files.Directory, owner?.Cluster.Name, owner?.Node.Value)
         {
-            Identity      = metadata.Identity.ToString(),
+            ClusterIdentity      = metadata.Identity.ToString(),
             Term          = state.CurrentTerm.Value,
             VotedFor      = (state.VotedFor.Case as NodeId?)?.Value,
             FirstIndex    = log.Base.Index.Next.Value,

@@ -40,7 +40,7 @@ internal sealed class MessageWriter(int maximum)
     }
 
     /// <summary>Appends a handshake message to a buffer, as one frame.</summary>
-    public static void WriteHandshakeMessage(Kind kind, IMessage message, SendBuffer buffer)
+    public static void WritePlainMessage(Kind kind, IMessage message, SendBuffer buffer)
     {
         var start = BeginFrame(buffer);
         WriteMessageAndHeader(kind, message, buffer, start, attachmentLength: 0);

@@ -26,7 +26,7 @@ internal static class Handshake
     {
         var buffer = new SendBuffer();
         buffer.Write(Preface);
-        MessageWriter.WriteHandshakeMessage(kind, message, buffer);
+        MessageWriter.WritePlainMessage(kind, message, buffer);
         return buffer.WrittenMemory;
     }
 

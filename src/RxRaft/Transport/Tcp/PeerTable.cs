@@ -81,7 +81,7 @@ internal sealed class PeerTable(
             return Find(node) is not null ? null
                 : book.GetAddresses(node, offered) is [] ? book.DescribeUnusable(node, offered)
                 : FindPeerToEvict(node) is { } oldest && Environment.TickCount64 - times[oldest.Id].Added < GraceMilliseconds
-                    ? TextFormat.Invariant($", and {MaxTemporaryPeers} other nodes that are no members have just connected")
+                    ? TextFormat.Invariant($", and {MaxTemporaryPeers} other nodes that are not members have just connected")
                 : null;
     }
 

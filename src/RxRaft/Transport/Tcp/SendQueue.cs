@@ -98,7 +98,7 @@ internal sealed class SendQueue(
         {
             if (isClosed || IsFull || FrameHeader.HeaderLength + message.CalculateSize() > options.MaxFrameBytes) return false;
 
-            MessageWriter.WriteHandshakeMessage(kind, message, queuedBuffer);
+            MessageWriter.WritePlainMessage(kind, message, queuedBuffer);
             queuedFrames++;
         }
 

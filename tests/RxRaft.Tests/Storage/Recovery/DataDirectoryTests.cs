@@ -17,7 +17,7 @@ public sealed class DataDirectoryTests
         var report = JsonSerializer.Deserialize<DataDirectoryReport>(
             JsonSerializer.Serialize(DataDirectory.Inspect(directory.Path).Report))!;
 
-        Assert.True(report is { Cluster: "orders", Node: 1, Identity: "000000000000004d", Term: 5, VotedFor: 1, IsIntact: true });
+        Assert.True(report is { Cluster: "orders", Node: 1, ClusterIdentity: "000000000000004d", Term: 5, VotedFor: 1, IsIntact: true });
         Assert.True(report is { FirstIndex: 2, FirstTerm: 4, LastIndex: 12, SnapshotIndex: 3, SnapshotBytes: 9, FileBytes: 8_201 });
         Assert.Equal([new(1, true, null), new(2, true, "kv-1:7000"), new(3, true, null)], report.Members);
     }

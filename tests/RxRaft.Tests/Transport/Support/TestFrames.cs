@@ -20,7 +20,7 @@ internal static class TestFrames
     public static byte[] Encode(Proto.Kind kind, Google.Protobuf.IMessage message, params byte[] attachment)
     {
         var buffer = new SendBuffer();
-        MessageWriter.WriteHandshakeMessage(kind, message, buffer);
+        MessageWriter.WritePlainMessage(kind, message, buffer);
         new FrameHeader(kind, buffer.Count - FrameHeader.HeaderLength, attachment.Length).Write(buffer[..FrameHeader.HeaderLength]);
         buffer.Write(attachment);
         return buffer.WrittenMemory.ToArray();
