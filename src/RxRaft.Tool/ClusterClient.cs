@@ -116,6 +116,10 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         {
             throw CreateFailure(request, "answered, but not like the endpoints of MapRaft");
         }
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            throw CreateFailure(request, $"failed in TLS ({failure.GetBaseException().Message}); a private authority needs --ca");
+        }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
             throw CreateFailure(request, $"did not answer ({failure.GetBaseException().Message.TrimEnd('.')})");

@@ -38,7 +38,7 @@ internal static class CommandExtensions
         var text = argument.Tokens[^1].Value;
         if (ulong.TryParse(text, NumberStyles.None, provider: null, out var number)) return number;
 
-        argument.AddError($"{(argument.Parent as OptionResult)?.Option.Name} is '{text}', but must be a whole number");
+        argument.AddError($"{(argument.Parent as OptionResult)?.Option.Name} is '{text}', but must consist of digits");
         return null;
     }
 

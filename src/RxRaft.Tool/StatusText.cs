@@ -19,6 +19,7 @@ internal static class StatusText
             .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
         ]),
         .. FindProblems(status),
+        .. DescribeLostQuorum(status),
     ];
 
     public static IEnumerable<string> FormatMembers(RaftStatus status) => FormatTable(
@@ -37,6 +38,17 @@ internal static class StatusText
             : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null)))
         .Append((status.Node.Id, status.Node.Problem))
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
+
+    private static string[] DescribeLostQuorum(RaftStatus status)
+    {
+        var voters = status.Members.Where(member => member.IsVoter).ToList();
+        var working = voters.Count(voter => voter.Node is { CanVote: true });
+        return status.Leader is not null || voters.Count == 0 || working > voters.Count / 2 ? [] :
+        [
+            $"No quorum: {working} of {voters.Count} voters can vote, so remove and add do not work. Start the others with their data. "
+                + "Only if it is permanently lost, use rxraft recover.",
+        ];
+    }
 
     private static string GetRole(RaftMemberStatus member) =>
         member.Node is null ? "unreachable" : !member.IsVoter ? "learner" : member.Node.CanVote ? member.Node.Role : "not-voting";

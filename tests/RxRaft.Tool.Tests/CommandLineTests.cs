@@ -74,4 +74,16 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
 
         await two.SetFlag(2, "a");
     }
+
+    [Fact]
+    public async Task Node_halts_when_its_files_are_deleted_and_the_status_says_so()
+    {
+        await using var one = new Replicas { Ids = [1] };
+        await one.StartAll("StopHostOnFailure=false");
+
+        File.Delete(Path.Combine(one.GetPath(1), "identity"));
+
+        await Assert.ThrowsAsync<Storage.StorageFailureException>(() => one.GetNode(1).Completion.WaitAsync(Replicas.MaxWait));
+        Assert.Contains("S1 has stopped", (await one.RunAt(1, "status")).Output, StringComparison.Ordinal);
+    }
 }

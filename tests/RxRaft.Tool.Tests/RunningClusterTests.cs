@@ -98,6 +98,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         await replicas.SetFlag(3, "a");
         await replicas.Wipe(1, 2);
         await Replicas.WaitUntil(async () => await replicas.RunAt(3, "status") is { Code: ExitCode.Unavailable });
+        Assert.Contains("No quorum: 1 of 3 voters", (await replicas.RunAt(3, "status")).Output, StringComparison.Ordinal);
         (await replicas.RunAt(3, "backup", replicas.GetPath("last.backup"), "--stale")).Succeeds("It lacks any writes");
         await replicas.Stop(3);
         string[] recover = ["recover", "--data", replicas.GetPath(3)];

@@ -1,3 +1,4 @@
+using System.IO;
 using System.Reactive.Subjects;
 
 namespace RxRaft.Storage;
@@ -8,12 +9,23 @@ namespace RxRaft.Storage;
 internal sealed class DiskSpaceMonitor(
     IFileSystem files, LogWriter log, SegmentAllocator segments, SnapshotStore snapshots, long reservedBytes)
 {
+    private bool hasFailed;
+
     /// <summary>See <see cref="IStorage.DiskSpace"/>.</summary>
     public BehaviorSubject<DiskSpace> Reports { get; } = new(DiskSpace.Sufficient);
 
-    /// <summary>Notices space that other programs have used or freed.</summary>
+    /// <summary>Notices space that other programs have used or freed, and a directory that they have deleted.</summary>
     public void Poll()
     {
+        // Writes and fsyncs of a deleted file succeed. The node would keep acknowledging entries that no restart can find.
+        if (files.IsMissing(StorageFileNames.Identity))
+        {
+            hasFailed = true;
+            Reports.OnError(new StorageFailureException(files.Directory, new FileNotFoundException(
+                "its files were deleted or moved while the node was running; move them back, or replace the node")));
+            return;
+        }
+
         segments.RetryIfSpaceIsFree();
         Measure();
     }
@@ -21,6 +33,8 @@ internal sealed class DiskSpaceMonitor(
     /// <summary>Reports a shortage, or its end.</summary>
     public void Measure()
     {
+        if (hasFailed) return;
+
         var wasShort = Reports.Value != DiskSpace.Sufficient;
         var aboveReserve = files.GetFreeBytes() - reservedBytes;
         var (snapshotSize, hasSecondFile) = snapshots.Usage;

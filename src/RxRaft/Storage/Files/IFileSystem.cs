@@ -23,6 +23,9 @@ internal interface IFileSystem
     /// <summary>Returns the number of bytes that new files may use; <see cref="long.MaxValue"/> if that is unknown.</summary>
     long GetFreeBytes();
 
+    /// <summary>Whether a file is certainly gone. False if that is unknown.</summary>
+    bool IsMissing(string name) => false;
+
     /// <summary>Creates a file that does not exist yet.</summary>
     IFile Create(string name);
 

@@ -80,6 +80,19 @@ internal sealed class RealFileSystem : IFileSystem
         }
     }
 
+    public bool IsMissing(string name)
+    {
+        try
+        {
+            _ = File.GetAttributes(GetPath(name));          // File.Exists is also false after other errors
+            return false;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return exception is FileNotFoundException or DirectoryNotFoundException;
+        }
+    }
+
     public IFile Create(string name) => OpenHandle(name, FileMode.CreateNew);
 
     public IFile Open(string name) => OpenHandle(name, FileMode.Open);

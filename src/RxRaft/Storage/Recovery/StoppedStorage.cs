@@ -17,7 +17,7 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
         throw StorageUnusableException.Create(files.Directory,
             names.IsEmpty ? "is empty: check the path, and that the disk is mounted"
             : names.Contains(StorageFileNames.Restoring) ? "contains an unfinished restore: restore the backup again"
-            : $"is not a data directory of RxRaft: it has {names.Head}, but no file named {StorageFileNames.Identity}; check the path");
+            : $"is not a data directory of RxRaft: it has '{names.Head}', but no file named {StorageFileNames.Identity}; check the path");
     }
 
     public static IDisposable Lock(IFileSystem files) =>
