@@ -1,5 +1,4 @@
 using System.Globalization;
-#pragma warning disable IDE0005     // the console sample, which also compiles this file, has these as global usings
 using LanguageExt;
 using static LanguageExt.Prelude;
 

@@ -1,4 +1,3 @@
-#pragma warning disable IDE0005     // the console sample, which also compiles this file, has these as global usings
 using LanguageExt;
 using static LanguageExt.Prelude;
 
