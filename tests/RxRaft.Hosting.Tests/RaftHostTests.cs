@@ -14,6 +14,7 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Hosting;
 
 /// <summary>A node starts and stops with its host, and can be injected.</summary>
+[Collection(WholeProcessCollection.Name)]
 public sealed class RaftHostTests : IDisposable
 {
     private readonly string dataDirectory = Directory.CreateTempSubdirectory("rxraft-hosting-").FullName;

@@ -6,6 +6,7 @@ using RxRaft.Transport;
 
 namespace RxRaft.Tool;
 
+[Collection(MetricsCollection.Name)]
 public sealed class CertsCommandTests : IAsyncLifetime
 {
     private readonly Replicas replicas = new();

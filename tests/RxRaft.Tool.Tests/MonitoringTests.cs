@@ -6,6 +6,7 @@ using System.Text.RegularExpressions;
 namespace RxRaft.Tool;
 
 /// <summary>The dashboard and the alert rules of the sample use only what it exports. Prometheus would silently return nothing.</summary>
+[Collection(MetricsCollection.Name)]
 public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixture<MonitoringTests.Scrape>
 {
     private const string Matcher = @"(\w+)(?:=~|!~|!=|=)""([^""]*)""", Grouping = @"\bby \(([^)]*)\)";

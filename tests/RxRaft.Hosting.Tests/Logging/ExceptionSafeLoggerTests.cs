@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Hosting;
 
 /// <summary>Exceptions of a logging provider affect neither the node nor its host.</summary>
+[Collection(WholeProcessCollection.Name)]
 public sealed class ExceptionSafeLoggerTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RxRaft.Hosting;
 
 /// <summary>Exceptions of listeners affect neither the node nor its clients.</summary>
+[Collection(WholeProcessCollection.Name)]
 public sealed class ExceptionSafeTelemetryTests
 {
     private int exceptions;

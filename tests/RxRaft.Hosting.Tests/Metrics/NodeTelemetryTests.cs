@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Hosting;
 
+[Collection(WholeProcessCollection.Name)]
 public sealed class NodeTelemetryTests
 {
     [Fact]

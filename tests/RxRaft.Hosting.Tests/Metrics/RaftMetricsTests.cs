@@ -8,6 +8,7 @@ using static RxRaft.Hosting.TestMetrics;
 
 namespace RxRaft.Hosting;
 
+[Collection(WholeProcessCollection.Name)]
 public sealed class RaftMetricsTests
 {
     [Fact]

@@ -10,9 +10,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 
-// The tests run whole clusters in real time, so each of them needs all processors of the computer.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
-
 namespace RxRaft.Hosting;
 
 /// <summary>.NET hosts with one node each, connected over loopback. The nodes are S1, S2 and so on.</summary>

@@ -8,9 +8,6 @@ using FeatureFlags;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
-// The tests run whole clusters in real time, and exporters see the meters of the whole process.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
-
 namespace RxRaft.Tool;
 
 /// <summary>Replicas of the feature-flag sample in this process, over HTTP and TCP, each with a directory. The ids are 1 to 5.</summary>
