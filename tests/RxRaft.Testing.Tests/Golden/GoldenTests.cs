@@ -29,7 +29,7 @@ public sealed class GoldenTests
     public void Scenario_has_the_expected_output(string file)
     {
         var expected = ReadFile(file);
-        var actual = ReadFile(file).Run(Raft.Step);
+        var actual = GoldenScript.Run(ReadFile(file), Raft.Step);
         if (TestFiles.AcceptsChanges) File.WriteAllText(GetPath(file), actual.Text);
         else foreach (var (expectedBlock, actualBlock) in expected.Blocks.Zip(actual.Blocks)) AssertEqual(expectedBlock, actualBlock);
     }
@@ -40,7 +40,7 @@ public sealed class GoldenTests
     {
         var expected = ReadFile(file).Text;
         var actual = expected;
-        var exception = Record.Exception(() => actual = ReadFile(file).Run(DefectsByFile[file]).Text);
+        var exception = Record.Exception(() => actual = GoldenScript.Run(ReadFile(file), DefectsByFile[file]).Text);
 
         Assert.True(exception is GoldenException || actual != expected, $"{exception}");
     }
@@ -62,6 +62,9 @@ public sealed class GoldenTests
     [InlineData("cluster\nheal S1\n----\n", "f.txt:2: heal has no argument 'S1'")]
     [InlineData("cluster\nput S1 key\n----\n", "f.txt:2: put needs a value")]
     [InlineData("cluster\nput S1 k v\n----\n", "f.txt:2: S1 is not running")]
+    [InlineData("cluster\nisolate S4\n----\n", "f.txt:2: there is no node S4, only S1 S2 S3")]
+    [InlineData("cluster\nstart\nresume S1\n----\n", "f.txt:3: S1 is not paused")]
+    [InlineData("cluster\ncut S1 S1\n----\n", "f.txt:2: cut needs two different nodes")]
     [InlineData("cluster\nrun 5\n----\n", "f.txt:2: '5' is not a duration such as 300ms or 2s")]
     [InlineData("cluster\nrun until S1 sleeps\n----\n", "f.txt:2: 'run until S1 sleeps' has an unknown condition")]
     [InlineData("cluster\nrun until S1 is leader\n----\n", "f.txt:2: 'run until S1 is leader' did not happen within 10 s")]
@@ -73,7 +76,7 @@ public sealed class GoldenTests
     [InlineData("seed=1 cluster\n----\n", "f.txt:1: a command begins with its name, not with 'seed=1'")]
     public void Error_in_a_golden_file_is_reported_with_its_line(string text, string message)
     {
-        var exception = Assert.Throws<GoldenException>(() => GoldenFile.Parse("f.txt", text).Run(Raft.Step));
+        var exception = Assert.Throws<GoldenException>(() => GoldenScript.Run(GoldenFile.Parse("f.txt", text), Raft.Step));
 
         Assert.StartsWith(message, exception.Message, StringComparison.Ordinal);
     }
@@ -83,7 +86,7 @@ public sealed class GoldenTests
     {
         const string Text = "# One.\n\ncluster nodes=1\nstart\n----\nsomething else\n\n# Two.\nroles\n----\n\n# The end.\n";
 
-        var actual = GoldenFile.Parse("f.txt", Text).Run(Raft.Step).Text;
+        var actual = GoldenScript.Run(GoldenFile.Parse("f.txt", Text), Raft.Step).Text;
 
         Assert.Equal(
             "# One.\n\ncluster nodes=1\nstart\n----\n\n# Two.\nroles\n----\n"

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
 
-namespace RxRaft.Tests;
+namespace RxRaft.Testing;
 
 /// <summary>One command line: a name, arguments, and options such as <c>seed=1</c>. Reading an argument or option removes it.</summary>
 internal sealed class GoldenCommand
@@ -77,6 +77,11 @@ internal sealed class GoldenCommand
     public int ParseInteger(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
+            : throw CreateError($"'{text}' is not a whole number");
+
+    public ulong ParseSeed(string text) =>
+        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seed)
+            ? seed
             : throw CreateError($"'{text}' is not a whole number");
 
     /// <summary>Parses a duration such as 300ms or 1.5s.</summary>

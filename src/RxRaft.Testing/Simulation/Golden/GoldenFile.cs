@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 
-namespace RxRaft.Tests;
+namespace RxRaft.Testing;
 
 /// <summary>A block of a golden file: commands, the line <c>----</c>, and the expected output.</summary>
 /// <param name="Comments">Comment lines, which begin with <c>#</c>, and empty lines before the commands.</param>
@@ -54,18 +54,13 @@ internal sealed record GoldenFile(Seq<GoldenBlock> Blocks, Seq<string> FinalComm
             ? new(toSeq(blocks.ToArray()), toSeq(comments.ToArray()))
             : throw new GoldenException(commands[^1].Location, $"---- is missing after '{commands[^1].Text}'");
     }
-
-    /// <summary>Runs all commands, and returns the file with the actual output.</summary>
-    /// <param name="step">The algorithm.</param>
-    /// <exception cref="GoldenException">A command is wrong, or cannot be executed.</exception>
-    public GoldenFile Run(Func<NodeState, Input, Transition> step)
-    {
-        using var script = new GoldenScript(step);
-        return this with { Blocks = toSeq(Blocks.Select(block => block with { Output = script.Run(block.Commands) }).ToArray()) };
-    }
 }
 
 /// <summary>An error in a golden file.</summary>
 /// <param name="location">The file and line.</param>
-/// <param name="message">What is wrong.</param>
-internal sealed class GoldenException(string location, string message) : Exception($"{location}: {message}");
+/// <param name="problem">What is wrong.</param>
+internal sealed class GoldenException(string location, string problem) : Exception($"{location}: {problem}")
+{
+    /// <summary>The message without the location.</summary>
+    public string Problem { get; } = problem;
+}

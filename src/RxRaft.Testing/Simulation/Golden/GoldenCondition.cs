@@ -1,4 +1,4 @@
-namespace RxRaft.Tests;
+namespace RxRaft.Testing;
 
 /// <summary>The conditions of the command <c>run until</c>.</summary>
 internal static class GoldenCondition

@@ -1,6 +1,6 @@
 using System.Linq;
 
-namespace RxRaft.Tests;
+namespace RxRaft.Testing;
 
 /// <summary>Reads the options of the commands <c>cluster</c> and <c>storage</c>.</summary>
 internal static class GoldenOptions
@@ -9,10 +9,10 @@ internal static class GoldenOptions
     public static SimulatedClusterOptions ReadCluster(GoldenCommand command)
     {
         var nodes = command.ReadOption("nodes", command.ParseInteger, 3);
-        var seed = command.ReadOption("seed", command.ParseInteger, 1);
+        var seed = command.ReadOption("seed", command.ParseSeed, 1UL);
         var networkLatency = command.ReadOption("network-latency", command.ParseDuration, TimeSpan.FromMilliseconds(5));
         var storageLatency = command.ReadOption("storage-latency", command.ParseDuration, TimeSpan.FromMilliseconds(1));
-        return SimulatedClusterOptions.Create(nodes, (ulong)seed) with
+        return SimulatedClusterOptions.Create(nodes, seed) with
         {
             NewMembers = toSet(command.ReadOption("new-members", command.ParseNodes, [])),
             Network = NetworkFaults.None with { MinLatency = networkLatency, MaxLatency = networkLatency },
