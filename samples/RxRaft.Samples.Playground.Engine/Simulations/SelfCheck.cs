@@ -7,7 +7,7 @@ public static class SelfCheck
 {
     /// <summary>Simulates proposals, a crash of the leader, a restart and a cut link, and returns a digest of the end.</summary>
     /// <param name="seed">Determines the cluster and the actions.</param>
-    /// <param name="minSeconds">The actions are repeated until this virtual time has passed. By default once: about 600 effects.</param>
+    /// <param name="minSeconds">The actions are repeated for this virtual time, but at least twice: about 600 effects.</param>
     /// <returns>The number of moments, and a hash of all final states and the results of requests: <c>412-9f2c61d07a3b55e8</c>.</returns>
     /// <exception cref="ScriptException">A safety property did not hold, or the run has reached a limit.</exception>
     public static string GetFingerprint(ulong seed, int minSeconds = 0)
@@ -23,7 +23,7 @@ public static class SelfCheck
     internal static Simulation Run(ulong seed, int minSeconds)
     {
         var (simulation, random) = (Simulation.Create(seed), new SeededRandom(seed).Fork());
-        do
+        for (var round = 0; round < 2 || simulation.Duration < TimeSpan.FromSeconds(minSeconds); round++)
         {
             var leader = AwaitLeader();
             var (first, second) = (ChoosePeer(leader), ChoosePeer(leader));
@@ -37,7 +37,6 @@ public static class SelfCheck
             Execute($"get {leader} a", 20, 50);
             Execute("heal", 250, 350);
         }
-        while (simulation.Duration < TimeSpan.FromSeconds(minSeconds));
 
         ThrowIfEnded();
         return simulation;
