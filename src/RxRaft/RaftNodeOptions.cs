@@ -34,7 +34,7 @@ public sealed record RaftNodeOptions
 
     /// <summary>
     /// Runs the node's steps. By default the threads that deliver the inputs run them, one at a time. A virtual-time scheduler also
-    /// runs the timers, the state machine and the leader's work.
+    /// runs the timers, the state machine and the leader's work. In a browser, its only thread runs all of this.
     /// </summary>
     public IScheduler? Scheduler { get; init; }
 
@@ -83,9 +83,16 @@ public sealed record RaftNodeOptions
 
     /// <summary>Creates the threads that these options describe.</summary>
     /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
-    internal INodeThreads CreateThreads(RequestQueue requests) => Threads?.Invoke(requests) ?? (Scheduler is null or LocalScheduler
-        ? new ThreadPolicy(Id, requests, Scheduler) { AllowSynchronousContinuations = AllowSynchronousContinuations }
-        : new VirtualThreads(Scheduler, requests));
+    internal INodeThreads CreateThreads(RequestQueue requests) => Threads?.Invoke(requests) ?? Scheduler switch
+    {
+        // A browser cannot start a thread, and ObserveOn would block its only one with a long-running loop. The other optimizations
+        // stay: without its stopwatch, the node would use the wall clock, which can go back.
+        null or LocalScheduler when OperatingSystem.IsBrowser() =>
+            new VirtualThreads((Scheduler ?? TaskPoolScheduler.Default).DisableOptimizations(typeof(ISchedulerLongRunning)), requests),
+        null or LocalScheduler =>
+            new ThreadPolicy(Id, requests, Scheduler) { AllowSynchronousContinuations = AllowSynchronousContinuations },
+        _ => new VirtualThreads(Scheduler, requests),
+    };
 
     /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
     /// <remarks>

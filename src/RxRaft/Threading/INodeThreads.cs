@@ -4,7 +4,9 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Runs the work of a node: <see cref="ThreadPolicy"/> in real time, <see cref="VirtualThreads"/> in virtual time.</summary>
+/// <summary>
+/// Runs the work of a node: <see cref="ThreadPolicy"/> on real threads, <see cref="VirtualThreads"/> in virtual time and in a browser.
+/// </summary>
 internal interface INodeThreads
 {
     /// <summary>Runs the node's steps, one at a time.</summary>

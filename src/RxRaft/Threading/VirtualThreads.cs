@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Runs all work of a node on one virtual-time scheduler, which the node does not stop.</summary>
+/// <summary>Runs all work of a node on one scheduler, which the node does not stop: in virtual time, or in a browser.</summary>
 internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests) : INodeThreads
 {
     private bool isFlushScheduled;
