@@ -12,11 +12,19 @@ public static class NodeStateComparison
     private static readonly (string Path, string Text)[] NoFields = [];
 
     /// <summary>Returns the fields that differ, in the order of the fields in a state.</summary>
-    public static Seq<FieldDifference> FindDifferences(NodeState first, NodeState second)
+    public static Seq<FieldDifference> FindDifferences(NodeState first, NodeState second) => FindDifferences(first, second, int.MaxValue);
+
+    /// <summary>Returns the fields that differ, with a limit that keeps the comparison of long logs fast.</summary>
+    /// <param name="first">One state.</param>
+    /// <param name="second">The other state.</param>
+    /// <param name="maxEntries">Of the log entries that differ, only so many of each state are included: the latest ones.</param>
+    public static Seq<FieldDifference> FindDifferences(NodeState first, NodeState second, int maxEntries)
     {
         ArgumentNullException.ThrowIfNull(first);
         ArgumentNullException.ThrowIfNull(second);
-        var (firstFields, secondFields) = (GetFields(first).ToArray(), GetFields(second).ToArray());
+        var indexes = FindDifferentEntries(first.Log, second.Log).Take(maxEntries)
+            .Union(FindDifferentEntries(second.Log, first.Log).Take(maxEntries)).Order().ToArray();
+        var (firstFields, secondFields) = (GetFields(first, indexes).ToArray(), GetFields(second, indexes).ToArray());
         var firstByPath  = firstFields.ToDictionary(field => field.Path, field => field.Text);
         var secondByPath = secondFields.ToDictionary(field => field.Path, field => field.Text);
         return toSeq(firstFields.Select(field => field.Path).Union(secondFields.Select(field => field.Path))
@@ -26,10 +34,14 @@ public static class NodeStateComparison
     }
 
     /// <summary>Returns a line for every field of a state, including the entries of its log.</summary>
-    public static Seq<string> DescribeFields(NodeState state)
+    public static Seq<string> DescribeFields(NodeState state) => DescribeFields(state, includeEntries: true);
+
+    /// <summary>Returns a line such as <c>CommitIndex: #3</c> for every field of a state, with or without the entries of its log.</summary>
+    public static Seq<string> DescribeFields(NodeState state, bool includeEntries)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return toSeq(GetFields(state).Select(field => $"{field.Path}: {field.Text}").ToArray());
+        var indexes = includeEntries ? state.Log.EntriesAfter(state.Log.Base.Index).Select(entry => entry.Index).ToArray() : [];
+        return toSeq(GetFields(state, indexes).Select(field => $"{field.Path}: {field.Text}").ToArray());
     }
 
     /// <summary>Returns whether two states are equal, including all entries of their logs.</summary>
@@ -38,8 +50,22 @@ public static class NodeStateComparison
         && JournalStateEncoding.ComputeDigest(first, first.Log.Base.Index)
             == JournalStateEncoding.ComputeDigest(second, second.Log.Base.Index);
 
-    private static IEnumerable<(string Path, string Text)> GetFields(NodeState state) =>
-        GetFields("", typeof(NodeState), state);
+    /// <summary>Returns the indexes of the entries that another log does not have, the latest first.</summary>
+    private static IEnumerable<LogIndex> FindDifferentEntries(RaftLog log, RaftLog other)
+    {
+        if (ReferenceEquals(log, other)) yield break;
+
+        for (var index = log.LastIndex; index > log.Base.Index; index = new(index.Value - 1))
+            if (!HasEntry(other, index) || log[index] != other[index]) yield return index;
+    }
+
+    private static bool HasEntry(RaftLog log, LogIndex index) => index > log.Base.Index && index <= log.LastIndex;
+
+    private static IEnumerable<(string Path, string Text)> GetFields(NodeState state, LogIndex[] entryIndexes) =>
+        TreeCodec.For(typeof(NodeState)).GetParts(state)!.SelectMany(part => part.Value is RaftLog log
+            ? GetFields(part.Name, part.Type, log).Concat(entryIndexes.Where(index => HasEntry(log, index))
+                .SelectMany(index => GetFields($"{part.Name}[{index}]", typeof(LogEntry), log[index])))
+            : GetFields(part.Name, part.Type, part.Value));
 
     private static IEnumerable<(string Path, string Text)> GetFields(string path, Type type, object? value)
     {

@@ -10,7 +10,11 @@ internal abstract record DecodedJournalRecord(long Offset)
     public sealed record Checkpoint(long Offset, Journals.Checkpoint Message, NodeState State) : DecodedJournalRecord(Offset);
 
     /// <summary>An input, and the checksum of the state after it; none if the input halted the node.</summary>
-    public sealed record Step(long Offset, Input Input, Option<uint> StateChecksum) : DecodedJournalRecord(Offset);
+    public sealed record Step(long Offset, Input Input, Option<uint> StateChecksum) : DecodedJournalRecord(Offset)
+    {
+        /// <summary>The state after the step, if it was saved.</summary>
+        public Journals.SavedState? StateAfter { get; init; }
+    }
 
     /// <summary>A digest of the state after the steps so far.</summary>
     /// <param name="StepNumber">The number of the last step.</param>

@@ -20,6 +20,7 @@ public sealed class Journal : IDisposable
 {
     private const int MinBatchCount = 2_048;
     private static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ClockComparisonInterval = TimeSpan.FromSeconds(1);     // the wall clock drifts, and can be set
 
     private readonly JournalOptions options;
     private readonly JournalWriter writer;
@@ -32,6 +33,7 @@ public sealed class Journal : IDisposable
     private long droppedStepCount;
     private long droppedSteps;              // since the last recorded step; used by one step at a time, like the next field
     private NodeState? stateAfterDropped;   // the state after the last dropped step
+    private long? startTime;                // see JournalItem.StartTime
     private int disposed;
 
     private Journal(IFileSystem files, JournalOptions options, IDisposable directoryLock)
@@ -106,12 +108,16 @@ public sealed class Journal : IDisposable
     /// <param name="initialState">The state with which the node starts.</param>
     /// <param name="step">The step function.</param>
     /// <param name="onRecorded">Receives the state after each step that precedes the recorded end of the run.</param>
+    /// <param name="getStartTime">Returns the <see cref="JournalItem.StartTime"/>, by which a viewer merges several journals.</param>
     /// <returns>A step function that also records each step.</returns>
     internal Func<NodeState, Input, Transition> StartRecording(
-        NodeState initialState, Func<NodeState, Input, Transition> step, Action<NodeState>? onRecorded = null)
+        NodeState initialState, Func<NodeState, Input, Transition> step, Action<NodeState>? onRecorded = null,
+        Func<long>? getStartTime = null)
     {
+        var lastComparison = initialState.Now;
+        startTime = getStartTime?.Invoke();
         (droppedSteps, stateAfterDropped, isRecording) = (0, null, true);
-        worker.Post(new(JournalItemKind.Begin, null, initialState, 0, 0));
+        Post(new(JournalItemKind.Begin, null, initialState, 0, 0));
         return (state, input) =>
         {
             try
@@ -121,6 +127,8 @@ public sealed class Journal : IDisposable
                 {
                     if (!isRecording) return transition;
 
+                    if (input.At - lastComparison >= ClockComparisonInterval)
+                        (lastComparison, startTime) = (input.At, getStartTime?.Invoke());
                     RecordStep(input, transition.State);
                     onRecorded?.Invoke(transition.State);
                 }
@@ -140,8 +148,10 @@ public sealed class Journal : IDisposable
     {
         lock (gate) isRecording = false;
         ResumeAfterDroppedSteps();
-        worker.Post(new(JournalItemKind.End, null, null, 0, 0));
+        Post(new(JournalItemKind.End, null, null, 0, 0));
     }
+
+    private void Post(JournalItem item) => worker.Post(item with { StartTime = startTime });
 
     private void ReportProblem(string message)
     {
@@ -169,7 +179,7 @@ public sealed class Journal : IDisposable
         if (stateAfter is null || totalWeight <= maxWeight)
         {
             ResumeAfterDroppedSteps();
-            worker.Post(new(JournalItemKind.Step, input, stateAfter, 0, weight));
+            Post(new(JournalItemKind.Step, input, stateAfter, 0, weight));
             return;
         }
 
@@ -183,7 +193,7 @@ public sealed class Journal : IDisposable
     private void ResumeAfterDroppedSteps()
     {
         if (droppedSteps > 0 && stateAfterDropped is { } state)
-            worker.Post(new(JournalItemKind.Resume, null, state, droppedSteps, 0));
+            Post(new(JournalItemKind.Resume, null, state, droppedSteps, 0));
         (droppedSteps, stateAfterDropped) = (0, null);
     }
 }

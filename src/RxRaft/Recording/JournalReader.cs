@@ -9,9 +9,10 @@ namespace RxRaft.Recording;
 /// <summary>Reads a journal file. Safe for damaged files: reading always ends, and reports the offset of the damage.</summary>
 /// <param name="path">The path of the file, for messages.</param>
 /// <param name="bytes">The whole file.</param>
-internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes)
+/// <param name="maxItems">The most entries or requests in one record.</param>
+internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes, int maxItems = StepReader.MaxItemsPerRecord)
 {
-    private readonly StepReader stepReader = new();
+    private readonly StepReader stepReader = new(maxItems);
     private long offset;
     private bool hasCheckpoint;
     private bool hasEnded;
@@ -40,6 +41,29 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes)
             offset += JournalRecordFormat.HeaderLength + body.Length;
         }
     }
+
+    /// <summary>Returns the body of the record at an offset, without decoding it; null if the record is torn.</summary>
+    /// <exception cref="StorageCorruptionException">A checksum is wrong.</exception>
+    public ReadOnlyMemory<byte>? TryReadBodyAt(int recordOffset)
+    {
+        offset = recordOffset;
+        return TryReadBody();
+    }
+
+    /// <summary>Decodes a record that <see cref="TryReadBodyAt"/> has accepted.</summary>
+    /// <exception cref="StorageCorruptionException">The record is not valid.</exception>
+    public DecodedJournalRecord DecodeAt(int recordOffset)
+    {
+        offset = recordOffset;
+        var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.Span[recordOffset..]);
+        return DecodeRecord(bytes.Slice(recordOffset + JournalRecordFormat.HeaderLength, length));
+    }
+
+    /// <summary>Decodes the entries of a state in this file. Their commands consist of zeros.</summary>
+    /// <exception cref="InvalidFrameException">The entries contradict themselves.</exception>
+    public LogEntries DecodeEntries(Journals.SavedState state) => stepReader.ReadEntries(
+        state.Entries ?? new(), new(state.KeptThrough),
+        new byte[Math.Min(state.CommandBytes, (ulong)bytes.Length)]);       // each command has arrived in a record of this file
 
     private StorageCorruptionException CreateException(string problem) => new(path, offset, problem);
 
@@ -113,12 +137,12 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes)
                 + $"this program reads format {JournalRecordFormat.Version}");
 
         var state   = TreeCodec.Read<NodeState>(checkpoint.State ?? new());
-        var entries = StepReader.ReadEntries(checkpoint.Entries ?? new(), state.Log.Base.Index, attachment);
+        var entries = stepReader.ReadEntries(checkpoint.Entries ?? new(), state.Log.Base.Index, attachment);
         return new(offset, checkpoint, state with { Log = LogCodec.WithEntries(state.Log, entries) });
     }
 
     private DecodedJournalRecord.Step DecodeStep(Journals.Step step, ReadOnlyMemory<byte> attachment) =>
-        new(offset, stepReader.Read(step, attachment), step.HasStateChecksum ? Some(step.StateChecksum) : None);
+        new(offset, stepReader.Read(step, attachment), step.HasStateChecksum ? Some(step.StateChecksum) : None) { StateAfter = step.StateAfter };
 
     private DecodedJournalRecord.Digest DecodeDigest(Journals.Digest digest, bool isEnd) =>
         new(offset, digest.Step, new(digest.EntriesAfter), digest.Value, isEnd);

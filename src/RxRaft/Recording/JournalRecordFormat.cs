@@ -21,6 +21,9 @@ internal static class JournalRecordFormat
     /// <summary>The first bytes of each file.</summary>
     public static ReadOnlySpan<byte> Magic => "RxRaftJ\n"u8;
 
+    /// <summary>The first bytes of a file with all nodes of a simulation.</summary>
+    public static ReadOnlySpan<byte> ClusterMagic => "RxRaftS\n"u8;
+
     /// <summary>Returns the name of a file.</summary>
     public static string GetFileName(ulong number) => TextFormat.Invariant($"{FileNamePrefix}{number:x16}");
 

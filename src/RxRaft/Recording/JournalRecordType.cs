@@ -14,4 +14,10 @@ internal enum JournalRecordType : byte
 
     /// <summary>The same, and the node has stopped.</summary>
     End = 4,
+
+    /// <summary>The first record of a cluster journal.</summary>
+    ClusterHeader = 5,
+
+    /// <summary>An event in a cluster journal that is not a step.</summary>
+    ClusterEvent = 6,
 }

@@ -23,6 +23,8 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     private long fileLength;
     private long checkpointLength;
     private NodeState? state;                               // the state after the last step; null while nothing is recorded
+    private StateSaver stateSaver = new(RaftLog.Empty);
+    private long? startTime;
     private ulong stepNumber;
     private ulong bufferedSteps;
     private MonotonicTime lastDigestTime;
@@ -53,6 +55,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
 
     private void ProcessItem(JournalItem item)
     {
+        startTime = item.StartTime;
         switch (item.Kind)
         {
             case JournalItemKind.Begin:
@@ -80,7 +83,8 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     {
         stepNumber++;
         bufferedSteps++;
-        stepWriter.Write(input, stateAfter is null ? null : JournalStateEncoding.ComputeChecksum(stateAfter), buffer);
+        var saved = stateAfter is null ? null : stateSaver.SaveIfDue(stateAfter, fileLength + buffer.Count);
+        stepWriter.Write(input, stateAfter is null ? null : JournalStateEncoding.ComputeChecksum(stateAfter), buffer, saved);
         if (stateAfter is null) return;                     // the node has halted in the state before this step
 
         state = stateAfter;
@@ -124,6 +128,8 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
             DroppedSteps = (ulong)droppedSteps,
             UnixMilliseconds = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         };
+        if (startTime is { } time) checkpoint.StartTime = time;
+        stateSaver = new(initialState.Log);
         JournalStateEncoding.WriteCheckpoint(checkpoint, initialState, buffer);
         if (buffer.Count > options.MaxBytes / 2)
         {

@@ -7,11 +7,12 @@ using Kind = RxRaft.Proto.Journals.Step.Types.Kind;
 namespace RxRaft.Recording;
 
 /// <summary>Reads inputs from the records of a journal.</summary>
-internal sealed class StepReader
+/// <param name="maxItems">The most entries or requests in one record; at most <see cref="MaxItemsPerRecord"/>.</param>
+internal sealed class StepReader(int maxItems)
 {
-    private const int MaxItemsPerRecord = 1 << 24;          // a few bytes can contain a count that would need much memory
+    public const int MaxItemsPerRecord = 1 << 24;           // a few bytes can contain a count that would need much memory
 
-    private readonly MessageReader messageReader = new(int.MaxValue);
+    private readonly MessageReader messageReader = new(maxItems * MessageWriter.MinEntrySize);
 
     /// <summary>Reads one input.</summary>
     /// <exception cref="InvalidFrameException">The record contradicts itself, or its kind is unknown.</exception>
@@ -55,9 +56,9 @@ internal sealed class StepReader
 
     /// <summary>Reads log entries, of which the first one follows the given index.</summary>
     /// <exception cref="InvalidFrameException">The entries contradict themselves.</exception>
-    public static LogEntries ReadEntries(Proto.Payloads columns, LogIndex after, ReadOnlyMemory<byte> attachment)
+    public LogEntries ReadEntries(Proto.Payloads columns, LogIndex after, ReadOnlyMemory<byte> attachment)
     {
-        var reader  = new PayloadReader(columns, new(attachment), MaxItemsPerRecord, withTerms: true);
+        var reader  = new PayloadReader(columns, new(attachment), maxItems, withTerms: true);
         var entries = reader.ReadEntries(after);
         reader.RequireFullyRead();
         return entries;
@@ -73,9 +74,9 @@ internal sealed class StepReader
                 : throw new InvalidFrameException($"a message of {frame.Length} bytes that cannot be decoded");
     }
 
-    private static Seq<Proposal> ReadProposals(Proto.Payloads columns, ReadOnlyMemory<byte> attachment)
+    private Seq<Proposal> ReadProposals(Proto.Payloads columns, ReadOnlyMemory<byte> attachment)
     {
-        var reader    = new PayloadReader(columns, new(attachment), MaxItemsPerRecord, withTerms: false);
+        var reader    = new PayloadReader(columns, new(attachment), maxItems, withTerms: false);
         var proposals = new Proposal[reader.Count];
         var count     = 0;
         for (var run = 0; run < columns.RunKind.Count; run++)
@@ -97,15 +98,15 @@ internal sealed class StepReader
         return new(observable, exception);
     }
 
-    private static RequestId ReadSingleRequest(Journals.Step step) =>
+    private RequestId ReadSingleRequest(Journals.Step step) =>
         step.RequestCount == 1
             ? ReadRequests(step)[0]
             : throw new InvalidFrameException($"{step.Kind} with {step.RequestCount} requests instead of 1");
 
-    private static Seq<RequestId> ReadRequests(Journals.Step step)
+    private Seq<RequestId> ReadRequests(Journals.Step step)
     {
-        if (step.RequestCount > MaxItemsPerRecord)
-            throw new InvalidFrameException($"{step.RequestCount} requests; the maximum is {MaxItemsPerRecord}");
+        if (step.RequestCount > maxItems)
+            throw new InvalidFrameException($"{step.RequestCount} requests; the maximum is {maxItems}");
 
         var (sessions, sequences) = (new DeltaReader(step.Sessions), new DeltaReader(step.Sequences));
         var requests = new RequestId[step.RequestCount];

@@ -13,10 +13,15 @@ internal sealed class StepWriter
     /// <param name="input">The input.</param>
     /// <param name="stateChecksum">The checksum of the state after the input; null if the input halted the node.</param>
     /// <param name="buffer">The buffer.</param>
-    public void Write(Input input, uint? stateChecksum, SendBuffer buffer)
+    /// <param name="stateAfter">The state after the input, if it is to be saved.</param>
+    /// <param name="cluster">The node and the simulated time, for a cluster journal.</param>
+    public void Write(
+        Input input, uint? stateChecksum, SendBuffer buffer, Journals.SavedState? stateAfter = null,
+        (NodeId Node, TimeSpan Time) cluster = default)
     {
         var step = CreateStep(input);
-        step.Time = input.At.SinceStart.Ticks;
+        (step.Time, step.StateAfter) = (input.At.SinceStart.Ticks, stateAfter);
+        (step.ClusterNode, step.ClusterTime) = (cluster.Node.Value, cluster.Time.Ticks);
         if (stateChecksum is { } checksum) step.StateChecksum = checksum;
         var start = JournalRecordFormat.BeginRecord(JournalRecordType.Step, step, buffer);
         if (input is Input.Receive(_, var message)) messageWriter.TryWrite(message, buffer);

@@ -25,6 +25,7 @@ internal static class SwarmArguments
                             lost; or E:made, after the write E, before it is reported
           --help            show this text
 
+        The first 10 failed runs with random faults are written to artifacts/swarm, as files that the playground opens.
         Ctrl+C stops the swarm and prints the summary. Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
         """;
 

@@ -12,11 +12,22 @@ namespace RxRaft.Verification;
 /// <param name="cancellationToken">Stops the start of new runs. The summary is still printed.</param>
 internal sealed class SwarmCommand(TextWriter output, bool isTerminal, CancellationToken cancellationToken)
 {
+    private const int MaxFailureFiles = 10;                 // one defect can fail thousands of seeds
+
+    private volatile int failureCount;
+
+    /// <summary>The directory for the files of the first failed runs; null for no files.</summary>
+    public string? FailureDirectory { get; init; }
+
     /// <summary>Creates the algorithm of each run. Tests use variants with planted defects.</summary>
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
     private SwarmTest<Map<string, string>, KeyValueCommand, Option<string>> SwarmTest =>
-        new(WorkloadDefinitions.KeyValue) { AlgorithmFactory = AlgorithmFactory };
+        new(WorkloadDefinitions.KeyValue)
+        {
+            AlgorithmFactory = AlgorithmFactory,
+            FailureDirectory = failureCount < MaxFailureFiles ? FailureDirectory : null,
+        };
 
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public static int Run(string[] args)
@@ -24,7 +35,10 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
         using var cancellation = new CancellationTokenSource();
         using var interrupt = CancelOn(PosixSignal.SIGINT, cancellation);
         using var terminate = CancelOn(PosixSignal.SIGTERM, cancellation);
-        var command = new SwarmCommand(Console.Out, !Console.IsOutputRedirected, cancellation.Token);
+        var command = new SwarmCommand(Console.Out, !Console.IsOutputRedirected, cancellation.Token)
+        {
+            FailureDirectory = Path.Combine("artifacts", "swarm"),
+        };
         return SwarmArguments.Parse(args).Match(command.Run, error =>
         {
             Console.Error.WriteLine(error);
@@ -91,6 +105,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
             {
                 if (result.Failure.IsSome)
                 {
+                    failureCount = current.Failures.Count;
                     progress.Clear();
                     SwarmReport.WriteFailure(output, result, "--transcript");
                     if (options.StopAtFirstFailure) cancellation.Cancel();

@@ -17,6 +17,7 @@ internal static class SwarmReport
         output.WriteLine($"FAILED seed {result.Seed}, {failure.Property}: {failure.Detail.Split('\n')[0]}");
         output.WriteLine($"  {result.Description}");
         output.WriteLine($"  dotnet run -c Release --project tests/RxRaft.Verification -- swarm --seed {result.Seed} {arguments}");
+        WriteFailureFile(output, result);
     }
 
     /// <summary>Prints the result of a single run.</summary>
@@ -26,6 +27,7 @@ internal static class SwarmReport
         output.WriteLine(result.Failure.Match(
             failure => $"FAILED, {failure.Property}: {failure.Detail}",
             () => Invariant($"Passed, {result.VirtualTime.TotalSeconds:0.0} s of virtual time")));
+        WriteFailureFile(output, result);
     }
 
     /// <summary>Prints a minimal failing schedule as a transcript and a Mermaid diagram.</summary>
@@ -65,4 +67,7 @@ internal static class SwarmReport
         var neverTaken = summary.Reasons.NeverOccurred;
         output.WriteLine($"Never taken: {(neverTaken.IsEmpty ? "none" : string.Join(", ", neverTaken))}");
     }
+
+    private static void WriteFailureFile(TextWriter output, SimulationResult result) =>
+        result.FailureFile.IfSome(path => output.WriteLine($"  To see it, drop this file onto the playground: {path}"));
 }

@@ -11,4 +11,10 @@ public sealed record SimulationResult(
 {
     /// <summary>The crash point of a <see cref="CrashPointTest{TState, TCommand, TResult}"/>; none for other tests.</summary>
     public Option<CrashPoint> InjectedCrash { get; init; }
+
+    /// <summary>
+    /// The full path of the <see cref="ClusterJournal"/> of a failed run, if one was written: see
+    /// <see cref="SwarmTest{TState, TCommand, TResult}.FailureDirectory"/>.
+    /// </summary>
+    public Option<string> FailureFile { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.IO;
 using System.Reactive.Concurrency;
 
 namespace RxRaft.Testing;
@@ -20,10 +21,20 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     /// </summary>
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
+    /// <summary>
+    /// The directory for the files of failed runs, which the playground opens. By default null: no files are written. A failed run is
+    /// repeated, without <c>onCreated</c>, to record it. <see cref="SimulationResult.FailureFile"/> names the file.
+    /// </summary>
+    public string? FailureDirectory { get; init; }
+
     /// <summary>Executes the run of a seed. The result is the same in every process.</summary>
     /// <param name="seed">The seed; any number.</param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
-    public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null) => Run(seed, SwarmPlan.FromSeed(seed), onCreated);
+    public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null)
+    {
+        var result = Run(seed, SwarmPlan.FromSeed(seed), onCreated);
+        return FailureDirectory is { } directory && result.Failure.IsSome ? WriteFailureFile(result, directory) : result;
+    }
 
     /// <summary>Executes the run of a seed with a changed plan.</summary>
     internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
@@ -64,6 +75,33 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         SimulationFailure.Linearizability => RunCheck.ForLinearizability(definition),
         _ => RunCheck.PropertiesOnly,
     };
+
+    /// <summary>Repeats a failed run with a journal. If no file results, the failure says why: it must not get lost.</summary>
+    private SimulationResult WriteFailureFile(SimulationResult result, string directory)
+    {
+        var journal = new ClusterJournal();
+        var repeated = new SwarmTest<TState, TCommand, TResult>(definition)
+        {
+            AlgorithmFactory = () => journal.WrapAlgorithm(AlgorithmFactory()),
+        }.Run(result.Seed, journal.Attach);
+        if (repeated.Failure.IsNone) return WithoutFile("the run passed when it was repeated");
+
+        try
+        {
+            var path = Path.Combine(Directory.CreateDirectory(directory).FullName, TextFormat.Invariant($"swarm-{result.Seed}.journal"));
+            File.WriteAllBytes(path, journal.ToBytes(TextFormat.Invariant($"Swarm, seed {result.Seed}"), repeated.Failure));
+            return result with { FailureFile = path };
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return WithoutFile(exception.Message);
+        }
+
+        SimulationResult WithoutFile(string cause) => result with
+        {
+            Failure = result.Failure.Map(failure => failure with { Detail = $"{failure.Detail}\nNo file was written: {cause}" }),
+        };
+    }
 
     private Option<SimulationFailure> RunPlan(
         SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, SeededRandom random)

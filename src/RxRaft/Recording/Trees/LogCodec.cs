@@ -9,8 +9,11 @@ internal sealed class LogCodec : TreeCodec
 {
     /// <summary>Adds the entries to a log that was read without them.</summary>
     public static RaftLog WithEntries(RaftLog log, LogEntries entries) =>
-        RaftLog.FromSnapshot(log.Snapshot with { LastIncluded = log.Base }, log.Base, log.Size).Append(entries)
-            .WithSnapshot(log.Snapshot, log.Base);
+        BeforeEntries(log).Append(entries).WithSnapshot(log.Snapshot, log.Base);
+
+    /// <summary>Returns a log that was read without entries in a form to which they can be appended: its snapshot is at its base.</summary>
+    public static RaftLog BeforeEntries(RaftLog log) =>
+        RaftLog.FromSnapshot(log.Snapshot with { LastIncluded = log.Base }, log.Base, log.Size);
 
     public override Tree Write(object? value)
     {
@@ -36,6 +39,5 @@ internal sealed class LogCodec : TreeCodec
         yield return ("Last", typeof(LogPosition), log.Last);
         yield return ("Size", typeof(long), log.Size);
         yield return ("Configuration", typeof(ClusterConfiguration), log.Configuration);
-        foreach (var entry in log.EntriesAfter(log.Base.Index)) yield return ($"[{entry.Index}]", typeof(LogEntry), entry);
     }
 }
