@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Hosting;
 
 /// <summary>Opens the storage, the journal and the transport of a node, and starts the node.</summary>
-internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host)
+internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history)
 {
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
 
@@ -81,8 +81,8 @@ internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory log
             RaftNode? node = null;
             var metrics    = new RaftMetrics(
                 meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, transport);
-            var instrumentedStorage = new InstrumentedStorage(storage, metrics.StorageWriteDuration);
-            var telemetry           = new NodeTelemetry(eventLogger, metrics);
+            var instrumentedStorage = new InstrumentedStorage(storage, metrics.StorageWriteDuration, history);
+            var telemetry           = new NodeTelemetry(eventLogger, metrics, history);
 
             node = startNode(new()
             {

@@ -16,7 +16,7 @@ namespace RxRaft.Hosting;
 /// <param name="options">Already validated.</param>
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
-    ILoggerFactory loggerFactory) : IHostedLifecycleService, IAsyncDisposable
+    ILoggerFactory loggerFactory, NodeHistory history) : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
@@ -72,7 +72,7 @@ internal sealed class RaftHost(
     {
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask());
         Running = running;
-        Operators = new(running.Node, new(running, options.Value), logger);
+        Operators = new(running.Node, new(running, options.Value, history), logger);
         running.Transport.Operators.Handler = Operators.ReplyAsync;
         Monitoring = MonitorNodeAsync(running.Node);
         nodeStarted.OnNext(running.Node);
@@ -174,6 +174,8 @@ internal sealed class RaftHost(
             logger.NodeHalted(failure, node.Id, failure.Message);
             if (options.Value.StopHostOnFailure) StopHost();
         }
+
+        history.OnStopped();
     }
 
     /// <summary>Stops the host, with an exit code that reports the failure unless the application has set one.</summary>

@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -145,6 +146,7 @@ public static class RaftServiceCollectionExtensions
             new RaftOptionsValidator(() => provider.GetRequiredService<HostName>().Name));
 
         services.AddSingleton(createNodeStarter);
+        services.AddSingleton(_ => new NodeHistory(DefaultScheduler.Instance));
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
         services.AddSingleton(provider => new RaftOperations(provider.GetRequiredService<RaftHost>()));

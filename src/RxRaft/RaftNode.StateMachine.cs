@@ -104,9 +104,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<RequestOutcome<TResult>> TryProposeAsync(TCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return Runtime.Telemetry is { MeasuresProposals: true } telemetry
+        var sample = Runtime.Telemetry?.ProposalLatency?.Start();
+        var outcome = Runtime.Telemetry is { MeasuresProposals: true } telemetry
             ? TryProposeWithTelemetry(telemetry, command, cancellationToken)
             : client.TryPropose(command, cancellationToken);
+        sample?.StopAfter(outcome);
+        return outcome;
     }
 
     /// <summary>
@@ -127,7 +130,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(read);
-        return client.Read(read, cancellationToken);
+        var sample = Runtime.Telemetry?.ReadLatency?.Start();
+        var result = client.Read(read, cancellationToken);
+        sample?.StopAfter(result);
+        return result;
     }
 
     /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
@@ -152,9 +158,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return Runtime.Telemetry is { MeasuresProposals: true } telemetry
+        var sample = Runtime.Telemetry?.ProposalLatency?.Start();
+        var result = Runtime.Telemetry is { MeasuresProposals: true } telemetry
             ? ProposeWithTelemetry(telemetry, command, key, cancellationToken)
             : client.Propose(command, key, cancellationToken);
+        sample?.StopAfter(result);
+        return result;
     }
 
     // Separate methods, so that calls without telemetry allocate no closure.

@@ -7,11 +7,13 @@ namespace RxRaft.Hosting;
 
 /// <summary>Measures how long writes take until they are durable.</summary>
 /// <param name="duration">Receives the durations in seconds.</param>
+/// <param name="history">Receives them for the dashboard.</param>
 /// <remarks>
 /// The duration includes the time that the storage waits for its previous write. The node has at most one write in progress;
 /// changes that arrive in the meantime are combined into the next one.
 /// </remarks>
-internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration) : IStorage, ISnapshotPinning
+internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration, NodeHistory? history = null)
+    : IStorage, ISnapshotPinning
 {
     private long writeStartedAt;
     private long meanTicks;
@@ -53,6 +55,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     private void RecordDuration(TimeSpan elapsed)
     {
         Volatile.Write(ref meanTicks, meanTicks == 0 ? elapsed.Ticks : meanTicks + (elapsed.Ticks - meanTicks) / 16);
+        history?.Writes?.Record(elapsed);
         if (duration.Enabled) ExceptionSafeTelemetry.Invoke(() => duration.Record(elapsed.TotalSeconds));
     }
 

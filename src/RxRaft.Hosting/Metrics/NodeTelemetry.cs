@@ -4,13 +4,19 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>Logs the transitions of a node, counts its elections, and measures and traces proposals.</summary>
-internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics metrics) : INodeTelemetry
+internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics metrics, NodeHistory history) : INodeTelemetry
 {
     private static readonly ActivitySource Source = new(
         RaftMetrics.MeterName, typeof(RaftNode).Assembly.GetName().Version?.ToString(3) ?? "");
 
     private string campaignReason = MetricTagValues.NoLeader;       // why the node started its current campaign
     private NodeState? latestState;
+
+    /// <inheritdoc/>
+    public LatencySampler? ProposalLatency => history.Proposals;
+
+    /// <inheritdoc/>
+    public LatencySampler? ReadLatency => history.Reads;
 
     /// <inheritdoc/>
     public bool MeasuresProposals => metrics.MeasuresProposals || Source.HasListeners();
@@ -20,6 +26,7 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     {
         latestState = transition.State;
         for (var i = 0; i < transition.Reasons.Count; i++) CountElection(transition.Reasons[i]);
+        history.OnTransition(transition);
         eventLogger.LogTransition(transition);
     }
 

@@ -9,7 +9,9 @@ namespace RxRaft.Hosting;
 /// <param name="Node">The node to add, to remove, or to make the leader. Null lets the leader choose the target of a transfer.</param>
 /// <param name="Address">The address of a node to add.</param>
 /// <param name="Term">A change is executed only by the leader of this term.</param>
-internal sealed record OperatorRequest(string Operation, ulong? Node = null, string? Address = null, ulong Term = 0)
+/// <param name="WithHistory">Whether the reply with the status shall also contain the node's history. Older versions ignore it.</param>
+internal sealed record OperatorRequest(
+    string Operation, ulong? Node = null, string? Address = null, ulong Term = 0, bool WithHistory = false)
 {
     public const string Status = "status", Add = "add", AddLearner = "add-learner", Remove = "remove", Transfer = "transfer";
 
@@ -31,7 +33,9 @@ internal sealed record OperatorRequest(string Operation, ulong? Node = null, str
 /// <param name="Failure">Null after a success.</param>
 /// <param name="Message">Explains the failure.</param>
 /// <param name="Status">The sender's own view, in the reply to a request for it.</param>
-internal sealed record OperatorReply(RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null)
+/// <param name="History">The sender's history, if it was requested.</param>
+internal sealed record OperatorReply(
+    RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null, HistoryReport? History = null)
 {
     public static OperatorReply From(RequestOutcome outcome) => outcome switch
     {

@@ -17,7 +17,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
     {
         var request = JsonSerializer.Deserialize<OperatorRequest>(body, JsonSerializerOptions.Web) ?? throw new JsonException("It is null");
         var reply = request.Operation == OperatorRequest.Status
-            ? new OperatorReply(Status: status.GetOwnReport())
+            ? status.CreateReply(request)
             : await ExecuteAsync(from, request).ConfigureAwait(false);
         return JsonSerializer.SerializeToUtf8Bytes(reply, JsonSerializerOptions.Web);
     }

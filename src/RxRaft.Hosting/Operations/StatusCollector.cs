@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>Describes a node, and combines that with the reports of the other members.</summary>
-internal sealed class StatusCollector(RunningNode running, RaftOptions options)
+internal sealed class StatusCollector(RunningNode running, RaftOptions options, NodeHistory history)
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
     private static readonly string Version = GetVersion(typeof(RaftNode).Assembly);
@@ -15,13 +15,43 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
     /// <summary>The name of the cluster.</summary>
     public string Cluster => options.Cluster;
 
-    /// <summary>Asks all peers. The members come from the leader, because only it knows their lag.</summary>
-    public async Task<RaftStatus> CollectAsync(CancellationToken cancellationToken)
+    /// <summary>The problem of a node that has stopped or halted. The rest of its status is its last state.</summary>
+    public static string DescribeStopped(NodeId node) => $"{node} has stopped: see its log";
+
+    /// <summary>Asks all peers for their status.</summary>
+    public async Task<RaftStatus> CollectAsync(CancellationToken cancellationToken) =>
+        Combine(await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Asks all peers for their status and their history.</summary>
+    public async Task<(RaftStatus Status, ClusterHistory History)> CollectWithHistoryAsync(CancellationToken cancellationToken)
+    {
+        var replies = await AskAllAsync(new(OperatorRequest.Status, WithHistory: true), cancellationToken).ConfigureAwait(false);
+        return (Combine(replies), ClusterHistory.Merge(history.Samples, [.. replies.Select(r => r.History).OfType<HistoryReport>()]));
+    }
+
+    /// <returns>Null if the peer does not answer in time.</returns>
+    public async Task<RaftStatus?> RequestReportAsync(NodeId peer, CancellationToken cancellationToken) =>
+        (await AskAsync(peer, new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false))?.Status;
+
+    /// <summary>Answers a request for the status.</summary>
+    public OperatorReply CreateReply(OperatorRequest request) =>
+        new(Status: GetOwnReport(), History: request.WithHistory ? history.CreateReport() : null);
+
+    /// <returns>The reply of this node, then those of its cluster. Each has a status.</returns>
+    private async Task<OperatorReply[]> AskAllAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
         var peers = running.Transport.PeerAddresses.Remove(running.Node.Id).Keys;
-        var answers = await Task.WhenAll(peers.Select(peer => RequestReportAsync(peer, cancellationToken))).ConfigureAwait(false);
-        var own = GetOwnReport();
-        var reports = answers.OfType<RaftStatus>().Where(report => !AreOfDifferentClusters(own.Node, report.Node)).Prepend(own).ToList();
+        var replies = await Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellationToken))).ConfigureAwait(false);
+        var own = CreateReply(request);
+        return [own, .. replies.OfType<OperatorReply>()
+            .Where(reply => reply.Status is { } report && !AreOfDifferentClusters(own.Status!.Node, report.Node))];
+    }
+
+    /// <remarks>The members come from the leader, because only it knows their lag.</remarks>
+    private static RaftStatus Combine(OperatorReply[] replies)
+    {
+        var reports = replies.Select(reply => reply.Status!).ToList();
+        var own = reports[0];
         var best = reports.Where(report => report.Leader is not null).MaxBy(report => (report.Term, report.Leader == report.Node.Id))
             ?? reports.Find(report => report.Members.Count > 0) ?? own;
         return best with
@@ -31,15 +61,13 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
         };
     }
 
-    /// <returns>Null if the peer does not answer in time.</returns>
-    public async Task<RaftStatus?> RequestReportAsync(NodeId peer, CancellationToken cancellationToken)
+    private async Task<OperatorReply?> AskAsync(NodeId peer, OperatorRequest request, CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(ReportTimeout);
         try
         {
-            var request = new OperatorRequest(OperatorRequest.Status);
-            return (await request.SendAsync(running.Transport, peer, timeout.Token).ConfigureAwait(false))?.Status;
+            return await request.SendAsync(running.Transport, peer, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -94,7 +122,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options)
         Version = Version,
         ApplicationVersion = ApplicationVersion,
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],
-        Problem = running.Node.Completion.IsCompleted ? $"{state.Self} has stopped: see its log"
+        Problem = running.Node.Completion.IsCompleted ? DescribeStopped(state.Self)
             : !RaftHealthCheck.MayServe(state) ? QuorumLoss.Describe(state).IfNone(running.Node.DescribeDelay)
             : IsIntendedLearner(state) && state.Alarms.IsEmpty ? null
             : RaftHealthCheck.FindProblem(state, running.Storage.CurrentWriteDuration, options.Health).Case as string,

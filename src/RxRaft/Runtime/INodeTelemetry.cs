@@ -8,7 +8,13 @@ internal interface INodeTelemetry
     /// <summary>Called for every step, including the boot step, on the thread that runs the step, one at a time. Must be quick.</summary>
     void OnTransition(Transition transition);
 
-    /// <summary>Whether proposals are measured. If not, they bypass this interface.</summary>
+    /// <summary>Samples the latency of proposals for a dashboard; null without one.</summary>
+    LatencySampler? ProposalLatency { get; }
+
+    /// <summary>Samples the latency of linearizable reads for a dashboard; null without one.</summary>
+    LatencySampler? ReadLatency { get; }
+
+    /// <summary>Whether all proposals are measured. If not, they bypass the methods below.</summary>
     bool MeasuresProposals { get; }
 
     /// <summary>Runs and measures a proposal that is retried until its outcome is final.</summary>
