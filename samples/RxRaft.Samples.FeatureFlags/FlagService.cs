@@ -20,6 +20,7 @@ internal static class FlagService
 
         var app = builder.Build();
         app.MapRaft(new() { OperatorPolicy = "operators" });
+        app.MapRaftDashboard();
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
         app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });
         app.MapPrometheusScrapingEndpoint();

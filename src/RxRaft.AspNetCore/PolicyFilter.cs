@@ -19,7 +19,7 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
         ? null
         : services.GetService<IAuthorizationPolicyProvider>()?.GetPolicyAsync(name).GetAwaiter().GetResult()
             ?? throw new InvalidOperationException(
-                $"MapRaft: there is no authorization policy '{name}': add it with AddAuthorizationBuilder().AddPolicy"));
+                $"There is no authorization policy '{name}': add it with AddAuthorizationBuilder().AddPolicy"));
 
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {

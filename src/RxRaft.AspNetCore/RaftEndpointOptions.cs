@@ -1,6 +1,6 @@
 namespace RxRaft.AspNetCore;
 
-/// <summary>The path and the permissions of the endpoints that <c>MapRaft</c> adds.</summary>
+/// <summary>The path and the permissions of the endpoints that <c>MapRaft</c> and <c>MapRaftDashboard</c> add.</summary>
 public sealed record RaftEndpointOptions
 {
     /// <summary>The path of the status; the other endpoints are below it. Default: <c>/raft</c>.</summary>
@@ -13,8 +13,8 @@ public sealed record RaftEndpointOptions
     public string? OperatorPolicy { get; init; }
 
     /// <summary>
-    /// The name of the authorization policy for the status, which shows addresses and versions, but no data. While it is null, only the
-    /// application's fallback policy applies, if there is one.
+    /// The name of the authorization policy for the status and the dashboard, which show addresses and versions, but no data. While it is
+    /// null, only the application's fallback policy applies, if there is one.
     /// </summary>
     public string? StatusPolicy { get; init; }
 }

@@ -48,6 +48,33 @@ public static class RaftEndpointRouteBuilderExtensions
         return all;
     }
 
+    /// <summary>Adds the page <c>/raft/dashboard</c>: leader, members, problems, elections, and ten minutes of latency and lag.</summary>
+    /// <param name="app">An application whose services contain a node (<c>AddRaft</c>). It needs no other services or middleware.</param>
+    /// <param name="options">
+    /// Pass the same as to <see cref="MapRaft"/>: the page is below their <see cref="RaftEndpointOptions.Path"/>, and their
+    /// <see cref="RaftEndpointOptions.StatusPolicy"/> protects it.
+    /// </param>
+    /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the page and its files.</returns>
+    /// <exception cref="InvalidOperationException">There is no node, or the named policy does not exist.</exception>
+    /// <remarks>
+    /// The page changes nothing, shows no data of the application, and loads nothing from other sites. From this call on, the node
+    /// samples its latency and lag, in memory.
+    /// </remarks>
+    public static IEndpointConventionBuilder MapRaftDashboard(this IEndpointRouteBuilder app, RaftEndpointOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(app);
+        options ??= new();
+        var history = app.ServiceProvider.GetService<NodeHistory>()
+            ?? throw new InvalidOperationException("MapRaftDashboard needs a node: call builder.Services.AddRaft first");
+        var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
+        if (options.StatusPolicy is not null) all.AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy));
+
+        all.MapGet("", DashboardEndpoints.GetPage).AddEndpointFilter(Problems.CatchAsync);
+        all.MapGet("{**file}", DashboardEndpoints.GetFile);
+        history.StartSampling();
+        return all;
+    }
+
     private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)
     {
         foreach (var status in failures) endpoint.ProducesProblem(status);

@@ -63,10 +63,15 @@ public sealed class HostingExamples
         app.MapRaft(new() { OperatorPolicy = "operators" });
         // end
 
+        // example
+        app.MapRaftDashboard();       // the page /raft/dashboard
+        // end
+
         await using var running = app;
         await app.StartAsync();
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
         Assert.Equal(200, (int)(await client.GetAsync("/raft")).StatusCode);
+        Assert.Equal(200, (int)(await client.GetAsync("/raft/dashboard")).StatusCode);
         Assert.Equal(403, (int)(await client.GetAsync("/raft/backup")).StatusCode);
     }
 

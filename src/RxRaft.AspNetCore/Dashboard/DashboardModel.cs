@@ -1,0 +1,119 @@
+using System.Collections.Generic;
+using System.Linq;
+using RxRaft.Components;
+using static System.FormattableString;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>What the dashboard says about a cluster. All times are in UTC, and all numbers in the invariant culture.</summary>
+internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History, DateTimeOffset Now)
+{
+    public const string Missing = "–";
+
+    /// <summary>The entries that a member may lack without being reported, as in <c>rxraft status</c>.</summary>
+    private const int MaxLag = 10_000;
+
+    /// <summary><c>halted</c> or <c>stopped</c>; null while the node runs.</summary>
+    public string? End { get; init; }
+
+    /// <summary>The URL of the folder with the page's files, relative to the page.</summary>
+    public string FilePrefix { get; init; } = "";
+
+    public string Self => $"S{Status.Node.Id}";
+
+    /// <summary>For style sheets and browser tests.</summary>
+    public string State => End ?? (Status.Leader is null ? "no-leader" : Problems.Count > 0 ? "degraded" : "healthy");
+
+    public string Headline => End is not null ? $"{Self} has {End}"
+        : Status.Leader is { } leader ? $"S{leader} leads in term {Status.Term}"
+        : $"No leader in term {Status.Term}";
+
+    public string Summary => End is not null ? "It serves no requests until it is restarted. See its log."
+        : Status.Members.Count == 0 ? $"{Self} has not joined a cluster yet."
+        : $"{Voters.Count(voter => voter.Node is { CanVote: true } node && !HasStopped(node))} of {Voters.Count()} voters can vote; "
+            + $"a quorum needs {Voters.Count() / 2 + 1}.";
+
+    public IReadOnlyList<(string Node, string Text)> Problems =>
+    [
+        .. Status.Members.Select(member => (member.Id, Text: FindProblem(member))).Prepend((Status.Node.Id, Text: Status.Node.Problem))
+            .Where(problem => problem.Text is not null).Distinct().Select(problem => Introduce($"S{problem.Id}", problem.Text!)),
+    ];
+
+    public IReadOnlyList<NodeView> Nodes => Status.Members.Count == 0
+        ? [new(Self, DisplayedRole.Unknown, Term: null) { Note = "this node" }]
+        : [.. Status.Members.Select(member => new NodeView($"S{member.Id}", GetRole(member), GetTerm(member))
+        {
+            Note = member.Id == Status.Node.Id ? "this node" : null,
+        })];
+
+    public IReadOnlyList<EventView> Events =>
+    [
+        .. History.Events.Select((item, index) => new EventView(
+            index, FormatTime(item.At), $"S{item.Node}", item.Count == 1 ? item.Text : Invariant($"{item.Text} ({item.Count:N0} times)"))
+        {
+            IsImportant = item.NamesWinner,
+        }),
+    ];
+
+    public IReadOnlyList<Chart> Charts =>
+    [
+        Chart.OfLatency("proposals", "Proposals", History.Samples, sample => sample.Proposals),
+        Chart.OfLatency("reads", "Linearizable reads", History.Samples, sample => sample.Reads),
+        Chart.OfLatency("disk", "Disk writes", History.Samples, sample => sample.Writes),
+        new("lag", "Lag in entries", IsLatency: false, History.Samples,
+            [new("slowest follower", sample => sample.FollowerLag), new($"not applied at {Self}", sample => sample.Unapplied)]),
+    ];
+
+    private IEnumerable<RaftMemberStatus> Voters => Status.Members.Where(member => member.IsVoter);
+
+    public static string DescribeRole(RaftMemberStatus member) => GetRole(member) switch
+    {
+        DisplayedRole.PreCandidate => "pre-candidate",
+        DisplayedRole.Learner when member.IsVoter => "not voting",
+        var role => role.ToString().ToLowerInvariant(),
+    };
+
+    public string FormatTime(DateTimeOffset time) => time.UtcDateTime.Date == Now.UtcDateTime.Date
+        ? Invariant($"{time.UtcDateTime:HH:mm:ss}")
+        : Invariant($"{time.UtcDateTime:MMM d HH:mm}");
+
+    public static string FormatMinute(DateTimeOffset time) => Invariant($"{time.UtcDateTime:HH:mm}");
+
+    public static string FormatCount(double? count) => count is null ? Missing : Invariant($"{count:N0}");
+
+    public static string FormatSeconds(double? seconds) => seconds switch
+    {
+        null => Missing,
+        0 => "0 ms",
+        < 0.001 => Invariant($"{seconds * 1000:0.00} ms"),
+        < 0.01 => Invariant($"{seconds * 1000:0.0} ms"),
+        < 1 => Invariant($"{seconds * 1000:0} ms"),
+        < 120 => Invariant($"{seconds:0.0} s"),
+        < 7200 => Invariant($"{seconds / 60:0} min"),
+        _ => Invariant($"{seconds / 3600:0} h"),
+    };
+
+    /// <summary>Splits a problem into the node's name and the rest. Most problems begin with that name anyway.</summary>
+    private static (string, string) Introduce(string node, string problem) =>
+        problem.StartsWith(node + " ", StringComparison.Ordinal) ? (node, problem[(node.Length + 1)..]) : (node + ":", problem);
+
+    private static bool HasStopped(RaftNodeStatus node) => node.Problem == StatusCollector.DescribeStopped(new(node.Id));
+
+    private string? FindProblem(RaftMemberStatus member) => member.Node is null
+        ? $"S{member.Id} does not answer {Self}"
+        : member.Node.Problem ?? (member.Lag > MaxLag ? Invariant($"S{member.Id} is {member.Lag:N0} entries behind") : null);
+
+    /// <remarks>A status has only the leader's term. A follower is known to be in it when it has an entry of that term.</remarks>
+    private ulong? GetTerm(RaftMemberStatus member) => member.Node?.LastTerm == Status.Term ? Status.Term : null;
+
+    private static DisplayedRole GetRole(RaftMemberStatus member) => member.Node switch
+    {
+        null => DisplayedRole.Unreachable,
+        var node when HasStopped(node) => DisplayedRole.Down,
+        { Role: "leader" } => DisplayedRole.Leader,
+        { Role: "candidate" } => DisplayedRole.Candidate,
+        { Role: "pre-candidate" } => DisplayedRole.PreCandidate,
+        { CanVote: true } when member.IsVoter => DisplayedRole.Follower,
+        _ => DisplayedRole.Learner,
+    };
+}
