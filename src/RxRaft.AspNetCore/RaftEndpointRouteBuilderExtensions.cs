@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,6 +9,9 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>Adds the endpoints with which operators inspect and change a cluster.</summary>
 public static class RaftEndpointRouteBuilderExtensions
 {
+    /// <summary>What protects the status of each node. Its dashboard shows the same, and must not be open by mistake.</summary>
+    private static readonly ConditionalWeakTable<RaftOperations, IEndpointFilter> StatusFilters = [];
+
     /// <summary>Adds <c>GET /raft</c> for the status, and below it the endpoints for members, leadership, snapshots and backups.</summary>
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>).</param>
     /// <param name="options">Without an <see cref="RaftEndpointOptions.OperatorPolicy"/>, only the status works.</param>
@@ -21,13 +25,19 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         options ??= new();
-        var endpoints = new RaftEndpoints(app.ServiceProvider.GetService<RaftOperations>()
-            ?? throw new InvalidOperationException("MapRaft needs a node: call builder.Services.AddRaft first"));
+        var operations = app.ServiceProvider.GetService<RaftOperations>()
+            ?? throw new InvalidOperationException("MapRaft needs a node: call builder.Services.AddRaft first");
+        var endpoints = new RaftEndpoints(operations);
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
 
         var status = all.MapGet("", endpoints.GetStatus).Describe("GetRaftStatus", "Describes this node, the leader and all members.");
-        if (options.StatusPolicy is not null) status.AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy));
+        if (options.StatusPolicy is not null)
+        {
+            var filter = PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
+            status.AddEndpointFilter(filter);
+            StatusFilters.AddOrUpdate(operations, filter);
+        }
 
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
@@ -51,8 +61,8 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <summary>Adds the page <c>/raft/dashboard</c>: leader, members, problems, elections, and ten minutes of latency and lag.</summary>
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>). It needs no other services or middleware.</param>
     /// <param name="options">
-    /// Pass the same as to <see cref="MapRaft"/>: the page is below their <see cref="RaftEndpointOptions.Path"/>, and their
-    /// <see cref="RaftEndpointOptions.StatusPolicy"/> protects it.
+    /// The page is below their <see cref="RaftEndpointOptions.Path"/>, and their <see cref="RaftEndpointOptions.StatusPolicy"/> protects
+    /// it. Without such a policy, that of <see cref="MapRaft"/> applies.
     /// </param>
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the page and its files.</returns>
     /// <exception cref="InvalidOperationException">There is no node, or the named policy does not exist.</exception>
@@ -67,7 +77,10 @@ public static class RaftEndpointRouteBuilderExtensions
         var history = app.ServiceProvider.GetService<NodeHistory>()
             ?? throw new InvalidOperationException("MapRaftDashboard needs a node: call builder.Services.AddRaft first");
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
-        if (options.StatusPolicy is not null) all.AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy));
+        var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
+        var operations = app.ServiceProvider.GetRequiredService<RaftOperations>();
+        all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method
+            (own ?? (StatusFilters.TryGetValue(operations, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
 
         all.MapGet("", DashboardEndpoints.GetPage).AddEndpointFilter(Problems.CatchAsync);
         all.MapGet("{**file}", DashboardEndpoints.GetFile);

@@ -97,6 +97,17 @@ public sealed class DashboardTests : IDisposable
     }
 
     [Fact]
+    public async Task Page_is_never_more_open_than_the_status()
+    {
+        await using var app = CreateWaitingNode();
+        app.MapRaftDashboard();
+        app.MapRaft(new() { StatusPolicy = "deny" });
+        await app.StartAsync();
+
+        Assert.Equal(HttpStatusCode.Forbidden, await GetStatusCode("/raft/dashboard"));
+    }
+
+    [Fact]
     public async Task Page_says_that_there_is_no_leader_and_then_that_the_node_has_stopped()
     {
         await using var app = await StartDashboard();
