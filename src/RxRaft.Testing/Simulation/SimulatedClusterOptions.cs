@@ -1,3 +1,5 @@
+using System.Linq;
+
 namespace RxRaft.Testing;
 
 /// <summary>Options of a <see cref="SimulatedCluster"/>.</summary>
@@ -78,7 +80,7 @@ public sealed record SimulatedClusterOptions
     /// <param name="seed">The seed of all random numbers in the simulation.</param>
     public static SimulatedClusterOptions Create(int nodes, ulong seed) => new()
     {
-        Configuration = ClusterConfiguration.OfNodes(toSeq(Range(1, nodes)).Map(id => new NodeId((ulong)id))),
+        Configuration = ClusterConfiguration.OfNodes(toSeq(Enumerable.Range(1, nodes)).Map(id => new NodeId((ulong)id))),
         Seed = seed,
     };
 }
