@@ -1,10 +1,9 @@
 using System.Collections.Generic;
-using System.Linq;
 
 namespace RxRaft.Tests;
 
 /// <summary>Runs a golden file, and prints what happens. Golden/README.md describes the commands.</summary>
-internal sealed class GoldenScript : IDisposable
+internal sealed class GoldenScript
 {
     private readonly List<string> output = [];
     private readonly GoldenInterpreter interpreter;
@@ -19,11 +18,9 @@ internal sealed class GoldenScript : IDisposable
     /// <exception cref="GoldenException">A command is wrong, or cannot be executed.</exception>
     public static GoldenFile Run(GoldenFile file, Func<NodeState, Input, Transition> step)
     {
-        using var script = new GoldenScript(step);
+        var script = new GoldenScript(step);
         return file with { Blocks = toSeq(file.Blocks.Select(block => block with { Output = script.Run(block.Commands) }).ToArray()) };
     }
-
-    public void Dispose() => interpreter.Dispose();
 
     private Seq<string> Run(Seq<GoldenCommand> commands)
     {

@@ -9,7 +9,7 @@ namespace RxRaft.Testing;
 /// <param name="onEvent">Receives the events of the cluster.</param>
 /// <param name="onResult">Receives the node of a client, and its request with the result: <c>put x 1: done</c>.</param>
 internal sealed class GoldenInterpreter(
-    Func<NodeState, Input, Transition> step, Action<SimulationEvent> onEvent, Action<NodeId, string> onResult) : IDisposable
+    Func<NodeState, Input, Transition> step, Action<SimulationEvent> onEvent, Action<NodeId, string> onResult)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ConditionInterval = TimeSpan.FromMilliseconds(1);
@@ -17,7 +17,7 @@ internal sealed class GoldenInterpreter(
 
     private readonly ApplyPauses applyPauses = new(step);
     private readonly System.Collections.Generic.HashSet<NodeId> startedNodes = [];
-    private SimulatedCluster? simulatedCluster;
+    private Option<SimulatedCluster> simulatedCluster;      // in virtual time it holds only memory, so it is never disposed
 
     public SteppingScheduler Scheduler { get; } = new();
 
@@ -26,7 +26,7 @@ internal sealed class GoldenInterpreter(
 
     /// <exception cref="InvalidOperationException">There was no command <c>cluster</c> yet.</exception>
     public SimulatedCluster Cluster =>
-        simulatedCluster ?? throw new InvalidOperationException("there is no cluster: begin with the command 'cluster'");
+        simulatedCluster.IfNone(() => throw new InvalidOperationException("there is no cluster: begin with the command 'cluster'"));
 
     /// <exception cref="GoldenException">The command is wrong, or cannot be executed.</exception>
     /// <exception cref="PropertyViolationException">A safety property did not hold during <c>run</c>.</exception>
@@ -43,8 +43,6 @@ internal sealed class GoldenInterpreter(
             throw command.CreateError(exception.Message);
         }
     }
-
-    public void Dispose() => simulatedCluster?.Dispose();
 
     /// <summary>Reads all arguments and options of a command, and returns what it does.</summary>
     private Action ParseAction(GoldenCommand command) => command.Name switch
@@ -82,10 +80,10 @@ internal sealed class GoldenInterpreter(
 
     private Action CreateCluster(SimulatedClusterOptions options) => () =>
     {
-        if (simulatedCluster is not null) throw new InvalidOperationException("there is already a cluster");
+        if (simulatedCluster.IsSome) throw new InvalidOperationException("there is already a cluster");
         options = options with { Step = (state, input) => applyPauses.Step(state, LastInput = input) };
         simulatedCluster = new SimulatedCluster(options.WithStateMachine(KeyValueStateMachine.Instance), Scheduler);
-        simulatedCluster.Events.Subscribe(onEvent);
+        Cluster.Events.Subscribe(onEvent);
     };
 
     private Action InitializeStorage(NodeId node, PersistentState state) => () => Cluster.InitializeStorage(node, state);
