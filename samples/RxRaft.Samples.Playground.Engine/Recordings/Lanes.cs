@@ -22,7 +22,8 @@ internal static class Lanes
     /// <summary>Returns a lane for each node, from the files of its journal. Time zero is the earliest moment of all.</summary>
     public static List<List<Segment>> FromJournals(List<JournalIndex> files, List<string> warnings)
     {
-        var nodes = files.GroupBy(file => file.Runs[0].Node).Select(group => Sort([.. group], warnings)).ToList();
+        var nodes = files.GroupBy(file => file.Runs[0].Node).OrderBy(group => group.Key)
+            .Select(group => Sort([.. group], warnings)).ToList();
         var zero = nodes.Min(runs => GetClockStart(runs[0]) + runs[0].GetTime(0));
         var lanes = nodes.ConvertAll(runs => CreateLane(runs, zero, warnings));
         var end = lanes.Max(lane => lane[^1].EndTime);

@@ -35,7 +35,9 @@ public sealed class OpenedRecording
             foreach (var run in runs)
                 if (run.Problem is { } problem)
                     warnings.Add($"{problem}. Later states may be wrong. Use the version of RxRaft that has recorded the file.");
-            return warnings.Count <= MaxWarnings ? warnings : [.. warnings[..MaxWarnings], $"{warnings.Count - MaxWarnings} more warnings."];
+            return warnings.Count <= MaxWarnings
+                ? warnings
+                : [.. warnings[..MaxWarnings], $"{warnings.Count - MaxWarnings} more warnings."];
         }
     }
 

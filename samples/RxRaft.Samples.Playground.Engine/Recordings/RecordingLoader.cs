@@ -37,7 +37,8 @@ public static class RecordingLoader
         var chosen = ChooseFiles(indexes, warnings);
         var runs = chosen.SelectMany(file => file.Runs).ToList();
         var nodes = runs.Select(run => run.Node).Distinct().Order().ToList();
-        if (nodes.Count > MaxNodes) throw new RecordingException($"These files have {nodes.Count} nodes, but at most {MaxNodes} can be shown.");
+        if (nodes.Count > MaxNodes)
+            throw new RecordingException($"These files have {nodes.Count} nodes, but at most {MaxNodes} can be shown.");
 
         var cluster = chosen.Find(file => file.IsCluster);
         var lanes = cluster is null ? Lanes.FromJournals(chosen, warnings) : Lanes.FromCluster(cluster);

@@ -76,8 +76,8 @@ internal sealed class RecordingTimeline : ITimeline
     }
 
     /// <remarks>
-    /// The nodes have saved their states at different moments. So until the recording is prepared, even the best moment needs some
-    /// replay. It is one at which a node needs none.
+    /// Until the recording is prepared, it is a moment just after a saved state of one node. Nodes mostly save their states at the same
+    /// times, so the others need little replay there.
     /// </remarks>
     public int FindQuickIndex(int index) => CountStepsToReplay(index) <= QuickSteps * nodes.Count
         ? index

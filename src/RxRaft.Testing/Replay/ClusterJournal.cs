@@ -40,7 +40,7 @@ public sealed class ClusterJournal
             var transition = algorithm(state, input);
             var (saver, isOtherState) = (stateSavers[state.Self], algorithm != Raft.Step && CompareWithReleased(state, input, transition));
             after = transition.State;
-            saved = isOtherState ? saver.Save(after) : saver.SaveIfDue(after, records.Count);
+            saved = isOtherState ? saver.Save(after) : saver.SaveIfDue(after, records.Count, Cluster.Now.Ticks);
             saved?.IsVariant = isOtherState;
             return transition;
         }

@@ -142,7 +142,10 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes, int
     }
 
     private DecodedJournalRecord.Step DecodeStep(Journals.Step step, ReadOnlyMemory<byte> attachment) =>
-        new(offset, stepReader.Read(step, attachment), step.HasStateChecksum ? Some(step.StateChecksum) : None) { StateAfter = step.StateAfter };
+        new(offset, stepReader.Read(step, attachment), step.HasStateChecksum ? Some(step.StateChecksum) : None)
+        {
+            StateAfter = step.StateAfter,
+        };
 
     private DecodedJournalRecord.Digest DecodeDigest(Journals.Digest digest, bool isEnd) =>
         new(offset, digest.Step, new(digest.EntriesAfter), digest.Value, isEnd);

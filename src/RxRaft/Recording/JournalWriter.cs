@@ -83,7 +83,8 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     {
         stepNumber++;
         bufferedSteps++;
-        var saved = stateAfter is null ? null : stateSaver.SaveIfDue(stateAfter, fileLength + buffer.Count);
+        var time  = (startTime ?? 0) + input.At.SinceStart.Ticks;
+        var saved = stateAfter is null ? null : stateSaver.SaveIfDue(stateAfter, fileLength + buffer.Count, time);
         stepWriter.Write(input, stateAfter is null ? null : JournalStateEncoding.ComputeChecksum(stateAfter), buffer, saved);
         if (stateAfter is null) return;                     // the node has halted in the state before this step
 

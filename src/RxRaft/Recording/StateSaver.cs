@@ -1,3 +1,4 @@
+using System.Numerics;
 using Google.Protobuf;
 using Journals = RxRaft.Proto.Journals;
 
@@ -5,22 +6,32 @@ namespace RxRaft.Recording;
 
 /// <summary>Encodes the states of a node between the checkpoints of a journal, so that a viewer can jump to any step.</summary>
 /// <param name="checkpointLog">The log in the last checkpoint.</param>
-/// <remarks>The cost does not grow with the log: each entry is encoded at most once, and without the bytes of its command.</remarks>
+/// <remarks>
+/// The cost does not grow with the log: each entry is encoded at most once, and without the bytes of its command. A state is saved
+/// when the wall clock passes a multiple of a power of two. So all nodes save at the same moments, a busier node also between them,
+/// and a viewer can show the whole cluster there without a replay.
+/// </remarks>
 internal sealed class StateSaver(RaftLog checkpointLog)
 {
-    private const int MinSteps = 1_000;
+    private const int MinSteps = 700;
+    private const int MaxSteps = 2 * MinSteps;              // when the load rises, or the clock is set back
     private const int MinBytesPerStateByte = 10;            // a state with many pending requests is saved less often
 
     private RaftLog previousLog = checkpointLog;
     private int steps;
     private long nextOffset;
+    private long firstTime;                                 // of the first step after the last saved state
+    private long dueTime;
 
     /// <summary>Counts a step, and returns the state after it if one is due.</summary>
     /// <param name="state">The state after the step.</param>
     /// <param name="offset">The number of bytes in the file so far.</param>
-    public Journals.SavedState? SaveIfDue(NodeState state, long offset)
+    /// <param name="time">The time of the step, in ticks of a clock that all nodes share.</param>
+    public Journals.SavedState? SaveIfDue(NodeState state, long offset, long time)
     {
-        if (++steps < MinSteps || offset < nextOffset) return null;
+        if (++steps == 1) firstTime = time;
+        if (steps == MinSteps) dueTime = (time | (long)(BitOperations.RoundUpToPowerOf2((ulong)Math.Max(1, time - firstTime)) - 1)) + 1;
+        if (steps < MinSteps || (steps < MaxSteps && time < dueTime) || offset < nextOffset) return null;
 
         var saved = Save(state);
         nextOffset = offset + (long)MinBytesPerStateByte * saved.State.Length;

@@ -41,6 +41,29 @@ public sealed class SwarmCommandTests
     }
 
     [Fact]
+    public void Failure_names_its_file_or_says_why_there_is_none()
+    {
+        var directory = Directory.CreateTempSubdirectory("rxraft-");
+        try
+        {
+            var path = Path.Combine(directory.FullName, "swarm-1.journal");
+            var options = new SwarmOptions { Seeds = new(1, 14), Workers = 1 };
+            var output = Run(options, Defects.ReplyBeforePersisting, directory.FullName).Output;
+
+            Assert.Contains($"  To see it, drop this file onto the playground: {path}\n", output, StringComparison.Ordinal);
+            Assert.InRange(ParseNumber(output, @"(\d+) failed \("), 11, 14);
+            Assert.Equal(10, directory.GetFiles().Length);
+            Assert.Matches(
+                "FAILED, Durable before sent: .*\nNo file was written: ",
+                Run(new SwarmOptions { Seed = 1 }, Defects.ReplyBeforePersisting, failureDirectory: path).Output);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
     public void Same_seed_gives_the_same_output()
     {
         var options = new SwarmOptions { Seed = 4, ShowTranscript = true };
@@ -159,10 +182,15 @@ public sealed class SwarmCommandTests
 
     private static (int ExitCode, string Output) Run(SwarmOptions options) => Run(options, Raft.Step);
 
-    private static (int ExitCode, string Output) Run(SwarmOptions options, Func<NodeState, Input, Transition> step)
+    private static (int ExitCode, string Output) Run(
+        SwarmOptions options, Func<NodeState, Input, Transition> step, string? failureDirectory = null)
     {
         using var output = new StringWriter { NewLine = "\n" };
-        var command = new SwarmCommand(output, isTerminal: false, CancellationToken.None) { AlgorithmFactory = () => step };
+        var command = new SwarmCommand(output, isTerminal: false, CancellationToken.None)
+        {
+            AlgorithmFactory = () => step,
+            FailureDirectory = failureDirectory,
+        };
         return (command.Run(options), output.ToString());
     }
 
