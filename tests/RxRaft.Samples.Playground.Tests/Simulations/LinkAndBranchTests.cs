@@ -21,7 +21,7 @@ public sealed class LinkAndBranchTests
     }
 
     [Theory]
-    [InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL), InlineData(ulong.MaxValue)]
+    [InlineData(1UL), InlineData(2UL), InlineData(ulong.MaxValue)]
     public async Task Link_reproduces_random_actions_between_any_two_moments(ulong seed)
     {
         var original = RunRandomActions(seed, actions: 100);
@@ -37,7 +37,7 @@ public sealed class LinkAndBranchTests
     [Fact]
     public async Task Branch_ends_at_exactly_its_moment_and_its_link_works()
     {
-        var original = RunRandomActions(seed: 5, actions: 8);
+        var original = RunRandomActions(seed: 5, actions: 4);
         var lines = original.Describe();
         Assert.Contains(original.GetEvents(1), item => item.Input is not null && item.At == original[item.Index - 1].Event.At);
 

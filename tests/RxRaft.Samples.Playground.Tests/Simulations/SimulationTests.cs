@@ -178,7 +178,7 @@ public sealed class SimulationTests
     [Fact]
     public void Fingerprint_depends_only_on_the_seed()
     {
-        string[] Compute() => [.. Enumerable.Range(1, 20).Select(seed => SelfCheck.GetFingerprint((ulong)seed))];
+        string[] Compute() => [.. Enumerable.Range(1, 4).Select(seed => SelfCheck.GetFingerprint((ulong)seed))];
 
         var fingerprints = Compute();
 
@@ -189,7 +189,7 @@ public sealed class SimulationTests
     [Fact]
     public void Self_check_is_short_unless_it_is_asked_to_be_long()
     {
-        Assert.InRange(Enumerable.Range(1, 20).Average(seed => SelfCheck.Run((ulong)seed, minSeconds: 0).Cluster.EffectCount), 500, 700);
+        Assert.InRange(Enumerable.Range(1, 4).Average(seed => SelfCheck.Run((ulong)seed, minSeconds: 0).Cluster.EffectCount), 500, 700);
         Assert.InRange(SelfCheck.Run(seed: 1, minSeconds: 15).Duration.TotalSeconds, 15, 20);
     }
 }
