@@ -1,10 +1,6 @@
-using System;
 using System.IO;
-using System.Linq;
 using System.Reactive.Concurrency;
-using RxRaft.Protocol;
 using RxRaft.Recording;
-using RxRaft.Testing;
 
 namespace RxRaft.Samples.Playground.Tests;
 
