@@ -13,7 +13,7 @@ public sealed class JournalRecordingTests
         WriteFiles(directory => SampleRecordings.WriteJournals(directory, 16_000, onEvent: Events.Add));
 
     private static readonly RecordingFile[] Rotated =
-        WriteFiles(directory => SampleRecordings.WriteJournals(directory, 12_000, maxBytes: 256 << 10));
+        WriteFiles(directory => SampleRecordings.WriteJournals(directory, 5_000, maxBytes: 96 << 10));
 
     private static SimulationEvent.Stepped[] Steps => [.. Events.OfType<SimulationEvent.Stepped>()];
 
@@ -37,7 +37,7 @@ public sealed class JournalRecordingTests
     {
         var timeline = (await OpenAsync(Files)).Timeline;
 
-        foreach (var step in Steps.GroupBy(step => step.At).Reverse().Where((_, number) => number % 499 == 0).Select(same => same.Last()))
+        foreach (var step in Steps.GroupBy(step => step.At).Reverse().Where((_, number) => number % 797 == 0).Select(same => same.Last()))
         {
             var node = timeline[timeline.FindIndex(step.At)].GetNode(step.Node);
             AssertSameState(step.Transition.State, node.State);

@@ -25,7 +25,7 @@ public static class SampleRecordings
             var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with
             {
                 JournalFor = node => node.Value switch { 1 => first, 2 => second, _ => third },
-                Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 1_000, TrailingEntries = 100 } },
+                Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 300, TrailingEntries = 100 } },
                 MaxClockDrift = 0,
                 ChecksDeterminism = false,
             };
