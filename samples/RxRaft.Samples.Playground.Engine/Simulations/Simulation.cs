@@ -165,7 +165,7 @@ public sealed class Simulation : ITimeline
     /// <summary>Executes a command without the checks for users, and without noting it for links.</summary>
     internal void Interpret(string command)
     {
-        using var scope = new InlineScope();
+        using var scope = new NoSynchronizationContext();
         interpreter.Execute(GoldenCommand.Parse("command", command));
     }
 
@@ -196,7 +196,7 @@ public sealed class Simulation : ITimeline
     {
         if (EndReason is not null || !new RunPosition(Scheduler.Clock, Scheduler.ActionsAtClock).IsBefore(end)) return false;
 
-        using var scope = new InlineScope();
+        using var scope = new NoSynchronizationContext();
         return Scheduler.RunNext(Math.Min(end.Ticks, MaxDuration.Ticks));
     }
 
@@ -229,18 +229,12 @@ public sealed class Simulation : ITimeline
         if (builder.Build() is { } moment) moments.Add((moment, Scheduler.ActionsAtClock, commands.Count));
     }
 
-    /// <summary>Keeps all continuations of requests on this thread, and so in virtual time, whatever the caller's context is.</summary>
-    /// <remarks>
-    /// Without a context, only the first request that awaits a node's session continues here, and the others on the thread pool. With
-    /// one, <c>InlineAwait</c> runs all of them here. Unlike a derived context, the base class does not move other continuations away.
-    /// </remarks>
-    private readonly struct InlineScope : IDisposable
+    /// <summary>With a context, .NET would move some continuations of requests to the thread pool, out of virtual time.</summary>
+    private readonly struct NoSynchronizationContext : IDisposable
     {
-        private static readonly SynchronizationContext Context = new();
-
         private readonly SynchronizationContext? previous = SynchronizationContext.Current;
 
-        public InlineScope() => SynchronizationContext.SetSynchronizationContext(Context);
+        public NoSynchronizationContext() => SynchronizationContext.SetSynchronizationContext(null);
 
         public void Dispose() => SynchronizationContext.SetSynchronizationContext(previous);
     }

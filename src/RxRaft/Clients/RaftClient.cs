@@ -233,7 +233,12 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
             if (sessionTask is null or { IsCompleted: true, Result: not RequestOutcome<ClientSession>.Applied })
                 sessionTask = OpenSession();
             sessionRequest!.LimitDeadline(deadline);        // callers with more time then try again
-            return sessionTask.WaitAsync(cancellationToken);
+
+            // A task for each caller: .NET 10 continues only the first await of a task at once, and the others on the thread pool, out of
+            // virtual time (findings/dotnet-continues-only-one-await-inline.sh).
+            return sessionTask
+                .ContinueWith(opened => opened, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)
+                .Unwrap().WaitAsync(cancellationToken);
         }
     }
 

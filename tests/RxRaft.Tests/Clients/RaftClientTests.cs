@@ -18,6 +18,18 @@ public sealed class RaftClientTests
     }
 
     [Fact]
+    public Task Commands_that_wait_for_the_session_stay_in_virtual_time_without_a_context() => Task.Run(() =>
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        string[] commands = [.. Enumerable.Range(0, 200).Select(number => $"{number}")];
+
+        Task<int>[] results = [.. commands.Select(command => cluster.Leader.ProposeAsync(command))];
+        cluster.RunUntil(() => results[0].IsCompleted, "the first command is applied");
+
+        Assert.Equal(commands, ThreeNodeCluster.GetLoggedCommands(cluster.GetStorage(cluster.Leader.Id)));
+    });
+
+    [Fact]
     public void Command_at_a_follower_is_forwarded_and_answered_there()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
