@@ -100,7 +100,7 @@ public sealed class SourceTests
         new(path, string.Concat(Enumerable.Repeat(new string('x', columns) + "\n", lines)));
 
     private static bool IsCompletedByGenerator(SourceFile file) =>
-        Regex.IsMatch(file.Text, @"^\s*\[LoggerMessage\(", RegexOptions.Multiline);
+        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\])", RegexOptions.Multiline);
 
     private static IEnumerable<string> FindTooLong(SourceFile file)
     {
