@@ -1,0 +1,36 @@
+namespace RxRaft.Browser;
+
+/// <summary>The published code computes in the browser what it computes on the desktop.</summary>
+public sealed class DesktopComparisonTests(PublishedSite site) : PageTest(site)
+{
+    private const string Checks =
+        "(await getDotnetRuntime(0).getAssemblyExports('RxRaft.Samples.Playground')).RxRaft.Samples.Playground.RuntimeChecks";
+
+    [Theory]
+    [InlineData(1_000, 0)]
+    [InlineData(3, 15)]
+    public async Task Final_states_are_those_of_the_desktop(int seeds, int seconds)
+    {
+        await OpenAsync("lessons");
+
+        foreach (var chunk in Enumerable.Range(1, seeds).Chunk(50))
+        {
+            var inBrowser = Page.EvaluateAsync<string[]>(
+                $"async ([seeds, seconds]) => {{ const all = {Checks}; return seeds.map(seed => all.GetFingerprint(seed, seconds)); }}",
+                new object[] { chunk, seconds });
+            var onDesktop = chunk.Select(seed => SelfCheck.GetFingerprint((ulong)seed, seconds)).ToArray();
+
+            Assert.Equal(Enumerable.Zip(chunk, onDesktop), Enumerable.Zip(chunk, await inBrowser));
+        }
+    }
+
+    [Fact]
+    public async Task Nodes_without_a_scheduler_work()
+    {
+        await OpenAsync("lessons");
+
+        var value = await Page.EvaluateAsync<string>($"async () => await {Checks}.RunNodesAsync()").WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("leader", value);
+    }
+}

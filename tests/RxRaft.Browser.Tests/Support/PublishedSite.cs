@@ -1,0 +1,89 @@
+using System.Diagnostics;
+using System.IO;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.StaticFiles;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Browser;
+
+/// <summary>Publishes the playground, serves its files below a folder as a static host would, and starts Chromium.</summary>
+/// <remarks><c>RXRAFT_SITE</c> names a <c>wwwroot</c> that is already published, and <c>RXRAFT_CHROMIUM</c> the browser.</remarks>
+public sealed class PublishedSite : IAsyncLifetime
+{
+    private static readonly string[] BrowserNames = ["chromium", "google-chrome", "chromium-browser"];
+
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-browser-");
+    private WebApplication? server;
+    private IPlaywright? playwright;
+
+    public static string RepositoryRoot { get; } = FindRoot(AppContext.BaseDirectory);
+
+    public IBrowser Browser { get; private set; } = null!;
+
+    public string Url => server!.Urls.Single() + "/playground/";
+
+    public string CreateFolder() => directory.CreateSubdirectory(Path.GetRandomFileName()).FullName;
+
+    public async Task InitializeAsync()
+    {
+        playwright = await Playwright.CreateAsync();
+        Browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = FindChromium() });
+
+        var root = Environment.GetEnvironmentVariable("RXRAFT_SITE") ?? await PublishAsync();
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        server = builder.Build();
+        server.Urls.Add("http://127.0.0.1:0");
+        server.MapGet("/playground/{**path}", (string? path, HttpResponse response) => Serve(root, path ?? "index.html", response));
+        await server.StartAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        if (Browser is not null) await Browser.DisposeAsync();
+        playwright?.Dispose();
+        if (server is not null) await server.DisposeAsync();
+        directory.Delete(recursive: true);
+    }
+
+    /// <summary>Sends the Brotli file that <c>dotnet publish</c> has put beside a file, if there is one.</summary>
+    private static IResult Serve(string root, string path, HttpResponse response)
+    {
+        var file = Path.GetFullPath(path, root);
+        if (!file.StartsWith(root, StringComparison.Ordinal) || !File.Exists(file)) return Results.NotFound();
+
+        new FileExtensionContentTypeProvider().TryGetContentType(file, out var type);
+        if (!File.Exists(file + ".br")) return Results.File(file, type);
+
+        response.Headers.ContentEncoding = "br";
+        return Results.File(file + ".br", type);
+    }
+
+    private async Task<string> PublishAsync()
+    {
+        var output = CreateFolder();
+        using var publish = Process.Start(
+            new ProcessStartInfo("dotnet", ["publish", "samples/RxRaft.Samples.Playground", "-o", output, "--disable-build-servers"])
+            {
+                WorkingDirectory = RepositoryRoot,
+                RedirectStandardOutput = true,
+            })!;
+        var log = await publish.StandardOutput.ReadToEndAsync();
+        await publish.WaitForExitAsync();
+        return publish.ExitCode == 0 ? Path.Combine(output, "wwwroot") : throw new InvalidOperationException($"Publishing failed:\n{log}");
+    }
+
+    private static string FindChromium() =>
+        Environment.GetEnvironmentVariable("RXRAFT_CHROMIUM")
+        ?? BrowserNames
+            .SelectMany(_ => Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator), (name, dir) => Path.Combine(dir, name))
+            .FirstOrDefault(File.Exists)
+        ?? throw new InvalidOperationException("Chromium is not on the PATH: install it, or set RXRAFT_CHROMIUM to its file.");
+
+    private static string FindRoot(string folder) =>
+        File.Exists(Path.Combine(folder, "RxRaft.sln")) ? folder : FindRoot(Directory.GetParent(folder)!.FullName);
+}
+
+[CollectionDefinition(nameof(PublishedSite))]
+public sealed class PublishedSiteCollection : ICollectionFixture<PublishedSite>;
