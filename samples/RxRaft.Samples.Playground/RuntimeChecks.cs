@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices.JavaScript;
 using System.Runtime.Versioning;
 using System.Threading;
-using RxRaft.Transport;
 
 namespace RxRaft.Samples.Playground;
 
