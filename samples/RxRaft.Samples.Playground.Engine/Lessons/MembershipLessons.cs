@@ -17,7 +17,7 @@ internal static class MembershipLessons
             + "From now on every decision needs a majority of S1, S2 and S3, and also one of S3, S4 and S5."),
         new(5, "Election won", "§4.3",
             "S3 crashes before it has committed the joint configuration. "
-            + "S5 wins term 2 with both majorities: S1 and S2 of the old voters, and S4 and itself of the new ones."),
+            + "S5 wins term 2 with both majorities: S1 and S2 among the old voters, and S4 and S5 among the new ones."),
         new(5, "Committed up to #5", "§4.3",
             "S5 commits the joint configuration with an entry of its own term, and then appends the new configuration. "
             + "For that one, S4 and S5 alone are a majority."),
@@ -30,13 +30,13 @@ internal static class MembershipLessons
 
     public static Lesson Snapshot => new(
         "snapshot-to-new-member", "A snapshot for a new member", "§5.1, §4.2.1",
-        "The log has been shortened, so a new node receives the state instead.",
+        "The log has been compacted, so a new node receives a snapshot instead.",
         new(3, null, "§5.1",
             "Three nodes elect S3. "
             + "To keep this lesson short, each node takes a snapshot after only five entries."),
         new(3, "put d 4: done", "§6.3",
             "A client of S3 sets four keys. "
-            + "Entry 2 opens its session, which makes retries safe, and entries 3 to 6 are the commands."),
+            + "Entry 2 opens the client's session, which makes retries safe, and entries 3 to 6 are the commands."),
         new(3, null, "§5.1",
             "Each node saves its state up to entry 6 as a snapshot, without asking the others. "
             + "It then drops the first five entries from its log."),
@@ -50,6 +50,6 @@ internal static class MembershipLessons
             "S4 receives the entry after the snapshot, and has caught up. "
             + "Two more entries, a joint configuration and the new one, make it a voter."),
         new(4, null, "§5.1",
-            "A client reads the key a from S4. "
+            "A client reads the key 'a' from S4. "
             + "The answer is 1, although S4 never received the entry that set it."));
 }
