@@ -1,6 +1,6 @@
 namespace RxRaft.Samples.Playground;
 
-/// <summary>Puts events into words.</summary>
+/// <summary>Formats events as text.</summary>
 public static class EventText
 {
     /// <summary>Returns whether an event is a step without reasons, such as a heartbeat.</summary>

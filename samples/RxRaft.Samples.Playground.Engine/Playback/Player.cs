@@ -1,6 +1,6 @@
 namespace RxRaft.Samples.Playground;
 
-/// <summary>A position in a timeline that plays, steps and seeks. At the end of a simulation it runs the simulation on.</summary>
+/// <summary>A position in a timeline that plays, steps and seeks. At the end of a simulation it continues the simulation.</summary>
 /// <param name="timeline">The timeline.</param>
 /// <param name="isFixed">Whether a simulation keeps its end, as in a lesson.</param>
 public sealed class Player(ITimeline timeline, bool isFixed = false)
@@ -8,7 +8,7 @@ public sealed class Player(ITimeline timeline, bool isFixed = false)
     /// <summary>A busy recording plays more slowly than asked, so that a frame never has much to replay.</summary>
     private const int MaxMomentsPerFrame = 30;
 
-    /// <summary>Longer than every timer of a simulated node: after so much silence, all nodes are down or paused.</summary>
+    /// <summary>Longer than every timer of a simulated node: after so long without an event, all nodes are down or paused.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1);
 
     private int? stopIndex;

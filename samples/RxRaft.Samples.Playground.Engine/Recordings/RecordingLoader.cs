@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Samples.Playground;
 
-/// <summary>Opens the journals of nodes, or the journal of a simulated cluster such as a failure of the swarm.</summary>
+/// <summary>Opens the journals of nodes, or the journal of a simulated cluster such as a failed swarm test.</summary>
 public static class RecordingLoader
 {
     /// <summary>The most bytes of all files together: one full journal of the default size. They stay in the browser's memory.</summary>
@@ -22,7 +22,7 @@ public static class RecordingLoader
 
     /// <summary>Reads the index of the files. Steps are replayed later, when they are needed.</summary>
     /// <param name="files">In any order. Those that cannot be used are skipped with a warning.</param>
-    /// <param name="reportProgress">Awaited about every 50 ms with a fraction from 0 to 1. An exception of it ends the work.</param>
+    /// <param name="reportProgress">Awaited about every 50 ms with a fraction from 0 to 1. It can throw to cancel.</param>
     /// <exception cref="RecordingException">No file can be used, or there is too much.</exception>
     public static async Task<OpenedRecording> OpenAsync(IReadOnlyList<RecordingFile> files, Func<double, Task> reportProgress)
     {
@@ -96,7 +96,7 @@ public static class RecordingLoader
             throw new RecordingException(
                 files.Find(file => file.IsJournal) is { } journal ? $"{journal.Problem}."
                 : $"{(files is [var only] ? only.Problem : "None of the files is a journal of RxRaft")}: "
-                    + "choose the files of a node's journal, or a failure of the swarm.");
+                    + "choose the files of a node's journal, or the file of a failed swarm test.");
 
         var chosen = usable.TrueForAll(file => file.IsCluster) ? usable[..1] : usable.FindAll(file => !file.IsCluster);
         if (chosen[0].Failure is { } failure) warnings.Add($"This run has failed. {Lanes.Shorten(failure, MaxFailureLength)}");

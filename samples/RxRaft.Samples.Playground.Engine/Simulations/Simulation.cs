@@ -56,8 +56,8 @@ public sealed class Simulation : ITimeline
     /// <summary>Why the run cannot continue, in sentences for the user; null while it can.</summary>
     public string? EndReason =>
         Cluster.Violation.Case is Exception violation ? $"The run has ended, because a safety property is broken: {violation.Message}."
-        : Count >= MaxMoments ? $"This run has reached its limit of {MaxMoments} moments. Go back and branch off, or take a new seed."
-        : Duration >= MaxDuration ? $"This run has reached its limit of {MaxDuration.Minutes} minutes. Go back, or take a new seed."
+        : Count >= MaxMoments ? $"This run has reached its limit of {MaxMoments} moments. Go back and branch off, or use a new seed."
+        : Duration >= MaxDuration ? $"This run has reached its limit of {MaxDuration.Minutes} minutes. Go back, or use a new seed."
         : null;
 
     /// <inheritdoc/>
@@ -119,7 +119,7 @@ public sealed class Simulation : ITimeline
     {
         if (EndReason is { } reason) throw new ScriptException(reason);
         if (commands.Count == MaxCommands)
-            throw new ScriptException($"This run has reached its limit of {MaxCommands} actions. Go back, or take a new seed.");
+            throw new ScriptException($"This run has reached its limit of {MaxCommands} actions. Go back, or use a new seed.");
 
         if (TryExecute(command) is { } problem) throw new ScriptException($"That is not possible: {problem}.");
     }
@@ -162,7 +162,7 @@ public sealed class Simulation : ITimeline
         for (var index = firstIndex; index < Count; index++) yield return this[index].Event;
     }
 
-    /// <summary>Executes a command without the checks for users, and without noting it for links.</summary>
+    /// <summary>Executes a command without the checks for users, and without recording it for links.</summary>
     internal void Interpret(string command)
     {
         using var scope = new NoSynchronizationContext();

@@ -1,6 +1,6 @@
 namespace RxRaft.Samples.Playground;
 
-/// <summary>A lesson on the page. Its current step follows from the position, so the slider turns the pages, too.</summary>
+/// <summary>A lesson on the page. Its current step follows from the position, so the slider also changes the step.</summary>
 public sealed class GuidedTour(Lesson lesson, Tour tour)
 {
     /// <summary>The speeds that a step may choose, the slowest first.</summary>

@@ -3,7 +3,7 @@ namespace RxRaft.Samples.Playground;
 /// <summary>Turns the states and messages of RxRaft into the plain records that the components draw.</summary>
 internal static class MomentViews
 {
-    /// <summary>More would hide each other, and a busy recording has hundreds.</summary>
+    /// <summary>More messages would hide each other, and a busy recording has hundreds.</summary>
     private const int MaxMessages = 60;
 
     /// <summary>Returns the nodes of a moment, and the members of which a recording has no journal.</summary>

@@ -32,7 +32,7 @@ public sealed class Viewer(Player player)
 
     public EventSearch? Search { get; private set; }
 
-    /// <summary>The last events, the latest first. They keep still while the slider moves.</summary>
+    /// <summary>The last events, the latest first. They do not change while the slider moves.</summary>
     public IReadOnlyList<TimelineEvent> Events =>
         field = DraggedIndex is null || field is null ? recentEvents.GetUpTo(player.Index) : field;
 

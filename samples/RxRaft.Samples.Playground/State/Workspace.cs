@@ -120,7 +120,7 @@ public sealed class Workspace
     {
         Page = Page.Recordings;
         Browser.SetAddress("recordings");
-        if (count == 0) throw new RecordingException("No file could be read. Choose the files of a journal, or a failure of the swarm.");
+        if (count == 0) throw new RecordingException("No file could be read. Choose the files of a journal or of a failed swarm test.");
         if (bytes > RecordingLoader.MaxBytes)
             throw new RecordingException($"These files have more than {RecordingLoader.MaxBytes >> 20} MiB. Choose only the newest ones.");
 

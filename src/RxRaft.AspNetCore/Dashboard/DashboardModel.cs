@@ -5,7 +5,7 @@ using static System.FormattableString;
 
 namespace RxRaft.AspNetCore;
 
-/// <summary>What the dashboard says about a cluster. All times are in UTC, and all numbers in the invariant culture.</summary>
+/// <summary>The texts and numbers of the dashboard. All times are in UTC, and all numbers in the invariant culture.</summary>
 internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History, DateTimeOffset Now)
 {
     public const string Missing = "–";

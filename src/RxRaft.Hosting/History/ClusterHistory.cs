@@ -18,7 +18,7 @@ internal sealed record ClusterHistory(IReadOnlyList<HistorySample> Samples, IRea
         })],
         [.. RemoveRepeatedWinners([.. reports.SelectMany(report => report.Events)]).OrderBy(item => item.At).Reverse()]);
 
-    /// <summary>Names the leader of each term once. A follower's event stands in for that of a winner that no longer answers.</summary>
+    /// <summary>Names the leader of each term once. If that leader no longer answers, a follower's event is used.</summary>
     private static IEnumerable<ElectionEvent> RemoveRepeatedWinners(ElectionEvent[] events) =>
         events.Where(item => !item.NamesWinner).Concat(events.Where(item => item.NamesWinner)
             .OrderBy(item => (item.Kind != nameof(Reason.ElectionWon), item.At)).DistinctBy(item => item.Term));

@@ -52,7 +52,7 @@ internal sealed class LatencySampler
     {
         private readonly long startedAt = Stopwatch.GetTimestamp();
 
-        /// <summary>Records the duration when the request ends, however it ends. Its caller continues on the same thread as ever.</summary>
+        /// <summary>Records the duration when the request ends, however it ends. The caller's thread does not change.</summary>
         public void StopAfter(Task request) => _ = request.ContinueWith(
             static (_, sample) => ((Sample)sample!).Stop(), this,
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
