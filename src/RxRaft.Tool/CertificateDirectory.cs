@@ -68,11 +68,15 @@ internal sealed class CertificateDirectory(string directory, ClusterId cluster)
     }
 
     /// <summary>Creates or replaces the certificate and the key of a node. It expires with the authority at the latest.</summary>
-    public IssuedCertificate Issue(X509Certificate2 authority, NodeId node, int days)
+    /// <param name="node">Null for the certificate of remote clients.</param>
+    public IssuedCertificate Issue(X509Certificate2 authority, NodeId? node, int days)
     {
+        var (name, file, uri) = node is { } id
+            ? ($"{id}", $"node-{id.Value}", NodeCertificate.GetUriName(cluster, id))
+            : ("client", "client", NodeCertificate.GetClientUriName(cluster));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = CreateRequest($"{node}", key, X509KeyUsageFlags.DigitalSignature);
-        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeName(cluster, node));
+        var request = CreateRequest(name, key, X509KeyUsageFlags.DigitalSignature);
+        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeName(uri));
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new(ServerAuthentication), new(ClientAuthentication)], false));
         if (authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } issuerKey)
@@ -81,7 +85,7 @@ internal sealed class CertificateDirectory(string directory, ClusterId cluster)
         DateTimeOffset[] starts = [now - ClockTolerance, authority.NotBefore], ends = [now.AddDays(days), authority.NotAfter];
         using var certificate = request.Create(authority, starts.Max(), ends.Min(), RandomNumberGenerator.GetBytes(16));
         var issued = new IssuedCertificate(
-            node.Value, GetPath($"node-{node.Value}.pem"), GetPath($"node-{node.Value}.key"), certificate.NotAfter.ToUniversalTime());
+            node?.Value, GetPath($"{file}.pem"), GetPath($"{file}.key"), certificate.NotAfter.ToUniversalTime());
         ReplaceFile(issued.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem(), isSecret: true);
         ReplaceFile(issued.CertificatePath, certificate.ExportCertificatePem(), isSecret: false);
         return issued;
@@ -115,5 +119,5 @@ internal sealed class CertificateDirectory(string directory, ClusterId cluster)
     }
 }
 
-/// <summary>The files of one node.</summary>
-internal sealed record IssuedCertificate(ulong Id, string CertificatePath, string PrivateKeyPath, DateTimeOffset Expires);
+/// <summary>The files of one node, or without an id those of remote clients.</summary>
+internal sealed record IssuedCertificate(ulong? Id, string CertificatePath, string PrivateKeyPath, DateTimeOffset Expires);

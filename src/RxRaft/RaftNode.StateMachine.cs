@@ -14,7 +14,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine, SnapshotPolicy snapshots) : base(runtime)
     {
-        client = new(runtime, stateMachine);
+        client = new(runtime, StateMachine = stateMachine);
         var progress = new StateMachineProgress();
         states = new((LogIndex.Zero, stateMachine.InitialState), state => progress.OnStarted(StateMachineActivity.Publishing, state.Index));
         var monitor = new StateMachineMonitor(
@@ -43,6 +43,11 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// </para>
     /// </remarks>
     public IObservable<(LogIndex Index, TState State)> AppliedStates => UnguardedAppliedStates.Guard(Runtime);
+
+    internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
+
+    /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
+    internal (LogIndex Index, TState State) LatestState => states.Latest;
 
     /// <summary>The same states for checks of the simulator: an observer that throws halts the node.</summary>
     internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();
@@ -104,12 +109,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<RequestOutcome<TResult>> TryProposeAsync(TCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
-        var sample = Runtime.Telemetry?.ProposalLatency?.Start();
-        var outcome = Runtime.Telemetry is { MeasuresProposals: true } telemetry
-            ? TryProposeWithTelemetry(telemetry, command, cancellationToken)
-            : client.TryPropose(command, cancellationToken);
-        sample?.StopAfter(outcome);
-        return outcome;
+        return MeasureAttempt(() => client.TryPropose(command, cancellationToken));
     }
 
     /// <summary>
@@ -155,6 +155,15 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.SubmitRead(static (TState _) => true, deadline, cancellationToken);
 
+    /// <summary>Runs one attempt of a proposal, of this process or of a remote client, and records it in the metrics.</summary>
+    internal Task<RequestOutcome<TResult>> MeasureAttempt(Func<Task<RequestOutcome<TResult>>> attempt)
+    {
+        var sample = Runtime.Telemetry?.ProposalLatency?.Start();
+        var outcome = Runtime.Telemetry is { MeasuresProposals: true } telemetry ? telemetry.MeasureProposalAttempt(attempt) : attempt();
+        sample?.StopAfter(outcome);
+        return outcome;
+    }
+
     private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -166,12 +175,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         return result;
     }
 
-    // Separate methods, so that calls without telemetry allocate no closure.
+    // A separate method, so that calls without telemetry allocate no closure.
     private Task<TResult> ProposeWithTelemetry(
         INodeTelemetry telemetry, TCommand command, IdempotencyKey? key, CancellationToken cancellationToken) =>
         telemetry.MeasureProposal(() => client.Propose(command, key, cancellationToken));
-
-    private Task<RequestOutcome<TResult>> TryProposeWithTelemetry(
-        INodeTelemetry telemetry, TCommand command, CancellationToken cancellationToken) =>
-        telemetry.MeasureProposalAttempt(() => client.TryPropose(command, cancellationToken));
 }

@@ -101,6 +101,18 @@ public sealed class CertsCommandTests : IAsyncLifetime
 
     private string GetPath(string name) => replicas.GetPath($"tls/{name}");
 
+    [Fact]
+    public async Task Certificate_for_clients_names_no_node()
+    {
+        Assert.Equal(ExitCode.Success, (await ToolRun.Run("certs", "--cluster", "flags", "--client", "--out", GetPath(""))).Code);
+
+        var tls = Transport.TlsOptions.FromPemFiles(GetPath("client.pem"), GetPath("client.key"), GetPath("ca.pem"));
+        await using var client = Client.RemoteClient.Connect(
+            new() { Cluster = new("flags"), Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
+        Assert.Throws<ArgumentException>(
+            () => Transport.TcpTransport.Start(new(new("flags"), new(1), FreePorts.GetEndPoint()) { Tls = tls }));
+    }
+
     private Task<ToolRun> Run(string cluster = "flags", string nodes = "1,2,3", string days = "9") =>
         ToolRun.Run("certs", "--cluster", cluster, "--nodes", nodes, "--out", GetPath(""), "--days", days);
 }

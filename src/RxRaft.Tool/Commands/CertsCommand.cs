@@ -11,15 +11,17 @@ internal static class CertsCommand
     public static Command Create()
     {
         var cluster = new Option<string>("--cluster") { Description = "The name of the cluster.", Required = true };
-        var nodes = new Option<string[]>("--nodes") { Description = "The nodes to add or renew, such as 1,2,3.", Required = true };
+        var nodes = new Option<string[]>("--nodes") { Description = "The nodes to add or renew, such as 1,2,3." };
+        var client = new Option<bool>("--client") { Description = "Add or renew the certificate of remote clients." };
         var folder = new Option<string>("--out") { Description = "The directory. An authority in it is used again.", Required = true };
         var days = new Option<ulong?>("--days") { Description = $"The lifetime. Default: {DefaultDays}.", CustomParser = ParseNumber };
-        return new Command("certs", "Create an authority and node certificates for a trial.") { cluster, nodes, folder, days }
+        return new Command("certs", "Create an authority and node certificates for a trial.") { cluster, nodes, client, folder, days }
             .WithAction((input, output, _) =>
             {
-                var ids = SplitValues(input.GetValue(nodes)).Select(ParseId).Distinct().ToList();
+                var ids = SplitValues(input.GetValue(nodes)).Select(NodeId? (id) => ParseId(id)).Distinct().ToList();
+                if (input.GetValue(client)) ids.Add(null);
                 var (path, lifetime) = (input.GetRequiredValue(folder), input.GetValue(days) ?? DefaultDays);
-                if (ids.Count == 0) throw new ToolException(ExitCode.Usage, "--nodes is empty: list ids, such as 1,2,3");
+                if (ids.Count == 0) throw new ToolException(ExitCode.Usage, "--nodes is empty: list ids, such as 1,2,3, or give --client");
                 if (path.Length == 0 || File.Exists(path)) throw new ToolException(ExitCode.Usage, $"--out is '{path}': name a directory");
                 if (lifetime is 0 or > CertificateDirectory.AuthorityDays)
                     throw new ToolException(ExitCode.Usage, $"--days is {lifetime}, but must be 1 to {CertificateDirectory.AuthorityDays}");
@@ -29,7 +31,7 @@ internal static class CertsCommand
             });
     }
 
-    private static void Issue(CertificateDirectory directory, List<NodeId> ids, int days, Output output)
+    private static void Issue(CertificateDirectory directory, List<NodeId?> ids, int days, Output output)
     {
         var isNew = !directory.HasAuthority;
         using var authority = isNew ? directory.CreateAuthority() : directory.LoadAuthority();
@@ -40,7 +42,7 @@ internal static class CertsCommand
             .. issued.SelectMany(node => new[]
             {
                 "",
-                $"Settings of S{node.Id}, valid until {node.Expires:u}:",
+                $"Settings of {(node.Id is { } id ? $"S{id}" : "remote clients")}, valid until {node.Expires:u}:",
                 $"  Raft__Tls__CertificatePath={node.CertificatePath}",
                 $"  Raft__Tls__PrivateKeyPath={node.PrivateKeyPath}",
                 $"  Raft__Tls__CertificateAuthorityPath={directory.AuthorityPath}",

@@ -37,7 +37,11 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     public PendingOperatorRequest AddOperatorRequest(RequestId request) => Add(new PendingOperatorRequest(request, this));
 
     /// <inheritdoc cref="Add{T}(RequestId, long)"/>
-    public TPending Add<TPending>(TPending pending) where TPending : IPendingRequest
+    public TPending Add<TPending>(TPending pending) where TPending : IPendingRequest =>
+        TryAdd(pending) ? pending : throw new InvalidOperationException($"Request {pending.Request} is already pending");
+
+    /// <summary>Adds a request, unless one with the same id is pending: a remote client may repeat a request at any time.</summary>
+    public bool TryAdd(IPendingRequest pending)
     {
         waitingClients.Add(1);     // first, because nothing is answered while the count is 0
         bool isAdded;
@@ -45,12 +49,12 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
         if (!isAdded)
         {
             DecrementCount();
-            throw new InvalidOperationException($"Request {pending.Request} is already pending");
+            return false;
         }
 
         // `Close` may already have emptied the table.
         if (closed) Answer(pending.Request, new RequestOutcome.Unknown());
-        return pending;
+        return true;
     }
 
     /// <summary>Removes a request because its caller no longer waits. It may still be executed.</summary>

@@ -56,4 +56,7 @@ public enum ConnectionRejectionReason
 
     /// <summary>The bytes of a frame are not a valid message.</summary>
     Malformed = 11,
+
+    /// <summary>A remote client has connected to a node that serves none, or already has as many as it may.</summary>
+    ClientNotServed = 12,
 }

@@ -26,6 +26,9 @@ internal sealed class ConnectionListener(
     /// <inheritdoc/>
     public OperatorChannel Operators { get; } = new(peers.Find, monitor);
 
+    /// <inheritdoc/>
+    public ClientAdmission Clients { get; } = new(options);
+
     /// <summary>Starts to listen. Connections wait in the backlog until <see cref="StartAccepting"/> is called.</summary>
     /// <returns>The local address, with the actual port.</returns>
     /// <exception cref="SocketException">The address cannot be used. The message names it.</exception>
@@ -64,11 +67,11 @@ internal sealed class ConnectionListener(
         foreach (var connection in current) connection.Pongs.SendIfDue();
     }
 
-    /// <summary>Closes the connections from peers that are no longer trusted. Called periodically.</summary>
+    /// <summary>Closes the connections from peers and clients that are no longer trusted. Called periodically.</summary>
     public void CheckCertificates()
     {
         InboundConnection[] current;
-        lock (gate) current = [.. connectionsByPeer.Values];
+        lock (gate) current = [.. connections.Where(connection => !connection.IsHandshaking && !connection.IsClosing)];
         foreach (var connection in current)
             if (connection.TlsStream is { } stream && tls?.FindTrustProblem(stream).Case is string problem)
                 connection.Reject(ConnectionRejectionReason.TlsFailed, problem);

@@ -99,12 +99,21 @@ internal static class Handshake
                 ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
                     $"{from} and {self} belong to different clusters with the same name, {new ClusterIdentity(hello.ClusterIdentity)} "
                     + $"and {identity}: stop the nodes of the cluster that you do not want to keep")
+            : hello.IsClient ? new HandshakeResult.Accepted(Peer: default, version, Capabilities: 0)
             : hello.To != self.Value ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongTarget,
                 $"The connecting node wants to reach {new NodeId(hello.To)}, but this is {self}")
             : hello.From == 0 ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode,
                 $"The connecting node has id 0: {RaftNodeOptions.IdsStartAtOne}")
             : !isPeer(from) ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode, $"{from} is not a peer of {self}")
             : new HandshakeResult.Accepted(from, version, hello.Capabilities & Capabilities);
+    }
+
+    /// <summary>Answers a Hello with a Rejection. Blocks.</summary>
+    /// <returns>The exception that ends the connection.</returns>
+    public static ConnectionRejectedException SendRejection(Stream stream, ConnectionRejectionReason reason, string detail)
+    {
+        stream.Write(EncodeWithPreface(Proto.Kind.Rejection, new Proto.Rejection { Reason = (uint)reason, Detail = detail }).Span);
+        return new(reason, detail);
     }
 
     /// <summary>Evaluates the reply to a Hello.</summary>
@@ -154,7 +163,7 @@ internal static class Handshake
                 $"The peer selected version {welcome.Version}, but this node supports {MinVersion} to {MaxVersion}"));
 
     private static ConnectionRejectedException CreateException(Proto.Rejection rejection) => new(
-        rejection.Reason <= (uint)ConnectionRejectionReason.Malformed
+        rejection.Reason <= (uint)ConnectionRejectionReason.ClientNotServed
             ? (ConnectionRejectionReason)rejection.Reason
             : ConnectionRejectionReason.Other,
         TextFormat.Invariant($"The peer rejected the connection for reason {rejection.Reason}: {SanitizeForLog(rejection.Detail)}"));

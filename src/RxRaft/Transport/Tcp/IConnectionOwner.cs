@@ -22,4 +22,7 @@ internal interface IConnectionOwner
 
     /// <summary>Processes the requests of operators, and their replies.</summary>
     OperatorChannel Operators { get; }
+
+    /// <summary>Takes over the connections of remote clients.</summary>
+    ClientAdmission Clients { get; }
 }

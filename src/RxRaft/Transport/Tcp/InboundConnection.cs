@@ -95,10 +95,18 @@ internal sealed class InboundConnection(
             socket.Configure(options.UnresponsivePeerTimeout);
             var networkStream = pongs.CreateStream();
             stream = tls is null ? networkStream : TlsStream = tls.AuthenticateAsServer(networkStream);
+            var hello = Handshake.ReadHello(stream);
+            if (hello.IsClient)
+            {
+                FinishAfter(owner.Clients.Admit(hello, stream), stream);
+                return;
+            }
+
+            var from = PerformHandshake(hello, stream);
             var receiveSpin = tls is null && options.ReceiveSpinTime > TimeSpan.Zero
                 ? new ReceiveSpin(() => socket.Available > 0, options.ReceiveSpinTime, TimeProvider.System, ReceiveSpin.SharedSlots)
                 : null;
-            reader = new FrameReader(stream, PerformHandshake(stream), options.MaxFrameBytes, receiveSpin) { Operators = owner.Operators };
+            reader = new FrameReader(stream, from, options.MaxFrameBytes, receiveSpin) { Operators = owner.Operators };
         }
         catch (Exception failure)
         {
@@ -157,6 +165,14 @@ internal sealed class InboundConnection(
         }
     }
 
+    /// <summary>Keeps the connection of a remote client, which needs no thread, until it is no longer served.</summary>
+    private void FinishAfter(Task served, Stream stream)
+    {
+        IsHandshaking = false;
+        Interlocked.Exchange(ref deadline, 0);
+        served.ContinueWith(_ => Finish(served.Exception?.InnerException ?? new EndOfStreamException(), stream), TaskScheduler.Default);
+    }
+
     private void Finish(Exception reason, Stream? stream, FrameReader? reader = null)
     {
         try
@@ -173,18 +189,19 @@ internal sealed class InboundConnection(
         }
     }
 
-    private NodeId PerformHandshake(Stream stream)
+    private NodeId PerformHandshake(Proto.Hello hello, Stream stream)
     {
-        var hello = Handshake.ReadHello(stream);
         peer = new NodeId(hello.From);
         OfferedAddresses = [.. hello.Addresses];
         var obstacle = owner.Peers.FindObstacle(new(hello.From), OfferedAddresses);
         var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, _ => obstacle is null, options.GetClusterIdentity());
         if (result is HandshakeResult.Rejected(var reason, var detail))
-            throw SendRejection(stream, reason, reason is ConnectionRejectionReason.UnknownNode ? detail + obstacle : detail);
+            throw Handshake.SendRejection(stream, reason, reason is ConnectionRejectionReason.UnknownNode ? detail + obstacle : detail);
 
         var (from, version, capabilities) = (HandshakeResult.Accepted)result;
-        if (stream is SslStream sslStream) RequireCertificateOf(sslStream, from);
+        if (stream is SslStream sslStream && tls!.FindNameProblem(sslStream, from) is { } problem)
+            throw Handshake.SendRejection(stream, ConnectionRejectionReason.WrongCertificate, problem);
+
         var welcome = Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome
         {
             Version = version,
@@ -196,7 +213,7 @@ internal sealed class InboundConnection(
         IsTentative = hello.IsTentative;
         if (IsTentative) AdmitAfterFirstPing(stream, from, welcome.Span);
         else if (owner.TryAdmit(this, from)) stream.Write(welcome.Span);
-        else throw SendRejection(stream, ConnectionRejectionReason.UnknownNode, $"{from} was removed");
+        else throw Handshake.SendRejection(stream, ConnectionRejectionReason.UnknownNode, $"{from} was removed");
 
         if ((capabilities & KeepAlive.Capability) != 0) pongs.Start(stream);
         Interlocked.Exchange(ref deadline, 0);
@@ -222,26 +239,6 @@ internal sealed class InboundConnection(
         if (!frame.SequenceEqual(KeepAlive.Ping.Span)) throw new InvalidFrameException("A tentative connection must begin with a Ping");
         if (!owner.TryAdmit(this, from))
             throw new ConnectionRejectedException(ConnectionRejectionReason.UnknownNode, $"{from} was removed");
-    }
-
-    private void RequireCertificateOf(SslStream sslStream, NodeId from)
-    {
-        try
-        {
-            tls!.RequireCertificateOf(sslStream, from);
-        }
-        catch (ConnectionRejectedException rejected)
-        {
-            throw SendRejection(sslStream, rejected.Reason, rejected.Message);
-        }
-    }
-
-    /// <returns>The exception that ends the connection.</returns>
-    private static ConnectionRejectedException SendRejection(Stream stream, ConnectionRejectionReason reason, string detail)
-    {
-        stream.Write(Handshake.EncodeWithPreface(
-            Proto.Kind.Rejection, new Proto.Rejection { Reason = (uint)reason, Detail = detail }).Span);
-        return new(reason, detail);
     }
 
     private void RecordRead(FrameReader reader)

@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Linq;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 
 namespace RxRaft.Transport;
 
@@ -17,11 +18,14 @@ internal static class NodeCertificate
     /// <summary>Returns the DNS name that identifies a node.</summary>
     public static string GetDnsName(ClusterId cluster, NodeId node) => TextFormat.Invariant($"node-{node.Value}.{cluster}.rxraft");
 
-    /// <summary>Creates the extension that names a node. <see cref="Uri"/> would reject or rewrite some names of clusters.</summary>
-    public static X509SubjectAlternativeNameExtension CreateAlternativeName(ClusterId cluster, NodeId node)
+    /// <summary>Returns the URI that identifies the remote clients of a cluster.</summary>
+    public static string GetClientUriName(ClusterId cluster) => $"rxraft://{cluster}/client";
+
+    /// <summary>Creates the extension with one URI. <see cref="Uri"/> would reject or rewrite some names of clusters.</summary>
+    public static X509SubjectAlternativeNameExtension CreateAlternativeName(string uri)
     {
         var writer = new AsnWriter(AsnEncodingRules.DER);
-        using (writer.PushSequence()) writer.WriteCharacterString(UniversalTagNumber.IA5String, GetUriName(cluster, node), UriTag);
+        using (writer.PushSequence()) writer.WriteCharacterString(UniversalTagNumber.IA5String, uri, UriTag);
         return new(writer.Encode());
     }
 
@@ -32,6 +36,16 @@ internal static class NodeCertificate
         return ReadAlternativeNames(certificate).Exists(name =>
             string.Equals(name, uri, StringComparison.OrdinalIgnoreCase)
             || string.Equals(name, dns, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Says why a remote client cannot use a certificate; null if it names the clients or any node of the cluster.</summary>
+    public static string? FindClientProblem(X509Certificate2 certificate, ClusterId cluster)
+    {
+        var name = Regex.Escape(cluster.Name);
+        var pattern = $@"^(rxraft://{name}/(client|[0-9]+)|(client|node-[0-9]+)\.{name}\.rxraft)\z";
+        return ReadAlternativeNames(certificate).Exists(given => Regex.IsMatch(given, pattern, RegexOptions.IgnoreCase)) ? null
+            : $"The certificate names {DescribeNames(certificate)}; a client needs {GetClientUriName(cluster)}, "
+              + $"client.{cluster}.rxraft or the name of a node. It is {DescribeCertificate(certificate)}";
     }
 
     /// <summary>Lists the URIs and DNS names of a certificate, for error messages.</summary>

@@ -27,13 +27,17 @@ internal static class PeerAddress
         : $"{PrintableDnsEndPoint.FromEndPoint(address)}";
 
     /// <summary>Says why a transport must not announce an address, or use one that it has learned; null if it may.</summary>
-    public static string? FindProblem(string text, TcpTransportOptions options) => Parse(text) switch
+    public static string? FindProblem(string text, TcpTransportOptions options) =>
+        FindProblem(text, allowsAnyHost: options.Tls is not null || options.AllowPlaintext);
+
+    /// <summary>Says why an address cannot be connected to; null if it can.</summary>
+    public static string? FindProblem(string text, bool allowsAnyHost) => Parse(text) switch
     {
         null => Syntax,
         IPEndPoint { Port: 0 } or DnsEndPoint { Port: 0 } => "its port must be above 0",
         IPEndPoint ip when ip.Address.Equals(IPAddress.Any) || ip.Address.Equals(IPAddress.IPv6Any) =>
             "it must name one host, not all interfaces",
-        var address => options.Tls is null && !options.AllowPlaintext && !TcpTransportOptions.IsLoopback(address)
+        var address => !allowsAnyHost && !TcpTransportOptions.IsLoopback(address)
             ? "without Tls it must be a loopback address, unless AllowPlaintext is true"
             : null,
     };

@@ -108,6 +108,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// <inheritdoc cref="OperatorChannel"/>
     internal OperatorChannel Operators => listener.Operators;
 
+    /// <inheritdoc cref="ClientAdmission"/>
+    internal ClientAdmission Clients => listener.Clients;
+
     /// <summary>When the certificate of this node or one of its issuers expires, whichever is first. Null without TLS.</summary>
     public DateTimeOffset? CertificateExpiry => tls?.Credentials.OwnChain.FirstToExpire.NotAfter.ToUniversalTime();
 

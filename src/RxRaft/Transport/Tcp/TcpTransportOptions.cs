@@ -60,6 +60,9 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     /// </remarks>
     public int MaxConcurrentHandshakes { get; init; } = 64;
 
+    /// <summary>Maximum number of remote clients (RxRaft.Client) that are connected at once. Above 0. Default: 1,000.</summary>
+    public int MaxClients { get; init; } = 1_000;
+
     /// <summary>
     /// Maximum duration of the handshake, including TLS and, for outbound connections, the attempt to connect. Above 0, at most
     /// one hour; default: 2 s.
@@ -154,6 +157,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
                 $"{nameof(MaxQueuedBytes)} is {MaxQueuedBytes}: it must be {nameof(MaxFrameBytes)} to 1073741824")),
             (MaxConcurrentHandshakes <= 0, TextFormat.Invariant(
                 $"{nameof(MaxConcurrentHandshakes)} is {MaxConcurrentHandshakes}: it must be above 0")),
+            (MaxClients <= 0, TextFormat.Invariant($"{nameof(MaxClients)} is {MaxClients}: it must be above 0")),
             (MaxReconnectDelay < MinReconnectDelay, TextFormat.Invariant(
                 $"{nameof(MaxReconnectDelay)} is {MaxReconnectDelay}: it must not be below ")
                 + TextFormat.Invariant($"{nameof(MinReconnectDelay)}, {MinReconnectDelay}")),

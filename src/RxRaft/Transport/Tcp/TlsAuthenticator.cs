@@ -31,14 +31,15 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, Ti
     /// <summary>Authenticates an outbound connection.</summary>
     /// <exception cref="ConnectionRejectedException">The peer has no valid certificate, or that of another node.</exception>
     /// <exception cref="IOException">The connection broke during the TLS handshake.</exception>
-    public async Task<Stream> AuthenticateAsClientAsync(Stream networkStream, NodeId peer, CancellationToken cancellationToken)
+    /// <remarks>A remote client does not know the peer yet. It calls <see cref="RequireCertificateOf"/> when it does.</remarks>
+    public async Task<Stream> AuthenticateAsClientAsync(Stream networkStream, NodeId? peer, CancellationToken cancellationToken)
     {
         var sslStream = new TlsStream(networkStream, credentials);
         try
         {
             await sslStream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {
-                TargetHost               = NodeCertificate.GetDnsName(cluster, peer),
+                TargetHost               = peer is { } target ? NodeCertificate.GetDnsName(cluster, target) : "",
                 ClientCertificateContext = sslStream.Credentials.Context,
                 EnabledSslProtocols      = SslProtocols.Tls13,
                 CertificateChainPolicy   = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
@@ -55,12 +56,12 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, Ti
             throw new IOException($"{HandshakeFailed}: {failure.Message}", failure);
         }
 
-        RequireCertificateOf(sslStream, peer);
+        if (peer is { } expected) RequireCertificateOf(sslStream, expected);
         return sslStream;
     }
 
     /// <summary>
-    /// Authenticates an inbound connection. Blocks. The caller checks with <see cref="RequireCertificateOf"/> to which node the
+    /// Authenticates an inbound connection. Blocks. The caller checks with <see cref="FindNameProblem"/> to which node the
     /// certificate belongs, when it has received the id of the peer.
     /// </summary>
     /// <exception cref="ConnectionRejectedException">The peer has no valid certificate, or the TLS handshake failed.</exception>
@@ -96,11 +97,17 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, Ti
     /// <exception cref="ConnectionRejectedException">The certificate belongs to another node.</exception>
     public void RequireCertificateOf(SslStream sslStream, NodeId peer)
     {
+        if (FindNameProblem(sslStream, peer) is { } problem)
+            throw new ConnectionRejectedException(ConnectionRejectionReason.WrongCertificate, problem);
+    }
+
+    /// <summary>Says why the certificate of the remote side does not belong to the given node; null if it does.</summary>
+    public string? FindNameProblem(SslStream sslStream, NodeId peer)
+    {
         using var certificate = new X509Certificate2(sslStream.RemoteCertificate!);
-        if (!NodeCertificate.IsForNode(certificate, cluster, peer))
-            throw new ConnectionRejectedException(ConnectionRejectionReason.WrongCertificate,
-                $"The certificate names {NodeCertificate.DescribeNames(certificate)}; expected {peer} of cluster {cluster}. "
-                + $"It is {NodeCertificate.DescribeCertificate(certificate)}");
+        return NodeCertificate.IsForNode(certificate, cluster, peer) ? null
+            : $"The certificate names {NodeCertificate.DescribeNames(certificate)}; expected {peer} of cluster {cluster}. "
+              + $"It is {NodeCertificate.DescribeCertificate(certificate)}";
     }
 
     /// <remarks>Names both certificates, because a node that rejects all others is usually the one with the wrong authority.</remarks>

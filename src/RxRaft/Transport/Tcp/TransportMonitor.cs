@@ -10,7 +10,7 @@ internal sealed class TransportMonitor
     private const int MaxEventsPerSecond = 100;
 
     private readonly ISubject<TransportEvent> events = Subject.Synchronize(new Subject<TransportEvent>());
-    private readonly long[] rejections = new long[(int)ConnectionRejectionReason.Malformed + 1];
+    private readonly long[] rejections = new long[Enum.GetValues<ConnectionRejectionReason>().Length];
     private long framesSent, bytesSent, framesReceived, bytesReceived, dropped, skipped, connections, failedAttempts;
     private long currentSecond, eventsThisSecond, suppressedEvents;
 

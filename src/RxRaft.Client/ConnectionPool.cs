@@ -1,0 +1,185 @@
+using System.IO;
+using System.Security.Cryptography;
+using RxRaft.Client.Wire;
+
+namespace RxRaft.Client;
+
+/// <summary>Keeps a connection to every member, and selects the best one. So a fail-over needs no handshake. Thread-safe.</summary>
+internal sealed class ConnectionPool : IAsyncDisposable
+{
+    private static readonly TimeSpan MinReconnectDelay = TimeSpan.FromMilliseconds(20), MaxReconnectDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>The first TLS handshake of a process is slow, whatever the silence timeout is.</summary>
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly RemoteClientOptions options;
+    private readonly TlsAuthenticator? tls;
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, Link> links = [];
+    private CancellationTokenSource replaced = new();
+    private volatile Route route;
+    private bool isDisposed;
+
+    public ConnectionPool(RemoteClientOptions options)
+    {
+        this.options = options;
+        tls = options.CreateAuthenticator();
+        route = new(Connection: null, Term: 0, Leader: 0, replaced.Token);
+        lock (gate)
+            foreach (var address in options.Addresses.Distinct()) AddLink(address, isConfigured: true);
+    }
+
+    public Route Route => route;
+
+    /// <summary>Says why some nodes are not connected; empty if all are.</summary>
+    public IReadOnlyList<string> DescribeProblems()
+    {
+        lock (gate)
+            return [.. links.Values.Where(link => link.Status is null).Select(link => $"{link.Address}: {link.Problem ?? "connecting"}")];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Link[] open;
+        lock (gate) (isDisposed, open) = (true, [.. links.Values]);
+        await Task.WhenAll(open.Select(link => link.Stop.CancelAsync())).ConfigureAwait(false);
+        await Task.WhenAll(open.Select(link => link.Completion)).ConfigureAwait(false);
+    }
+
+    private void AddLink(string address, bool isConfigured)
+    {
+        var link = links[address] = new(address, isConfigured);
+        using (ExecutionContext.SuppressFlow()) link.Completion = Task.Run(() => KeepConnectedAsync(link));
+    }
+
+    private async Task KeepConnectedAsync(Link link)
+    {
+        var stop = link.Stop.Token;
+        for (var failures = 1; !stop.IsCancellationRequested; failures++)
+        {
+            try
+            {
+                using var connection = await OpenAsync(link.Address, stop).ConfigureAwait(false);
+                await connection.RunAsync(options.SilenceTimeout, status =>
+                {
+                    failures = 1;
+                    Update(link, connection, status, problem: null);
+                }, stop).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                Update(link, connection: null, status: null, failure.Message);
+            }
+
+            var delay = ReconnectDelay.Calculate(failures, MinReconnectDelay, MaxReconnectDelay, Random.Shared.NextDouble());
+            await Task.Delay(delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<NodeConnection> OpenAsync(string address, CancellationToken stop)
+    {
+        RenewCertificates();
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(HandshakeTimeout);
+        try
+        {
+            return await NodeConnection.OpenAsync(address, options.Cluster, tls, timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new TimeoutException($"No answer within {HandshakeTimeout.TotalSeconds} s");
+        }
+    }
+
+    private void RenewCertificates()
+    {
+        if (tls?.Credentials.Options is not { WatchedFiles: { } loaded } current) return;
+
+        try
+        {
+            if (loaded.ReadAgain() is var files && files != loaded)
+                tls.Credentials = new(
+                    files.Parse() with { WatchedFiles = files, RevocationMode = current.RevocationMode }, DateTimeOffset.UtcNow);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            // The files may be half written. The next connection reads them again.
+        }
+    }
+
+    private void Update(Link link, NodeConnection? connection, Status? status, string? problem)
+    {
+        bool isNews;
+        lock (gate)
+        {
+            isNews = !link.Stop.IsCancellationRequested && (problem != link.Problem || connection != link.Connection);
+            (link.Connection, link.Status, link.Problem) = (connection, status, problem);
+
+            // Of equal nodes, the current one stays.
+            var best = links.Values.Where(other => other.Status is not null)
+                .MaxBy(other => (Route.Rank(other.Connection!.Node, other.Status!), other.Connection == route.Connection));
+            SetRoute(best?.Connection, best?.Status?.Term ?? 0, best?.Status?.Leader ?? 0);
+            if (best?.Status is { Members.Count: > 0 } known && !isDisposed) FollowMembers(known);
+        }
+
+        if (isNews) Report(new(link.Address, problem));
+    }
+
+    private void SetRoute(NodeConnection? connection, ulong term, ulong leader)
+    {
+        if ((connection, term, leader) == (route.Connection, route.Term, route.Leader)) return;
+
+        (var previous, replaced) = (replaced, new());
+        route = new(connection, term, leader, replaced.Token);
+        _ = previous.CancelAsync();         // on the thread pool: not within the lock
+    }
+
+    /// <summary>Connects to the members that no configured address reaches, and disconnects from former ones.</summary>
+    private void FollowMembers(Status status)
+    {
+        var reached = links.Values.Where(link => link.IsConfigured).Select(link => link.Connection?.Node.Value).ToList();
+        var wanted = status.Members.Where(member => !reached.Contains(member.Key) && options.FindProblem(member.Value) is null)
+            .Select(member => member.Value).ToList();
+        foreach (var address in wanted.Where(address => !links.ContainsKey(address))) AddLink(address, isConfigured: false);
+        foreach (var link in links.Values.Where(link => !link.IsConfigured && !wanted.Contains(link.Address)).ToList())
+        {
+            // The node that has sent the list stays: it may not know its own address.
+            if (link.Connection == route.Connection) continue;
+
+            links.Remove(link.Address);
+            _ = link.Stop.CancelAsync();
+        }
+    }
+
+    private void Report(ConnectionChange change)
+    {
+        try
+        {
+            options.OnConnectionChanged?.Invoke(change);
+        }
+        catch (Exception)
+        {
+            // A logger that fails must not end the attempts to connect.
+        }
+    }
+
+    /// <summary>One address, and the current connection to it. Changed within the lock.</summary>
+    private sealed class Link(string address, bool isConfigured)
+    {
+        public string Address => address;
+
+        /// <summary>Whether the address is from the options, and not learned from a node.</summary>
+        public bool IsConfigured => isConfigured;
+
+        public CancellationTokenSource Stop { get; } = new();
+
+        public Task Completion { get; set; } = Task.CompletedTask;
+
+        public NodeConnection? Connection { get; set; }
+
+        /// <summary>Null exactly if there is no connection.</summary>
+        public Status? Status { get; set; }
+
+        public string? Problem { get; set; }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Buffers;
+using System.IO;
+using System.IO.Pipelines;
+using System.Threading.Channels;
+using Google.Protobuf;
+
+namespace RxRaft.Client;
+
+/// <summary>Reads and writes the frames of client.proto. One reader and one writer may work at the same time.</summary>
+internal sealed class MessageStream(Stream stream) : IDisposable
+{
+    /// <summary>Waiting messages are written together, up to about this many bytes.</summary>
+    private const int BatchBytes = 64 << 10;
+
+    private readonly PipeReader reader = PipeReader.Create(stream, new(leaveOpen: true));
+
+    /// <summary>Called whenever bytes arrive, also within a long frame.</summary>
+    public Action? OnProgress { get; set; }
+
+    /// <summary>Waits for the next frame, and returns what a function makes of it.</summary>
+    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <exception cref="InvalidFrameException">The frame is too long or malformed.</exception>
+    public async ValueTask<T> ReadAsync<T>(
+        int maxFrameBytes, Func<FrameHeader, ReadOnlySequence<byte>, T> decode, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+            OnProgress?.Invoke();
+            var rest = result.Buffer;
+            if (FrameHeader.TryReadFrame(ref rest, maxFrameBytes, out var header, out var message, out _))
+            {
+                var decoded = decode(header, message);
+                reader.AdvanceTo(rest.Start);
+                return decoded;
+            }
+
+            if (result.IsCompleted) throw new EndOfStreamException("The connection was closed");
+            reader.AdvanceTo(rest.Start, rest.End);
+        }
+    }
+
+    /// <summary>Writes messages until the connection ends.</summary>
+    /// <param name="queue">The items to send, in order.</param>
+    /// <param name="kind">The kind of all frames.</param>
+    /// <param name="createMessage">Called when it is an item's turn, so that waiting items need little memory. Null skips the item.</param>
+    /// <param name="cancellationToken">Ends the writing.</param>
+    public async Task WriteAllAsync<T>(
+        ChannelReader<T> queue, Proto.Kind kind, Func<T, IMessage?> createMessage, CancellationToken cancellationToken)
+    {
+        var buffer = new SendBuffer();
+        while (await queue.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+        {
+            while (buffer.Count < BatchBytes && queue.TryRead(out var item))
+                if (createMessage(item) is { } message) MessageWriter.WritePlainMessage(kind, message, buffer);
+            if (buffer.Count > 0) await stream.WriteAsync(buffer.WrittenMemory, cancellationToken).ConfigureAwait(false);
+            buffer.Clear();
+        }
+    }
+
+    /// <summary>Runs the loops of a connection until one ends, waits for the others, and throws the exception of the first.</summary>
+    public static async Task RunLoopsAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task[] running = [.. loops.Select(loop => Task.Run(() => loop(ended.Token), CancellationToken.None))];
+        var first = await Task.WhenAny(running).ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
+    }
+
+    public void Dispose() => reader.Complete();
+}

@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using System.IO;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Reactive.Disposables;
+using System.Threading.Channels;
+using RxRaft.Client.Wire;
+
+namespace RxRaft.Client;
+
+/// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
+internal sealed class NodeConnection(Stream stream, MessageStream messages, Proto.Welcome welcome) : IDisposable
+{
+    private const uint Version = 2;
+    private const int PingsPerSilenceTimeout = 4;
+
+    private readonly Channel<Request> requests = Channel.CreateUnbounded<Request>(new() { SingleReader = true });
+    private readonly ConcurrentDictionary<ulong, Action<Reply>> receivers = new();
+    private ulong lastId;
+    private int unansweredPings;
+
+    public NodeId Node => new(welcome.Node);
+
+    private int MaxFrameBytes => (int)Math.Min(welcome.MaxFrameBytes, int.MaxValue);
+
+    /// <summary>Connects, authenticates both sides, and waits for the node's Welcome.</summary>
+    /// <exception cref="Exception">That has failed; the message says why.</exception>
+    public static async Task<NodeConnection> OpenAsync(
+        string address, ClusterId cluster, TlsAuthenticator? tls, CancellationToken cancellationToken)
+    {
+        var endPoint = PeerAddress.Parse(address)!;
+        var socket = SocketExtensions.CreateFor(endPoint);
+        try
+        {
+            socket.NoDelay = true;
+            await socket.ConnectAsync(endPoint, cancellationToken).ConfigureAwait(false);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            if (tls is not null) stream = await tls.AuthenticateAsClientAsync(stream, peer: null, cancellationToken).ConfigureAwait(false);
+
+            var hello = new Proto.Hello { MinVersion = Version, MaxVersion = Version, Cluster = cluster.Name, IsClient = true };
+            await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
+            await ReadPrefaceAsync(stream, tls, cancellationToken).ConfigureAwait(false);
+
+            var messages = new MessageStream(stream);
+            var welcome = await messages.ReadAsync(
+                Handshake.MaxFrameBytes, (header, bytes) => Handshake.ProcessReply(header, bytes), cancellationToken).ConfigureAwait(false);
+            if (stream is SslStream encrypted) tls!.RequireCertificateOf(encrypted, new(welcome.Node));
+            return new(stream, messages, welcome);
+        }
+        catch (Exception failure)
+        {
+            socket.Dispose();
+            if (failure is ConnectionRejectedException { Reason: ConnectionRejectionReason.WrongTarget })
+                throw new IOException("The node's version of RxRaft knows no remote clients: update it", failure);
+            throw;
+        }
+    }
+
+    /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
+    /// <param name="request">It is copied, so that it can be repeated.</param>
+    /// <param name="onReply">Must be quick: it runs where the connection is read. It is not told if the connection ends.</param>
+    public IDisposable Send(Request request, Action<Reply> onReply)
+    {
+        var copy = request.Clone();
+        copy.Id = Interlocked.Increment(ref lastId);
+        if (FrameHeader.HeaderLength + copy.CalculateSize() is var length && length > MaxFrameBytes)
+        {
+            onReply(new() { Rejected = $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}" });
+            return Disposable.Empty;
+        }
+
+        receivers[copy.Id] = onReply;
+        requests.Writer.TryWrite(copy);
+        return Disposable.Create(() =>
+        {
+            receivers.TryRemove(copy.Id, out _);
+            if (copy.Observe is not null) requests.Writer.TryWrite(new() { Id = copy.Id, Cancel = new() });
+        });
+    }
+
+    /// <summary>Exchanges messages until the connection ends, and then throws the reason.</summary>
+    public Task RunAsync(TimeSpan silenceTimeout, Action<Status> onStatus, CancellationToken cancellationToken)
+    {
+        messages.OnProgress = () => Volatile.Write(ref unansweredPings, 0);
+        return MessageStream.RunLoopsAsync(
+        [
+            ended => ReadRepliesAsync(onStatus, ended),
+            ended => messages.WriteAllAsync(requests.Reader, Proto.Kind.ClientRequest, SkipIfAbandoned, ended),
+            ended => PingAsync(silenceTimeout, ended),
+        ], cancellationToken);
+    }
+
+    public void Dispose()
+    {
+        messages.Dispose();
+        stream.Dispose();
+    }
+
+    private static async Task ReadPrefaceAsync(Stream stream, TlsAuthenticator? tls, CancellationToken cancellationToken)
+    {
+        var preface = new byte[Handshake.Preface.Length];
+        try
+        {
+            await stream.ReadExactlyAsync(preface, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"The connection was closed in the handshake: {tls?.LikelyDisconnectReason ?? "the node may need TLS"}", failure);
+        }
+
+        Handshake.RequirePreface(preface);
+    }
+
+    private Request? SkipIfAbandoned(Request request) =>
+        request.Ping is not null || request.Cancel is not null || receivers.ContainsKey(request.Id) ? request : null;
+
+    private async Task ReadRepliesAsync(Action<Status> onStatus, CancellationToken ended)
+    {
+        while (true)
+        {
+            var reply = await messages.ReadAsync(MaxFrameBytes, static (header, bytes) =>
+                header.Kind == Proto.Kind.ClientReply ? Handshake.Parse(Reply.Parser, bytes) : null, ended).ConfigureAwait(false);
+            if (reply?.Status is { } status) onStatus(status);
+            else if (reply is not null && receivers.TryGetValue(reply.Id, out var onReply)) onReply(reply);
+        }
+    }
+
+    /// <summary>Counts pings instead of time, so that a pause of this process does not look like silence of the node.</summary>
+    private async Task PingAsync(TimeSpan silenceTimeout, CancellationToken ended)
+    {
+        while (Interlocked.Increment(ref unansweredPings) <= PingsPerSilenceTimeout)
+        {
+            requests.Writer.TryWrite(new() { Id = Interlocked.Increment(ref lastId), Ping = new() });
+            await Task.Delay(silenceTimeout / PingsPerSilenceTimeout, ended).ConfigureAwait(false);
+        }
+
+        throw new TimeoutException(TextFormat.Invariant($"{Node} has not answered for {silenceTimeout.TotalSeconds:0.#} s"));
+    }
+}

@@ -1,0 +1,137 @@
+using System.Buffers;
+using System.Reactive.Linq;
+using Google.Protobuf;
+
+namespace RxRaft.Client;
+
+/// <summary>Creates clients for processes outside a Raft group.</summary>
+public static class RemoteClient
+{
+    /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
+    /// <param name="options">The cluster and its addresses.</param>
+    /// <param name="stateMachine">That of the nodes. The client uses only its serializers.</param>
+    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
+    public static RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
+        RemoteClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        return options.FindProblems().ToList() is { Count: > 0 } problems
+            ? throw new ArgumentException(string.Join("; ", problems), nameof(options))
+            : new(new RequestSender(options), stateMachine);
+    }
+}
+
+/// <summary>A client of a replicated state machine in other processes. It is thread-safe: use one for the whole process.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <typeparam name="TCommand">The commands that clients propose.</typeparam>
+/// <typeparam name="TResult">The results that clients get.</typeparam>
+/// <remarks>§6. The nodes must call <c>ServeClients</c>. client.proto specifies the protocol.</remarks>
+public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
+{
+    private readonly RequestSender sender;
+    private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
+
+    internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine) =>
+        (this.sender, this.stateMachine) = (sender, stateMachine);
+
+    /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
+    public NodeId? CurrentNode => sender.Route.Connection?.Node;
+
+    /// <summary>Observes the whole state, like a query. Each value must fit into a frame, 4 MiB by default.</summary>
+    public IObservable<(LogIndex Index, TState State)> States => Observe(new Wire.Query(), stateMachine.StateSerializer);
+
+    /// <summary>Proposes a command and returns its result. Retries at any node if necessary, and never applies the command twice.</summary>
+    /// <param name="command">The command for the state machine.</param>
+    /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
+    /// <exception cref="RaftRequestException">
+    /// The command was rejected. Or it is unknown whether it was applied, because <see cref="RemoteClientOptions.RequestTimeout"/> has
+    /// passed, a retry was rejected, or the cluster has dropped the session during the retries. The message says why.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The command was applied, but its result does not fit into a frame.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed. The command may have been applied.</exception>
+    /// <remarks>§6.3. Commands of concurrent calls may be applied in any order.</remarks>
+    public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
+        ProposeWithKeyAsync(command, idempotencyKey: "", cancellationToken);
+
+    /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
+    /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
+    /// <param name="idempotencyKey">
+    /// Not empty. The cluster remembers it for <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>: end all retries before.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
+    public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
+        return ProposeWithKeyAsync(command, idempotencyKey, cancellationToken);
+    }
+
+    /// <summary>Runs a query linearizably: the state includes all commands that completed before the call, in any process.</summary>
+    /// <param name="query">A query that the nodes offer.</param>
+    /// <param name="argument">Its argument.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
+    /// <remarks>§6.4. Adds no entry to the log.</remarks>
+    public async Task<T> ReadAsync<TArgument, T>(
+        RemoteQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        (await ReadAsync(new() { Read = Encode(query, argument) }, query.ResultSerializer, cancellationToken).ConfigureAwait(false)).Result;
+
+    /// <summary>Reads the whole state linearizably. It must fit into a frame, 4 MiB by default; for larger ones, use a query.</summary>
+    /// <exception cref="RaftRequestException">The read has timed out, or the state is too large.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
+    public async Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
+        (await ReadAsync(new() { Read = new() }, stateMachine.StateSerializer, cancellationToken).ConfigureAwait(false)).Result;
+
+    /// <summary>Runs a query on the state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
+    /// <returns>The index of the last entry in that state, and the result. A higher index means a newer state.</returns>
+    /// <exception cref="RaftRequestException">No node has answered in time, or the query is unknown, failed or too large.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
+        RemoteQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        ReadAsync(new() { ReadStale = Encode(query, argument) }, query.ResultSerializer, cancellationToken);
+
+    /// <summary>Observes the result of a query: its current value, read linearizably, and then its changes, each with its index.</summary>
+    /// <remarks>
+    /// Values never go back in time, also across fail-overs. Of changes in quick succession only the last may arrive. Without a leader
+    /// nothing arrives, so silence does not prove that a value is still current. Observers run on the thread pool, one value at a time.
+    /// Fails with a <see cref="RaftRequestException"/> if a node rejects the query, and completes when the client is disposed.
+    /// </remarks>
+    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument) =>
+        Observe(Encode(query, argument), query.ResultSerializer);
+
+    /// <summary>Ends all requests and observations, and closes the connections.</summary>
+    public ValueTask DisposeAsync() => sender.DisposeAsync();
+
+    private static ByteString Serialize<T>(ISerializer<T> serializer, T value)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        serializer.Serialize(value, buffer);
+        return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
+    }
+
+    private static Wire.Query Encode<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        return new() { Name = query.Name, Argument = Serialize(query.ArgumentSerializer, argument) };
+    }
+
+    private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
+        (new(value.Index), serializer.Deserialize(value.Value_.Memory));
+
+    private async Task<TResult> ProposeWithKeyAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        var message = new Wire.Command { Command_ = Serialize(stateMachine.CommandSerializer, command), IdempotencyKey = idempotencyKey };
+        return Decode(await sender.ProposeAsync(message, cancellationToken).ConfigureAwait(false), stateMachine.ResultSerializer).Result;
+    }
+
+    private async Task<(LogIndex Index, T Result)> ReadAsync<T>(Wire.Request read, ISerializer<T> serializer, CancellationToken token) =>
+        Decode(await sender.ReadAsync(read, token).ConfigureAwait(false), serializer);
+
+    private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
+        Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>
+            sender.ObserveAsync(new() { Observe = query }, value => observer.OnNext(Decode(value, serializer)), unsubscribed));
+}

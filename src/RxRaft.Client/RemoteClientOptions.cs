@@ -1,0 +1,61 @@
+namespace RxRaft.Client;
+
+/// <summary>Where a <see cref="RemoteClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
+public sealed record RemoteClientOptions
+{
+    /// <summary>The name of the cluster.</summary>
+    public required ClusterId Cluster { get; init; }
+
+    /// <summary>
+    /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
+    /// because the client learns the others from it. Names are resolved again for each connection.
+    /// </summary>
+    public required IReadOnlyList<string> Addresses { get; init; }
+
+    /// <summary>
+    /// The client's certificate and the cluster's authorities, if the nodes use TLS. The certificate has the URI
+    /// <c>rxraft://cluster/client</c> or the DNS name <c>client.cluster.rxraft</c>, or is that of a node. With
+    /// <see cref="TlsOptions.WatchPemFiles"/>, each new connection reads the files again.
+    /// </summary>
+    public TlsOptions? Tls { get; init; }
+
+    /// <summary>Whether addresses other than loopback are used without TLS. Default: no.</summary>
+    public bool AllowPlaintext { get; init; }
+
+    /// <summary>The time for a command or a read, with all its retries. Above 0, or null for no limit. Default: 10 s.</summary>
+    public TimeSpan? RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>A connection on which nothing arrives for this time is replaced. 100 ms to 1 min. Default: 2 s.</summary>
+    public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Called on any thread when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
+    public Action<ConnectionChange>? OnConnectionChanged { get; init; }
+
+    /// <summary>Returns a sentence for each option that is wrong.</summary>
+    internal IEnumerable<string> FindProblems()
+    {
+        if (Cluster == default) yield return $"{nameof(Cluster)} has no name: give that of the nodes";
+        if (Addresses is not { Count: > 0 }) yield return $"{nameof(Addresses)} is empty: give host:port of at least one node";
+        foreach (var address in Addresses ?? [])
+            if (FindProblem(address) is { } problem) yield return $"The address '{address}' is invalid: {problem}";
+        if (RequestTimeout is { } timeout && (timeout <= TimeSpan.Zero || timeout.Days > 0))
+            yield return $"{nameof(RequestTimeout)} is {timeout}: it must be above 0 and below a day, or null";
+        if (SilenceTimeout.TotalSeconds is < 0.1 or > 60)
+            yield return $"{nameof(SilenceTimeout)} is {SilenceTimeout}: it must be 100 ms to 1 min";
+        if (Tls is { Certificate.HasPrivateKey: false } or { CertificateAuthorities.Count: 0 })
+            yield return $"{nameof(Tls)} needs a certificate with its private key, and at least one authority";
+        else if (Tls is not null && Cluster != default && NodeCertificate.FindClientProblem(Tls.Certificate, Cluster) is { } problem)
+            yield return problem;
+    }
+
+    internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, Cluster, TimeProvider.System);
+
+    /// <summary>Says why the client must not use an address; null if it may.</summary>
+    internal string? FindProblem(string? address) =>
+        PeerAddress.FindProblem(address ?? "", allowsAnyHost: Tls is not null || AllowPlaintext);
+}
+
+/// <summary>The new condition of the connection to a node.</summary>
+/// <param name="Address">The address, as host:port.</param>
+/// <param name="Problem">Why there is no connection, in English; null if it has just opened.</param>
+public sealed record ConnectionChange(string Address, string? Problem);

@@ -1,0 +1,33 @@
+namespace RxRaft.Client;
+
+/// <summary>Lets a node answer remote clients.</summary>
+public static class ClientServing
+{
+    /// <summary>Serves remote clients at the port of a node, until it stops. In a host, use <c>RaftBuilder.ServeClients</c>.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="transport">Its transport. Its certificates and its rule for plain text apply to clients, too.</param>
+    /// <param name="queries">The queries that clients may call; the same at every node. Clients can always read the whole state.</param>
+    /// <exception cref="ArgumentException">
+    /// Two queries have one name, a query is for another type of state, or the transport is that of another node.
+    /// </exception>
+    public static void ServeClients<TState, TCommand, TResult>(
+        this RaftNode<TState, TCommand, TResult> node, TcpTransport transport, params IEnumerable<RemoteQuery> queries)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        ArgumentNullException.ThrowIfNull(transport);
+        ArgumentNullException.ThrowIfNull(queries);
+        if (transport.NodeId != node.Id) throw new ArgumentException($"The transport is that of {transport.NodeId}, not of {node.Id}");
+
+        var byName = new Dictionary<string, RemoteQuery>();
+        foreach (var query in queries)
+        {
+            if (!query.StateType.IsAssignableFrom(typeof(TState)))
+                throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
+            if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
+        }
+
+        var handler = new RequestHandler<TState, TCommand, TResult>(node, transport, byName);
+        transport.Clients.Handler = stream =>
+            node.Completion.IsCompleted ? Task.CompletedTask : ClientConnection.ServeAsync(stream, handler, transport.Clients);
+    }
+}

@@ -1,0 +1,201 @@
+using System.Buffers;
+using System.Reactive.Linq;
+using RxRaft.Client.Wire;
+
+namespace RxRaft.Client;
+
+/// <summary>Executes the requests of remote clients at one node. It never retries: that is the client's part.</summary>
+internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandler
+{
+    private readonly RaftNode<TState, TCommand, TResult> node;
+    private readonly TcpTransport transport;
+    private readonly Dictionary<string, RemoteQuery> queries;
+    private readonly ChangeSignal statusChanged = new(), stateChanged = new();
+
+    public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RemoteQuery> queries)
+    {
+        (this.node, this.transport, this.queries) = (node, transport, queries);
+
+        // Both subscriptions end with the node.
+        Runtime.States.DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
+            .Subscribe(_ => statusChanged.Raise());
+        node.UnguardedAppliedStates.Subscribe(_ => stateChanged.Raise(), _ => { });
+    }
+
+    public Task Completion => node.Completion;
+
+    public Task NextStatus => statusChanged.Next;
+
+    public Task NextState => stateChanged.Next;
+
+    private NodeRuntime Runtime => node.Runtime;
+
+    private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
+
+    public Reply GetStatus()
+    {
+        var state = node.State;
+        var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
+        foreach (var (id, address) in transport.PeerAddresses)
+            if (state.Configuration.Members.Contains(id)) status.Members[id.Value] = address;
+        return new() { Status = status };
+    }
+
+    public async Task<DeferredReply> ExecuteAsync(Request request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await (request.KindCase switch
+            {
+                Request.KindOneofCase.Ping => Task.FromResult<DeferredReply>(GetStatus),
+                Request.KindOneofCase.OpenSession => OpenSessionAsync(cancellationToken),
+                Request.KindOneofCase.Command => ProposeAsync(request.Command, cancellationToken),
+                Request.KindOneofCase.Read => ReadAsync(Bind(request.Read), cancellationToken),
+                Request.KindOneofCase.Observe => ReadAsync(Bind(request.Observe), cancellationToken),
+                Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale)),
+                _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
+            }).ConfigureAwait(false);
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var reason))
+        {
+            return () => new() { Rejected = reason };
+        }
+    }
+
+    private static ulong GetLeader(NodeState state) => state.LeaderId.IfNone(default(NodeId)).Value;
+
+    private static bool IsReady(NodeState state) => !state.IsShuttingDown && !state.HasAlarm(AlarmKind.ApplyStopped);
+
+    private static RaftRequestException Reject(string reason) => new(new RequestOutcome.Rejected(reason));
+
+    /// <summary>Shortens the message, which may quote a whole request.</summary>
+    private static string Describe(Exception failure) => Handshake.SanitizeForLog(failure.Message);
+
+    private async Task<DeferredReply> OpenSessionAsync(CancellationToken cancellationToken)
+    {
+        var request = Runtime.RequestIds.Next();
+        var pending = Runtime.Requests.Add<SessionId>(request, Runtime.RequestTimeouts.CreateDeadline());
+        var payload = new Payload.OpenSession(request, node.State.Settings.Limits.MaxSessions);
+        var outcome = await Runtime.Propose(request, pending, payload, cancellationToken).ConfigureAwait(false);
+        return () => CreateReply(outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value } });
+    }
+
+    private async Task<DeferredReply> ProposeAsync(Command command, CancellationToken cancellationToken)
+    {
+        if (command.Session is not { Id: > 0 } session) throw Reject("the command has no session: open one first");
+        if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
+            throw Reject($"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
+                + "it must hold that 1 <= first_unanswered <= sequence < 2^63");
+
+        // This node may be behind, and not know the cluster's identity or feature level yet.
+        var prepared = Prepare(command);
+        if (session.ClusterIdentity != ClusterIdentity || prepared.FindMissingLevel(node.State) is not null)
+        {
+            var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+            if (read is RequestOutcome<bool>.Unknown) return () => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" };
+            if (read is not RequestOutcome<bool>.Applied) return () => CreateReply(read, _ => throw Unreachable.Case(read));
+            if (session.ClusterIdentity != ClusterIdentity) return () => new() { SessionExpired = new() };
+            if (prepared.FindMissingLevel(node.State) is { } reason) throw Reject(reason);
+        }
+
+        var request = new RequestId(new(session.Id), command.Sequence);
+        var pending = new PendingRequest<TResult>(request, Runtime.RequestTimeouts.CreateDeadline(), Runtime.Requests);
+        if (!Runtime.Requests.TryAdd(pending)) return () => new() { Unknown = $"an earlier attempt is still pending at {node.Id}" };
+
+        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = prepared.Key };
+        var outcome = await node.MeasureAttempt(() => Runtime.Propose(request, pending, payload, cancellationToken)).ConfigureAwait(false);
+        return () => CreateReply(outcome, CreateResult);
+    }
+
+    /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
+    private PreparedCommand Prepare(Command command)
+    {
+        try
+        {
+            var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
+            var key = command.IdempotencyKey.Length == 0 ? null : PreparedCommand.CreateKey(command.IdempotencyKey, node.State.Settings);
+            return PreparedCommand.Create(node.StateMachine, value, key, Runtime.RequestQueue);
+        }
+        catch (Exception failure)
+        {
+            throw Reject($"{node.Id} cannot read the command; the client may be newer than the node: {Describe(failure)}");
+        }
+    }
+
+    private Reply CreateResult(TResult result)
+    {
+        try
+        {
+            return CreateValue(LogIndex.Zero, output => node.StateMachine.ResultSerializer.Serialize(result, output));
+        }
+        catch (Exception failure)
+        {
+            return new() { ResultLost = Describe(failure) };
+        }
+    }
+
+    private async Task<DeferredReply> ReadAsync(DeferredReply readLatest, CancellationToken cancellationToken)
+    {
+        // After a linearizable read, every later state of this node is recent enough, too.
+        var sample = Runtime.Telemetry?.ReadLatency?.Start();
+        var read = TryReadAsync(cancellationToken);
+        sample?.StopAfter(read);
+        var outcome = await read.ConfigureAwait(false);
+        return () => CreateReply(outcome, _ => readLatest());
+    }
+
+    private Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
+        node.TryReadAsync(cancellationToken, Runtime.RequestTimeouts.CreateDeadline());
+
+    private DeferredReply Bind(Query query)
+    {
+        var write = query.Name.Length == 0
+            ? (state, output) => node.StateMachine.StateSerializer.Serialize((TState)state!, output)
+            : BindNamed(query);
+        var subject = query.Name.Length == 0 ? "the whole state" : $"the query '{query.Name}'";
+        return () =>
+        {
+            if (node.LatestState is not ({ Value: > 0 } index, var state))
+                return new() { Retry = $"{node.Id} has applied nothing since its start" };
+
+            try
+            {
+                return CreateValue(index, output => write(state, output));
+            }
+            catch (Exception failure)
+            {
+                return new() { Rejected = $"{subject} has failed at {node.Id}: {Describe(failure)}" };
+            }
+        };
+    }
+
+    private Action<object?, IBufferWriter<byte>> BindNamed(Query query)
+    {
+        if (!queries.TryGetValue(query.Name, out var known))
+            throw Reject($"{node.Id} has no query '{Handshake.SanitizeForLog(query.Name)}': pass it to ServeClients at every node");
+
+        try
+        {
+            return known.Bind(query.Argument.Memory);
+        }
+        catch (Exception failure)
+        {
+            throw Reject($"{node.Id} cannot read the argument of the query '{query.Name}': {Describe(failure)}");
+        }
+    }
+
+    private Reply CreateValue(LogIndex index, Action<IBufferWriter<byte>> write) =>
+        new() { Value = new() { Index = index.Value, Value_ = LimitedBuffer.Serialize(transport.Clients.MaxFrameBytes, write) } };
+
+    private Reply CreateReply<T>(RequestOutcome<T> outcome, Func<T, Reply> createSuccess) => outcome switch
+    {
+        RequestOutcome<T>.Applied(var result) => createSuccess(result),
+        RequestOutcome<T>.Failed(var type, var message) => new() { Failed = new() { ExceptionType = type, Message = message } },
+        RequestOutcome<T>.Rejected(var reason) => new() { Rejected = reason },
+        RequestOutcome<T>.SessionExpired => new() { SessionExpired = new() },
+        RequestOutcome<T>.Busy(var limit) => new() { Retry = $"{node.Id} is busy: {limit}" },
+        RequestOutcome<T>.NotLeader => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" },
+        RequestOutcome<T>.Unknown unknown => new() { Unknown = $"{node.Id}: {unknown.TimeoutCause ?? node.DescribeDelay()}" },
+        _ => throw Unreachable.Case(outcome),
+    };
+}
