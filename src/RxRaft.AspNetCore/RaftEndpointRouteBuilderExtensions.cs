@@ -1,4 +1,6 @@
+using System.Linq;
 using System.Runtime.CompilerServices;
+using System.Threading;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -25,13 +27,16 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         options ??= new();
-        var operations = app.ServiceProvider.GetService<RaftOperations>()
-            ?? throw new InvalidOperationException("MapRaft needs a node: call builder.Services.AddRaft first");
+        if (FindNodeServices(app, options, nameof(MapRaft)) is not { } node) return app.MapGroup(options.Path);
+
+        var operations = node.GetRequiredService<RaftOperations>();
         var endpoints = new RaftEndpoints(operations);
+        var prefix = options.Group is null ? "" : options.Group + ".";      // the names of endpoints must be unique in an application
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
 
-        var status = all.MapGet("", endpoints.GetStatus).Describe("GetRaftStatus", "Describes this node, the leader and all members.");
+        var status = all.MapGet("", endpoints.GetStatus)
+            .Describe(prefix + "GetRaftStatus", "Describes this node, the leader and all members.");
         if (options.StatusPolicy is not null)
         {
             var filter = PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
@@ -42,19 +47,19 @@ public static class RaftEndpointRouteBuilderExtensions
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
-            .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
+            .Describe(prefix + "AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
         restricted.MapDelete("members/{id}", endpoints.RemoveMember)
-            .Describe("RemoveRaftMember", "Removes a member.", 400, 404, 409, 504);
+            .Describe(prefix + "RemoveRaftMember", "Removes a member.", 400, 404, 409, 504);
         restricted.MapPut("leader", endpoints.TransferLeadership)
             .Accepts<TransferLeadershipRequest>(isOptional: true, "application/json", "*/*")
-            .Describe("TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
+            .Describe(prefix + "TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
         restricted.MapPut("snapshot", endpoints.TakeSnapshot)
-            .Describe("TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
-        restricted.MapGet("backup", endpoints.DownloadBackup).WithName("DownloadRaftBackup")
+            .Describe(prefix + "TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
+        restricted.MapGet("backup", endpoints.DownloadBackup).WithName(prefix + "DownloadRaftBackup")
             .WithSummary("Downloads a backup from this node. With stale=true it needs no leader, and may lack recent writes.")
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(400);
         restricted.MapPut("bootstrap", endpoints.Bootstrap)
-            .Describe("BootstrapRaftCluster", "Creates an empty cluster without the listed nodes that do not answer.", 409, 504);
+            .Describe(prefix + "BootstrapRaftCluster", "Creates an empty cluster without the listed nodes that do not answer.", 409, 504);
         return all;
     }
 
@@ -74,18 +79,32 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         options ??= new();
-        var history = app.ServiceProvider.GetService<NodeHistory>()
-            ?? throw new InvalidOperationException("MapRaftDashboard needs a node: call builder.Services.AddRaft first");
+        if (FindNodeServices(app, options, nameof(MapRaftDashboard)) is not { } node) return app.MapGroup(options.Path);
+
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
         var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
-        var operations = app.ServiceProvider.GetRequiredService<RaftOperations>();
+        var operations = node.GetRequiredService<RaftOperations>();
         all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method
             (own ?? (StatusFilters.TryGetValue(operations, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
 
-        all.MapGet("", DashboardEndpoints.GetPage).AddEndpointFilter(Problems.CatchAsync);
+        all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, http, aborted))
+            .AddEndpointFilter(Problems.CatchAsync);
         all.MapGet("{**file}", DashboardEndpoints.GetFile);
-        history.StartSampling();
+        node.GetRequiredService<NodeHistory>().StartSampling();
         return all;
+    }
+
+    /// <returns>Null if this process is no voter of the selected group.</returns>
+    private static IServiceProvider? FindNodeServices(IEndpointRouteBuilder app, RaftEndpointOptions options, string method)
+    {
+        if (options.Group is null && app.ServiceProvider.GetService<RaftOperations>() is not null) return app.ServiceProvider;
+
+        var groups = app.ServiceProvider.GetServices<RaftGroup>().ToList();
+        return groups.Where(group => group.Key == (options.Group ?? group.Key)).ToList() is [var selected]
+            ? selected.NodeServices
+            : throw new InvalidOperationException(groups.Count == 0
+                ? $"{method} needs a node: call builder.Services.AddRaft first"
+                : $"{method} needs the option Group: set it to {string.Join(" or ", groups.Select(group => $"'{group.Key}'"))}");
     }
 
     private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)

@@ -1,5 +1,7 @@
+using System.Collections.Generic;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 
@@ -21,4 +23,23 @@ public sealed class RaftBuilder
         Services.AddHostedService<LeaderServiceHost<T>>();
         return this;
     }
+
+    /// <summary>Lets processes outside the cluster use the state machine with RxRaft.Client, at the port of the node.</summary>
+    /// <param name="queries">The queries that clients may call; the same at every node. Clients can always read the whole state.</param>
+    /// <exception cref="InvalidOperationException">The node has no state machine.</exception>
+    /// <remarks>The host does not start if two queries have one name, or one is for another type of state.</remarks>
+    public RaftBuilder ServeClients(params IEnumerable<RemoteQuery> queries)
+    {
+        ArgumentNullException.ThrowIfNull(queries);
+        if (StartServing is not { } startServing)
+            throw new InvalidOperationException("ServeClients needs a state machine: pass one to AddRaft");
+
+        foreach (var query in queries) Services.AddSingleton(query);
+        Services.AddHostedService(provider => new ClientServingHost(
+            () => startServing(provider.GetRequiredService<RaftHost>(), provider.GetServices<RemoteQuery>())));
+        return this;
+    }
+
+    /// <summary>Null without a state machine.</summary>
+    internal Action<RaftHost, IEnumerable<RemoteQuery>>? StartServing { get; set; }
 }

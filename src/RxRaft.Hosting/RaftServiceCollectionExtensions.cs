@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using RxRaft;
+using RxRaft.Client;
 using RxRaft.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -107,6 +108,14 @@ public static class RaftServiceCollectionExtensions
     public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder) =>
         builder.AddCheck<RaftLivenessCheck>("raft-live", HealthStatus.Unhealthy, ["live"]);
 
+    /// <summary>
+    /// Adds the check <c>raft-groups</c>, with the tag <c>ready</c>, for the groups of RxRaft.Orleans and RxRaft.DistributedLock. It fails
+    /// unless this process reaches a leader of each. If the process is a voter, its node must be ready, too.
+    /// </summary>
+    /// <param name="builder">The health checks of the application.</param>
+    public static IHealthChecksBuilder AddRaftGroups(this IHealthChecksBuilder builder) =>
+        builder.AddCheck<RaftGroupHealthCheck>("raft-groups", HealthStatus.Unhealthy, ["ready"]);
+
     private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -128,6 +137,7 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
+        builder.StartServing = (host, queries) => ((RaftNode<TState, TCommand, TResult>)host.Node).ServeClients(host.Transport, queries);
         return builder;
     }
 

@@ -13,7 +13,7 @@ internal sealed record Page(string Path, string Text)
 
     /// <summary>The sources of the examples.</summary>
     public static IReadOnlyList<Page> ExampleFiles { get; } =
-        [.. ReadFiles("*.cs").Where(file => file.Path.StartsWith("tests/RxRaft.Documentation.Tests/", StringComparison.Ordinal))];
+        [.. ReadFiles("*.cs").Where(file => file.Path.StartsWith("tests/", StringComparison.Ordinal))];
 
     /// <summary>The C# blocks, each with its indentation and line breaks.</summary>
     public IEnumerable<string> CSharpBlocks =>

@@ -27,9 +27,9 @@ internal static class DashboardEndpoints
         .ToFrozenDictionary(name => name.Replace('\\', '/'), LoadFile);
 
     /// <exception cref="RaftOperationException">The node has not started.</exception>
-    public static async Task<IResult> GetPage(HttpContext http, CancellationToken aborted)
+    public static async Task<IResult> GetPage(IServiceProvider nodeServices, HttpContext http, CancellationToken aborted)
     {
-        var node = http.RequestServices.GetRequiredService<RaftHost>().Operators
+        var node = nodeServices.GetRequiredService<RaftHost>().Operators
             ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
         var (status, history) = await node.Status.CollectWithHistoryAsync(aborted).ConfigureAwait(false);
         var model = new DashboardModel(status, history, DateTimeOffset.UtcNow)

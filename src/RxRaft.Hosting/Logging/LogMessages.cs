@@ -89,4 +89,13 @@ internal static partial class LogMessages
     [LoggerMessage(31, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
     public static partial void OperatorRequestEnded(
         this ILogger logger, NodeId node, OperatorRequest request, NodeId receiver, string result);
+
+    [LoggerMessage(40, LogLevel.Information, "This process ({Name}) is none of the voters of {Cluster} ({Voters}): it uses them remotely")]
+    public static partial void GroupUsedRemotely(this ILogger logger, string name, string cluster, string voters);
+
+    [LoggerMessage(41, LogLevel.Information, "The client of {Cluster} is connected to {Address}")]
+    public static partial void ClientConnected(this ILogger logger, string cluster, string address);
+
+    [LoggerMessage(42, LogLevel.Warning, "The client of {Cluster} has no connection to {Address}: {Problem}")]
+    public static partial void ClientDisconnected(this ILogger logger, string cluster, string address, string problem);
 }

@@ -46,6 +46,8 @@ internal sealed class RaftMetrics
             "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
         meter.CreateObservableGauge(
             "rxraft.certificate.time_left", MeasureCertificate, "s", "Time until the certificate of this node or its authority expires");
+        meter.CreateObservableUpDownCounter(
+            "rxraft.client.connections", () => (long)transport.Clients.Count, "{connection}", "Remote clients that are connected");
         NodeGauges.Add(meter, getState);
         TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : transport.SendQueueSizes);
 

@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 /// The election timeouts, the heartbeat interval and the clock drift bound belong to the cluster: new values apply when all voters have
 /// been started with them.
 /// </remarks>
-public sealed class RaftOptions
+public class RaftOptions
 {
     internal static readonly TimeSpan DefaultMinElectionTimeout = TimeSpan.FromSeconds(1);
 
@@ -35,7 +35,7 @@ public sealed class RaftOptions
     /// cluster, its leader adds this node, unless it was removed before. The list never removes a member.
     /// This node announces its own entry. It learns the addresses of members that are added or move later from the log.
     /// </summary>
-    public Dictionary<string, string> Peers { get; } = [];
+    public Dictionary<string, string> Peers { get; private set; } = [];
 
     /// <summary>Whether a blank node waits until an operator adds it, instead of bootstrapping a cluster or asking to join.</summary>
     public bool Join { get; set; }
@@ -150,5 +150,13 @@ public sealed class RaftOptions
     {
         ArgumentNullException.ThrowIfNull(hostName);
         return OptionParsing.ParseIdFromHostName(hostName).Case is NodeId id ? id.Value : null;
+    }
+
+    /// <summary>Returns a copy for one node. It shares all other options with this object.</summary>
+    internal RaftOptions CopyFor(ulong id, string listen, Dictionary<string, string> peers)
+    {
+        var copy = (RaftOptions)MemberwiseClone();
+        (copy.Id, copy.Listen, copy.Peers) = (id, listen, peers);
+        return copy;
     }
 }

@@ -21,6 +21,9 @@ public sealed class RaftTransportOptions
     /// <inheritdoc cref="TcpTransportOptions.UnresponsivePeerTimeout"/>
     public TimeSpan UnresponsivePeerTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <inheritdoc cref="TcpTransportOptions.MaxClients"/>
+    public int MaxClients { get; set; } = 1_000;
+
     /// <inheritdoc cref="TcpTransportOptions.KeepAliveInterval"/>
     public TimeSpan KeepAliveInterval { get; set; } = TimeSpan.FromMilliseconds(50);
 

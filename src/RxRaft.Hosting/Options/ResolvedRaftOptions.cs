@@ -43,7 +43,7 @@ internal sealed record ResolvedRaftOptions(
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
     }
 
-    private static Validation<string, ClusterId> ParseCluster(RaftOptions options)
+    public static Validation<string, ClusterId> ParseCluster(RaftOptions options)
     {
         try
         {
@@ -82,7 +82,7 @@ internal sealed record ResolvedRaftOptions(
                 : Success<string, Map<NodeId, EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
     }
 
-    private static Validation<string, Option<TlsOptions>> LoadTls(RaftOptions options)
+    public static Validation<string, Option<TlsOptions>> LoadTls(RaftOptions options)
     {
         if (options.Tls is not { } tls) return Success<string, Option<TlsOptions>>(None);
 
@@ -112,6 +112,7 @@ internal sealed record ResolvedRaftOptions(
         MaxFrameBytes           = options.Transport.MaxFrameBytes,
         MaxQueuedBytes          = options.Transport.MaxQueuedBytes,
         MaxConcurrentHandshakes = options.Transport.MaxConcurrentHandshakes,
+        MaxClients              = options.Transport.MaxClients,
         HandshakeTimeout        = options.Transport.HandshakeTimeout,
         FrameTimeout            = options.Transport.FrameTimeout,
         UnresponsivePeerTimeout = options.Transport.UnresponsivePeerTimeout,

@@ -20,7 +20,7 @@ internal static class StrictOptionsBinder
     /// </remarks>
     public static void Bind(IConfiguration section, RaftOptions options)
     {
-        options.BindingProblems = FindProblems(section, typeof(RaftOptions));
+        options.BindingProblems = FindProblems(section, options.GetType());
         section.Bind(options, binder => binder.ErrorOnUnknownConfiguration = options.BindingProblems.IsEmpty);
     }
 
@@ -28,9 +28,11 @@ internal static class StrictOptionsBinder
     /// <param name="type">Type of the options to which the section is bound.</param>
     /// <param name="path">Path of the section with a colon at its end; empty for the root.</param>
     private static Seq<string> FindProblems(IConfiguration section, Type type, string path = "") =>
-        toSeq(section.GetChildren()).Bind(child => typeof(IDictionary).IsAssignableFrom(type)
-            ? FindDictionaryValueProblems(child, $"{path}{child.Key}")
-            : FindOptionProblems(child, type, $"{path}{child.Key}")).Strict();
+        toSeq(section.GetChildren()).Bind(child =>
+            !typeof(IDictionary).IsAssignableFrom(type) ? FindOptionProblems(child, type, $"{path}{child.Key}")
+            : type.GenericTypeArguments[1] == typeof(string) ? FindDictionaryValueProblems(child, $"{path}{child.Key}")
+            : child.Value is { Length: > 0 } ? Seq1($"{path}{child.Key} is '{child.Value}': it must be a section with options")
+            : FindProblems(child, type.GenericTypeArguments[1], $"{path}{child.Key}:")).Strict();
 
     private static Seq<string> FindOptionProblems(IConfigurationSection child, Type type, string path)
     {

@@ -1,0 +1,119 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RxRaft.Client;
+
+namespace RxRaft.Hosting;
+
+/// <summary>A group that a library uses within an application: a client in every process, and a node in those that are voters.</summary>
+/// <remarks>
+/// The node has services of its own, so that the application can have further nodes. It starts before all hosted services and stops after
+/// them, in whatever order they were added, because they may need it for both.
+/// </remarks>
+internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
+{
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly RaftGroupOptions options;
+    private readonly ResolvedGroupOptions resolved;
+    private readonly ILogger logger;
+    private readonly ServiceProvider? nodeServices;
+    private readonly Lazy<RequestSender> sender;
+    private readonly Stack<IHostedService> started = [];
+
+    /// <param name="key">The library's name for the group.</param>
+    /// <param name="options">Already validated.</param>
+    /// <param name="application">The services of the application.</param>
+    /// <param name="addNode">Calls <c>AddRaft</c>. The options that it gives are ignored.</param>
+    public RaftGroup(string key, RaftGroupOptions options, IServiceProvider application, Action<IServiceCollection> addNode)
+    {
+        (Key, this.options, resolved) = (key, options, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head);
+        var loggerFactory = application.GetRequiredService<ILoggerFactory>();
+        logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+        sender = new(() => new(resolved.Client with { OnConnectionChanged = LogChange }));
+        if (resolved.Node is not { } node) return;
+
+        var services = new ServiceCollection()
+            .AddSingleton(loggerFactory).AddSingleton(typeof(ILogger<>), typeof(Logger<>))
+            .AddSingleton(application.GetRequiredService<IMeterFactory>())
+            .AddSingleton(application.GetRequiredService<IHostApplicationLifetime>())
+            .AddSingleton(Options.Create(node));
+        addNode(services);
+        nodeServices = services.BuildServiceProvider();
+    }
+
+    public string Key { get; }
+
+    /// <summary>The services of <c>AddRaft</c>; null unless this process is a voter.</summary>
+    public IServiceProvider? NodeServices => nodeServices;
+
+    /// <summary>Connects at its first use.</summary>
+    public RequestSender Sender => sender.Value;
+
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        if (nodeServices is null)
+        {
+            var voters = string.Join(", ", options.Voters.Values.Select(voter => voter.Name));
+            logger.GroupUsedRemotely(options.Name ?? "without a name", options.Cluster, voters);
+            return;
+        }
+
+        await RequireUnusedNameAsync(resolved.Node!, cancellationToken).ConfigureAwait(false);
+        foreach (var service in nodeServices.GetServices<IHostedService>())
+        {
+            await service.StartAsync(cancellationToken).ConfigureAwait(false);
+            started.Push(service);
+        }
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        // A host calls this twice if the application stops it while RunAsync waits. These services allow that.
+        foreach (var service in started.OfType<IHostedLifecycleService>())
+            await service.StoppingAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var service in started) await service.StopAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (sender.IsValueCreated) await Sender.DisposeAsync().ConfigureAwait(false);
+        if (nodeServices is not null) await nodeServices.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Raft would reject a second process of a voter, but only after it had disturbed the connections of the first.</summary>
+    private async Task RequireUnusedNameAsync(RaftOptions node, CancellationToken cancellationToken)
+    {
+        var address = options.Voters.Values.First(voter => voter.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase)).Address;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ProbeTimeout);
+        var probe = NodeConnection.OpenAsync(address, resolved.Client.Cluster, resolved.Client.CreateAuthenticator(), timeout.Token);
+        await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!probe.IsCompletedSuccessfully) return;
+
+        using var connection = await probe.ConfigureAwait(false);
+        throw new InvalidOperationException(connection.Node.Value == node.Id
+            ? $"Another process already runs as the voter '{options.Name}', at {address}: give this one a name of its own, or stop that one"
+            : $"The address of the voter '{options.Name}', {address}, is that of {connection.Node}: use the same Voters in all processes");
+    }
+
+    private void LogChange(ConnectionChange change)
+    {
+        if (change.Problem is { } problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
+        else logger.ClientConnected(options.Cluster, change.Address);
+    }
+}

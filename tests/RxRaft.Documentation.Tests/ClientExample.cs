@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Client;
+
+namespace Examples;
+
+public sealed class ClientExample
+{
+    [Fact]
+    public async Task Client_proposes_reads_and_observes_at_a_hosted_node()
+    {
+        string[] addresses = [$"{FreeAddresses.Take(1)[0]}"];
+        var builder = Host.CreateEmptyApplicationBuilder(new()
+        {
+            Args = ["Raft:Cluster=bank", "Raft:Id=1", $"Raft:Listen={addresses[0]}", $"Raft:Peers:1={addresses[0]}"],
+        });
+        builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
+
+        // example
+        var balanceOf = new RemoteQuery<ImmutableDictionary<string, long>, string, long>(
+            "balance", (accounts, name) => accounts.GetValueOrDefault(name));
+        // end
+
+        // example
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(balanceOf);
+        // end
+
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        // example
+        await using var client = RemoteClient.Connect(new() { Cluster = new("bank"), Addresses = addresses }, new Bank());
+
+        long balance = await client.ProposeAsync(new Deposit("ada", 100));      // applied exactly once
+        long current = await client.ReadAsync(balanceOf, "ada");                // linearizable
+        var stale    = await client.ReadStaleAsync(balanceOf, "ada");           // needs no quorum; may be old
+        using var changes = client.Observe(balanceOf, "ada").Subscribe(change => Console.WriteLine(change.Result));
+        // end
+
+        Assert.Equal((100, 100, 100), (balance, current, stale.Result));
+    }
+}

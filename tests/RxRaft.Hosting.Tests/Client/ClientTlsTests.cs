@@ -1,0 +1,87 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Threading.Tasks;
+using RxRaft.Testing;
+
+namespace RxRaft.Client;
+
+public sealed class ClientTlsTests
+{
+    private static readonly X509Certificate2 Ours = CreateAuthority("ours"), Theirs = CreateAuthority("theirs");
+
+    [Theory]
+    [InlineData("rxraft://test/client")]
+    [InlineData("client.test.rxraft")]
+    [InlineData("rxraft://test/7")]
+    public async Task Certificate_for_clients_or_of_a_node_is_accepted(string name)
+    {
+        await using var cluster = StartCluster();
+        var client = cluster.Connect(options => options with { Tls = Issue(name, Ours) });
+
+        await client.ProposeAsync(new KeyValueCommand.Put("x", "1"));
+
+        Assert.Equal("1", await client.ReadAsync(ServingCluster.Get, "x"));
+    }
+
+    [Fact]
+    public async Task Client_without_a_trusted_certificate_is_refused()
+    {
+        await using var cluster = StartCluster();
+
+        Assert.Contains("may need TLS", await RemoteClientTests.GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+        Assert.Contains(
+            "may not trust", await RemoteClientTests.GetFirstProblem(cluster,
+                options => options with { Tls = Issue("client.test.rxraft", Theirs) }),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_refuses_a_trusted_certificate_for_another_cluster()
+    {
+        await using var cluster = StartCluster();
+        var tls = new TlsAuthenticator(Issue("rxraft://other/client", Ours), ServingCluster.Name, TimeProvider.System);
+
+        var failure = await Assert.ThrowsAsync<ConnectionRejectedException>(
+            () => NodeConnection.OpenAsync($"{cluster.Addresses[new(1)]}", ServingCluster.Name, tls, default));
+
+        Assert.Equal(ConnectionRejectionReason.WrongCertificate, failure.Reason);
+    }
+
+    [Fact]
+    public async Task Client_refuses_a_node_of_another_authority()
+    {
+        await using var cluster = StartCluster();
+        var tls = Issue("client.test.rxraft", Ours) with { CertificateAuthorities = [Theirs] };
+
+        Assert.Contains(
+            "is not accepted", await RemoteClientTests.GetFirstProblem(cluster,
+                options => options with { Tls = tls }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Certificate_for_clients_names_no_node() =>
+        Assert.NotEmpty(Issue("rxraft://test/client", Ours).FindProblems(ServingCluster.Name, new(1)));
+
+    private static ServingCluster StartCluster() =>
+        new ServingCluster(1) { ConfigureTransport = options => options with { Tls = Issue("rxraft://test/1", Ours) } }.StartAll();
+
+    /// <summary>Returns options that trust <see cref="Ours"/>, whatever the issuer is.</summary>
+    private static TlsOptions Issue(string name, X509Certificate2 issuer)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (request, names) = (new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
+        if (Uri.TryCreate(name, UriKind.Absolute, out var uri)) names.AddUri(uri); else names.AddDnsName(name);
+        request.CertificateExtensions.Add(names.Build());
+        using var issued = request.Create(issuer, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(50), [1]);
+        using var withKey = issued.CopyWithPrivateKey(key);
+        return new(X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null), [Ours]);
+    }
+
+    private static X509Certificate2 CreateAuthority(string name)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(60));
+    }
+}

@@ -1,0 +1,51 @@
+using System.Buffers;
+using System.Threading;
+using System.Threading.Tasks;
+using Google.Protobuf;
+using RxRaft.Client.Wire;
+using RxRaft.Testing;
+
+namespace RxRaft.Client;
+
+/// <summary>Sends single requests of client.proto to S1, also those that the real client would not send.</summary>
+internal sealed class RawClient : IAsyncDisposable
+{
+    private readonly CancellationTokenSource stop = new();
+    private readonly NodeConnection connection;
+    private readonly Task running;
+
+    private RawClient(NodeConnection connection) =>
+        (this.connection, running) = (connection, connection.RunAsync(ServingCluster.MaxWait, _ => { }, stop.Token));
+
+    public static async Task<RawClient> Connect(ServingCluster cluster)
+    {
+        await cluster.WaitForLeader();
+        return new(await NodeConnection.OpenAsync($"{cluster.Addresses[new(1)]}", ServingCluster.Name, tls: null, CancellationToken.None));
+    }
+
+    /// <summary>Creates the first command of a session.</summary>
+    public static Request CreateCommand(Session session, KeyValueCommand command)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        KeyValueStateMachine.Instance.CommandSerializer.Serialize(command, bytes);
+        var content = ByteString.CopyFrom(bytes.WrittenSpan);
+        return new() { Command = new() { Session = session, Sequence = 1, FirstUnanswered = 1, Command_ = content } };
+    }
+
+    public async Task<Session> OpenSession() => (await Send(new() { OpenSession = new() })).Session;
+
+    public async Task<Reply> Send(Request request)
+    {
+        var reply = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var sent = connection.Send(request, reply.SetResult);
+        return await reply.Task.WaitAsync(ServingCluster.MaxWait);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await stop.CancelAsync();
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        connection.Dispose();
+        stop.Dispose();
+    }
+}

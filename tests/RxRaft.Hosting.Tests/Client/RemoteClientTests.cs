@@ -1,0 +1,263 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Testing;
+using static RxRaft.Client.ServingCluster;
+using static RxRaft.Testing.KeyValueCommand;
+
+namespace RxRaft.Client;
+
+public sealed class RemoteClientTests
+{
+    private static readonly NodeId S1 = new(1);
+    private static readonly RemoteQuery<Map<string, string>, string, string?> GetValue = ServingCluster.Get;
+
+    [Fact]
+    public async Task Client_that_knows_only_a_follower_finds_the_leader_and_its_successor()
+    {
+        await using var cluster = new ServingCluster(3) { ConfigureNode = node => node with { ForwardProposals = false } }.StartAll();
+        var leader = await cluster.WaitForLeader();
+        var follower = cluster.Addresses.First(node => node.Key != leader);
+        var client = cluster.Connect(options => options with { Addresses = [$"{follower.Value}"] });
+
+        await client.ProposeAsync(new Put("x", "1"));
+        await cluster.Stop(client.CurrentNode!.Value);
+
+        Assert.Equal("1", await client.ProposeAsync(new Put("x", "2")));
+        Assert.Equal("2", (await client.ReadStateAsync())["x"]);
+    }
+
+    [Fact]
+    public async Task Commands_reads_and_observations_stay_correct_while_leaders_stop()
+    {
+        await using var cluster = new ServingCluster(3).StartAll();
+        var (history, clock, gate, isOver) = (History<KeyValueCommand, Option<string>>.Empty, Stopwatch.StartNew(), new Lock(), false);
+        var observed = new ConcurrentQueue<string>();
+        using var observation = cluster.Connect().Observe(GetValue, "x").Subscribe(value => observed.Enqueue(value.Result ?? ""));
+        var (clients, appends) = (new[] { cluster.Connect(), cluster.Connect() }, 0);
+        var callers = Task.WhenAll(Enumerable.Range(0, 4).Select(caller => Task.Run(async () =>
+        {
+            for (var i = 0; !Volatile.Read(ref isOver); i++)
+            {
+                KeyValueCommand command = i % 2 == 0 ? new Append("x", $"{caller}.{i} ") : new KeyValueCommand.Get("x");
+                lock (gate) history = history.AddInvocation(caller, command, clock.Elapsed);
+                var client = clients[caller % 2];
+                var result =
+                    command is Append ? await client.ProposeAsync(command) : Optional<string>(await client.ReadAsync(GetValue, "x"));
+                lock (gate) (history, appends) = (history.AddReturn(caller, result, clock.Elapsed), appends + (command is Append ? 1 : 0));
+            }
+        })));
+
+        for (var round = 0; round < 3; round++)
+        {
+            var (leader, before) = (await cluster.WaitForLeader(), appends);
+            await WaitUntil(() => appends > before + 20 || callers.IsCompleted);
+            await cluster.Stop(leader);
+            cluster.Start(leader);
+        }
+
+        Volatile.Write(ref isOver, true);
+        await callers;
+        var final = (await clients[0].ReadAsync(GetValue, "x"))!;
+        Assert.Equal(appends, final.Count(character => character == ' '));
+        Assert.IsType<LinearizabilityResult<KeyValueCommand, Option<string>>.Linearizable>(
+            LinearizabilityChecker.Check(history, KeyValueModel.Instance));
+        await WaitUntil(() => observed.LastOrDefault() == final);
+        Assert.Equal(observed.Select(value => value.Length).Order().Distinct(), observed.Select(value => value.Length));
+    }
+
+    [Fact]
+    public async Task Command_that_is_repeated_after_a_restart_is_applied_once()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        await using var raw = await RawClient.Connect(cluster);
+        var command = RawClient.CreateCommand(await raw.OpenSession(), new Append("x", "a"));
+        var first = await raw.Send(command);
+
+        await cluster.Stop(S1);
+        cluster.Start(S1);
+        await using var again = await RawClient.Connect(cluster);
+
+        Assert.Equal(first.Value, (await again.Send(command)).Value);
+        Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Connection_that_delivers_nothing_is_replaced()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        using var relay = new Relay(cluster.Addresses[S1]);
+        var client = cluster.Connect(
+            options => options with { Addresses = [$"{relay.Address}"], SilenceTimeout = TimeSpan.FromSeconds(0.2) });
+        await client.ProposeAsync(new Append("x", "a"));
+
+        relay.BreakOnlyExistingConnections();
+
+        Assert.Equal("a", await client.ProposeAsync(new Append("x", "b")));
+    }
+
+    [Fact]
+    public async Task Idempotency_key_holds_across_clients()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+
+        await cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
+        await cluster.Connect().ProposeAsync(new Append("x", "b"), "key");
+
+        Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Dropped_session_is_replaced()
+    {
+        await using var cluster = new ServingCluster(1)
+        {
+            ConfigureNode = settings => settings with { Limits = new() { MaxSessions = 1 } },
+        }.StartAll();
+        var (first, second) = (cluster.Connect(), cluster.Connect());
+
+        foreach (var client in new[] { first, second, first }) await client.ProposeAsync(new Append("x", "a"));
+
+        Assert.Equal("aaa", await first.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Session_of_an_earlier_cluster_is_not_mistaken_for_one_with_the_same_id()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        Wire.Session old;
+        await using (var before = await RawClient.Connect(cluster)) old = await before.OpenSession();
+        await cluster.Stop(S1, losesStorage: true);
+        cluster.Start(S1);
+        await using var raw = await RawClient.Connect(cluster);
+        Assert.Equal(old.Id, (await raw.OpenSession()).Id);
+
+        Assert.NotNull((await raw.Send(RawClient.CreateCommand(old, new Put("x", "1")))).SessionExpired);
+    }
+
+    [Fact]
+    public async Task Without_a_quorum_only_stale_reads_work_and_the_timeout_says_why()
+    {
+        await using var cluster = new ServingCluster(2).StartAll();
+        var leader = await cluster.WaitForLeader();
+        await cluster.Connect().ProposeAsync(new Put("x", "1"));
+        await cluster.Stop(cluster.Addresses.Keys.Single(id => id != leader));
+
+        var impatient = cluster.Connect(options => options with { RequestTimeout = TimeSpan.FromSeconds(1) });
+        Assert.Equal("1", (await cluster.Connect().ReadStaleAsync(GetValue, "x")).Result);
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => impatient.ReadAsync(GetValue, "x"));
+
+        Assert.Contains("refused", Assert.IsType<RequestOutcome.Unknown>(failure.Outcome).TimeoutCause, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Observation_reports_only_changes_and_completes_with_the_client()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var (client, values) = (cluster.Connect(), new ConcurrentQueue<string?>());
+        var completion = client.Observe(GetValue, "x").Do(value => values.Enqueue(value.Result)).LastAsync().ToTask();
+        await WaitUntil(() => values.Count == 1);
+
+        await client.ProposeAsync(new Put("y", "1"));
+        await client.ProposeAsync(new Put("x", "2"));
+        await WaitUntil(() => values.Count == 2);
+        Assert.Equal(2, (await client.States.FirstAsync()).State.Count);
+        await client.DisposeAsync();
+
+        await completion.WaitAsync(MaxWait);
+        Assert.Equal([null, "2"], values);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ProposeAsync(new Put("x", "3")));
+    }
+
+    [Fact]
+    public async Task Bad_requests_are_rejected_with_their_cause_and_the_connection_stays()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var changes = new ConcurrentQueue<ConnectionChange>();
+        var client = cluster.Connect(options => options with { OnConnectionChanged = changes.Enqueue, SilenceTimeout = MaxWait });
+        var unknown = new RemoteQuery<Map<string, string>, int, int>("count", (store, _) => store.Count);
+        var withNumber = new RemoteQuery<Map<string, string>, int, int>("get", (_, _) => 0);
+
+        await AssertRejected("has no query 'count'", client.ReadAsync(unknown, 0));
+        await AssertRejected("has no query 'count'", client.Observe(unknown, 0).FirstAsync().ToTask());
+        await AssertRejected("cannot read the argument", client.ReadAsync(withNumber, 0));
+        await AssertRejected("the query 'repeat' has failed", client.ReadAsync(Repeat, -1));
+        await AssertRejected("MaxFrameBytes", client.ReadAsync(Repeat, 5 << 20));
+        await AssertRejected("MaxCommandBytes", client.ProposeAsync(new Put("x", new('x', 2 << 20))));
+        await AssertRejected("MaxFrameBytes", client.ProposeAsync(new Put("x", new('x', 5 << 20))));
+
+        Assert.Equal("xx", await client.ReadAsync(Repeat, 2));
+        Assert.Null(Assert.Single(changes).Problem);
+    }
+
+    [Theory]
+    [InlineData(false, 1ul, 1ul, true, "no session")]
+    [InlineData(true, 0ul, 0ul, true, "sequence is 0")]
+    [InlineData(true, 1ul, 2ul, true, "first_unanswered 2")]
+    [InlineData(true, ulong.MaxValue, 1ul, true, "< 2^63")]
+    [InlineData(true, 1ul, 1ul, false, "cannot read the command")]
+    public async Task Malformed_command_never_enters_the_log(
+        bool hasSession, ulong sequence, ulong firstUnanswered, bool isReadable, string error)
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        await using var raw = await RawClient.Connect(cluster);
+        var request = RawClient.CreateCommand(await raw.OpenSession(), new Put("x", "1"));
+        (request.Command.Sequence, request.Command.FirstUnanswered) = (sequence, firstUnanswered);
+        if (!hasSession) request.Command.Session = null;
+        if (!isReadable) request.Command.Command_ = Google.Protobuf.ByteString.Empty;
+
+        Assert.Contains(error, (await raw.Send(request)).Rejected, StringComparison.Ordinal);
+        Assert.IsType<Payload.OpenSession>(cluster[S1].State.Log[cluster[S1].State.Log.LastIndex].Payload);
+    }
+
+    [Theory]
+    [InlineData("other", true, "belongs to cluster other")]
+    [InlineData("test", false, "call ServeClients")]
+    public async Task Refusal_of_a_node_is_reported(string name, bool servesClients, string error)
+    {
+        await using var cluster = new ServingCluster(1) { ServesClients = servesClients }.StartAll();
+
+        Assert.Contains(error, await GetFirstProblem(cluster, options => options with { Cluster = new(name) }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Clients_beyond_the_limit_wait_until_one_leaves()
+    {
+        await using var cluster = new ServingCluster(1) { ConfigureTransport = options => options with { MaxClients = 1 } }.StartAll();
+        var first = cluster.Connect();
+        await first.ProposeAsync(new Put("x", "1"));
+
+        Assert.Contains("MaxClients", await GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+        await first.DisposeAsync();
+
+        Assert.Equal("1", await cluster.Connect().ReadAsync(GetValue, "x"));
+    }
+
+    [Theory]
+    [InlineData("nonsense", "a colon and a port")]
+    [InlineData("db-1:7000", "AllowPlaintext")]
+    public void Invalid_address_is_named(string address, string error)
+    {
+        var options = new RemoteClientOptions { Cluster = Name, Addresses = [address] };
+
+        var failure = Assert.Throws<ArgumentException>(() => RemoteClient.Connect(options, KeyValueStateMachine.Instance));
+
+        Assert.Matches($"'{address}'.*{error}", failure.Message);
+    }
+
+    internal static async Task<string> GetFirstProblem(ServingCluster cluster, Func<RemoteClientOptions, RemoteClientOptions> configure)
+    {
+        var first = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var client = cluster.Connect(
+            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) });
+        return await first.Task.WaitAsync(MaxWait) ?? "connected";
+    }
+
+    private static async Task AssertRejected(string error, Task request) => Assert.Contains(
+        error, Assert.IsType<RequestOutcome.Rejected>((await Assert.ThrowsAsync<RaftRequestException>(() => request)).Outcome).Reason,
+        StringComparison.Ordinal);
+}

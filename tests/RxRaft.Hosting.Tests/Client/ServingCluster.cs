@@ -1,0 +1,97 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Net;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Testing;
+
+namespace RxRaft.Client;
+
+/// <summary>Key-value nodes in this process that serve remote clients over loopback. A stopped node keeps its storage.</summary>
+internal sealed class ServingCluster : IAsyncDisposable
+{
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
+    public static readonly ClusterId Name = new("test");
+
+    public static readonly RemoteQuery<Map<string, string>, string, string?> Get =
+        new("get", (store, key) => store.Find(key).Case as string);
+    public static readonly RemoteQuery<Map<string, string>, int, string> Repeat = new("repeat", (_, count) => new('x', count));
+
+    private readonly Dictionary<NodeId, (RaftNode Node, TcpTransport Transport)> running = [];
+    private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
+    private readonly List<IAsyncDisposable> clients = [];
+
+    public ServingCluster(int count) => Addresses = FreePorts.GetEndPoints([.. Enumerable.Range(1, count).Select(id => (ulong)id)]);
+
+    public Dictionary<NodeId, IPEndPoint> Addresses { get; }
+
+    public Func<TcpTransportOptions, TcpTransportOptions> ConfigureTransport { get; init; } = options => options;
+
+    public Func<ProtocolSettings, ProtocolSettings> ConfigureNode { get; init; } = settings => settings;
+
+    public bool ServesClients { get; init; } = true;
+
+    public RaftNode this[NodeId id] => running[id].Node;
+
+    public static async Task WaitUntil(Func<bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(MaxWait);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
+        while (!condition()) await timer.WaitForNextTickAsync(timeout.Token);
+    }
+
+    public ServingCluster StartAll()
+    {
+        foreach (var id in Addresses.Keys) Start(id);
+        return this;
+    }
+
+    public void Start(NodeId id)
+    {
+        var transport = TcpTransport.Start(ConfigureTransport(
+            new(Name, id, Addresses[id]) { Peers = Addresses.ToDictionary(peer => peer.Key, EndPoint (peer) => peer.Value) }));
+        var node = RaftNode.Start(new()
+        {
+            Id = id,
+            InitialConfiguration = ClusterConfiguration.OfNodes(toSeq(Addresses.Keys)),
+            Transport = transport,
+            Storage = storages[id] = storages.GetValueOrDefault(id) ?? new(),
+            Settings = ConfigureNode(ProtocolSettings.Default),
+        }, KeyValueStateMachine.Instance);
+        if (ServesClients) node.ServeClients(transport, Get, Repeat);
+        running[id] = (node, transport);
+    }
+
+    public async Task Stop(NodeId id, bool losesStorage = false)
+    {
+        running.Remove(id, out var stopped);
+        await stopped.Transport.DisposeAsync();
+        await stopped.Node.DisposeAsync();
+        if (losesStorage) storages.Remove(id);
+    }
+
+    /// <summary>Waits until all running nodes are voters that know the same running leader.</summary>
+    public async Task<NodeId> WaitForLeader()
+    {
+        NodeId leader = default;
+        await WaitUntil(() => running.ContainsKey(leader = running.Values.First().Node.State.LeaderId.IfNone(default(NodeId)))
+            && running.Values.All(other => other.Node.State is { IsVoter: true } state && state.LeaderId == leader));
+        return leader;
+    }
+
+    public RemoteClient<Map<string, string>, KeyValueCommand, Option<string>> Connect(
+        Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
+    {
+        string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
+        var options = new RemoteClientOptions { Cluster = Name, Addresses = addresses, RequestTimeout = MaxWait };
+        var client = RemoteClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance);
+        clients.Add(client);
+        return client;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var client in clients) await client.DisposeAsync();
+        foreach (var id in running.Keys.ToList()) await Stop(id);
+    }
+}
