@@ -21,6 +21,19 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
             ?? throw new InvalidOperationException(
                 $"There is no authorization policy '{name}': add it with AddAuthorizationBuilder().AddPolicy"));
 
+    /// <summary>Lets only those requests pass that meet what <c>RequireAuthorization</c> demands of another endpoint.</summary>
+    public static async ValueTask<object?> AuthorizeAsync(
+        EndpointMetadataCollection metadata, EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        var data = metadata.GetOrderedMetadata<IAuthorizeData>();
+        if (data.Count == 0 || metadata.GetMetadata<IAllowAnonymous>() is not null) return await next(context).ConfigureAwait(false);
+
+        var provider = context.HttpContext.RequestServices.GetRequiredService<IAuthorizationPolicyProvider>();
+        var combined = await AuthorizationPolicy.CombineAsync(provider, data, metadata.GetOrderedMetadata<AuthorizationPolicy>())
+            .ConfigureAwait(false);
+        return await new PolicyFilter(data[0].Policy ?? "of the status", combined).InvokeAsync(context, next).ConfigureAwait(false);
+    }
+
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         if (policy is null)

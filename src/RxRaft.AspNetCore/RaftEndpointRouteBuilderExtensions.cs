@@ -14,6 +14,9 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <summary>What protects the status of each node. Its dashboard shows the same, and must not be open by mistake.</summary>
     private static readonly ConditionalWeakTable<RaftOperations, IEndpointFilter> StatusFilters = [];
 
+    /// <summary>Likewise, what <c>RequireAuthorization</c> has added to the status or to a group around it.</summary>
+    private static readonly ConditionalWeakTable<RaftOperations, EndpointMetadataCollection> StatusMetadata = [];
+
     /// <summary>Adds <c>GET /raft</c> for the status, and below it the endpoints for members, leadership, snapshots and backups.</summary>
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>).</param>
     /// <param name="options">Without an <see cref="RaftEndpointOptions.OperatorPolicy"/>, only the status works.</param>
@@ -44,6 +47,8 @@ public static class RaftEndpointRouteBuilderExtensions
             StatusFilters.AddOrUpdate(operations, filter);
         }
 
+        status.Finally(endpoint => StatusMetadata.AddOrUpdate(operations, new(endpoint.Metadata)));
+
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
@@ -67,7 +72,7 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>). It needs no other services or middleware.</param>
     /// <param name="options">
     /// The page is below their <see cref="RaftEndpointOptions.Path"/>, and their <see cref="RaftEndpointOptions.StatusPolicy"/> protects
-    /// it. Without such a policy, that of <see cref="MapRaft"/> applies.
+    /// it. Without such a policy, it needs the same authorization as the status of <see cref="MapRaft"/>.
     /// </param>
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the page and its files.</returns>
     /// <exception cref="InvalidOperationException">There is no node, or the named policy does not exist.</exception>
@@ -86,6 +91,10 @@ public static class RaftEndpointRouteBuilderExtensions
         var operations = node.GetRequiredService<RaftOperations>();
         all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method
             (own ?? (StatusFilters.TryGetValue(operations, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
+        if (own is null)
+            all.AddEndpointFilter((context, next) => StatusMetadata.TryGetValue(operations, out var metadata)
+                ? PolicyFilter.AuthorizeAsync(metadata, context, next)
+                : next(context));
 
         all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, http, aborted))
             .AddEndpointFilter(Problems.CatchAsync);

@@ -107,6 +107,30 @@ public sealed class DashboardTests : IDisposable
         Assert.Equal(HttpStatusCode.Forbidden, await GetStatusCode("/raft/dashboard"));
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task Page_needs_the_authorization_that_a_convention_requires_for_the_status(bool isOnGroup)
+    {
+        await using var app = CreateWaitingNode();
+        app.MapRaftDashboard();
+        if (isOnGroup) app.MapGroup("admin").RequireAuthorization("deny").MapRaft();
+        else app.MapRaft().RequireAuthorization(policy => policy.RequireAssertion(_ => false));
+        await app.StartAsync();
+
+        Assert.Equal(HttpStatusCode.Forbidden, await GetStatusCode("/raft/dashboard"));
+    }
+
+    [Fact]
+    public async Task Page_with_its_own_policy_does_not_need_that_of_the_status()
+    {
+        await using var app = CreateWaitingNode();
+        app.MapRaftDashboard(new() { StatusPolicy = "allow" });
+        app.MapRaft().RequireAuthorization("deny");
+        await app.StartAsync();
+
+        Assert.Equal(HttpStatusCode.OK, await GetStatusCode("/raft/dashboard"));
+    }
+
     [Fact]
     public async Task Page_says_that_there_is_no_leader_and_then_that_the_node_has_stopped()
     {
@@ -167,7 +191,8 @@ public sealed class DashboardTests : IDisposable
         builder.WebHost.UseKestrelCore().UseUrls(url);
         addNode(builder.Services.AddRouting(), new ConfigurationBuilder().AddCommandLine(
             ["Cluster=test", "Id=1", $"Listen={address}", $"Peers:1={address}", .. options]).Build());
-        builder.Services.AddAuthorization().AddAuthorizationBuilder().AddPolicy("deny", policy => policy.RequireAssertion(_ => false));
+        builder.Services.AddAuthorization().AddAuthorizationBuilder().AddPolicy("deny", policy => policy.RequireAssertion(_ => false))
+            .AddPolicy("allow", policy => policy.RequireAssertion(_ => true));
         return builder.Build();
     }
 
