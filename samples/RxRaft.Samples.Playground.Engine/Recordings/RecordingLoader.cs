@@ -88,6 +88,11 @@ public static class RecordingLoader
             while (run.VerifyNextStep()) yield return ++done / total;
     }
 
+    /// <summary>Asks only the checkpoints, which need no replay. The first one of a new node does not know its cluster yet.</summary>
+    private static int CountClusters(List<JournalIndex> files) => files
+        .Select(file => file.Runs[0][0].Transition.State.Identity?.Info.Cluster ?? ClusterIdentity.None)
+        .Where(cluster => cluster != ClusterIdentity.None).Distinct().Count();
+
     /// <summary>Returns the files to show: all journals of nodes, or else one simulation. Adds what the user should know.</summary>
     private static List<JournalIndex> ChooseFiles(List<JournalIndex> files, List<string> warnings)
     {
@@ -105,6 +110,8 @@ public static class RecordingLoader
                 + "are those of the released algorithm.");
         warnings.AddRange(chosen.Where(file => file.Problem is not null).Select(file => $"{file.Problem}. The part before is shown."));
         warnings.AddRange(files.Where(file => file.IsJournal && file.Runs.Count == 0).Select(file => $"{file.Problem}. It was skipped."));
+        if (!chosen[0].IsCluster && CountClusters(chosen) is var clusters and > 1)
+            warnings.Add($"These journals are from {clusters} different clusters, but are shown as one. Open each cluster's files alone.");
         AddSkipped([.. usable.Except(chosen)], "a simulation must be opened alone");
 
         // Each folder of a journal has the empty file "lock".

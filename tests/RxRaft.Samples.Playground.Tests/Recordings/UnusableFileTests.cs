@@ -35,6 +35,17 @@ public sealed class UnusableFileTests
     }
 
     [Fact]
+    public async Task Journals_of_different_clusters_cause_a_warning()
+    {
+        var (first, second) = (Write(seed: 1), Write(seed: 2));
+
+        Assert.Empty((await OpenAsync(first)).Warnings);
+        Assert.Contains("from 2 different clusters", string.Concat((await OpenAsync([.. first, .. second])).Warnings));
+
+        static RecordingFile[] Write(ulong seed) => WriteFiles(directory => SampleRecordings.WriteJournals(directory, 300, seed: seed));
+    }
+
+    [Fact]
     public async Task Too_many_bytes_are_rejected()
     {
         var files = Enumerable.Repeat(new RecordingFile("f", new byte[1 << 20]), (RecordingLoader.MaxBytes >> 20) + 1);

@@ -15,14 +15,16 @@ public static class SampleRecordings
     /// <param name="steps">The steps of all nodes together. There are up to some hundred more, and at least about 1,000.</param>
     /// <param name="maxBytes">The <see cref="JournalOptions.MaxBytes"/> of each journal.</param>
     /// <param name="onEvent">Receives the events of the cluster.</param>
+    /// <param name="seed">The seed of the cluster.</param>
     /// <returns>The paths of the journal files.</returns>
-    public static string[] WriteJournals(string directory, int steps, long maxBytes = 256 << 20, Action<SimulationEvent>? onEvent = null)
+    public static string[] WriteJournals(
+        string directory, int steps, long maxBytes = 256 << 20, Action<SimulationEvent>? onEvent = null, ulong seed = 1)
     {
         // A simulation is faster than a journal, which must not drop steps here.
         var journalOptions = new JournalOptions { MaxBytes = maxBytes, MaxQueuedInputs = int.MaxValue };
         using (Journal first = Open(1), second = Open(2), third = Open(3))
         {
-            var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with
+            var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
             {
                 JournalFor = node => node.Value switch { 1 => first, 2 => second, _ => third },
                 Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 300, TrailingEntries = 100 } },
