@@ -143,6 +143,39 @@ public sealed class PlaygroundTests(PublishedSite site) : PageTest(site)
     }
 
     [Fact]
+    public async Task Focus_stays_nearby_when_its_button_is_disabled_or_removed()
+    {
+        await OpenAsync();
+
+        await Button("Add a node").PressAsync("Enter");
+        await Button("Add a node").PressAsync("Enter");
+        await Expect(Page.Locator(".actions")).ToBeFocusedAsync();
+
+        await Button("Branch off").PressAsync("Enter");
+        await Button("Close the message").PressAsync("Enter");
+        await Expect(Page.Locator("main")).ToBeFocusedAsync();
+    }
+
+    [Fact]
+    public async Task Link_with_escaped_punctuation_opens()
+    {
+        await OpenAsync("seed=1&do=100%3Acrash_S1%2C200%3Aheal&end=300");
+
+        await Expect(Node("S1")).ToHaveAttributeAsync("data-role", "down");
+    }
+
+    [Fact]
+    public async Task Refused_proposal_keeps_its_value()
+    {
+        await OpenAsync("seed=1&do=0:crash_S1&end=1");
+
+        await Button("Propose").ClickAsync();
+
+        await Expect(ErrorNotice).ToContainTextAsync("S1 is not running");
+        await Expect(Page.GetByLabel("Value")).ToHaveValueAsync("1");
+    }
+
+    [Fact]
     public async Task Playground_is_accessible()
     {
         await OpenAsync();

@@ -48,7 +48,7 @@ public sealed class Workspace
     public Notice? Notice { get; set; }
 
     /// <summary>The long work that is running. Replacing it cancels it.</summary>
-    public Job? Job { get; set; }
+    public Job? Job { get; private set; }
 
     public void NotifyChanged() => Changed?.Invoke();
 
@@ -84,14 +84,30 @@ public sealed class Workspace
             await OpenLinkAsync(fragment, reportProgress);
     });
 
-    /// <summary>Executes a command in the playground. In the past it begins a new branch.</summary>
-    public Task ExecuteAsync(string command) => Job is not null ? Task.CompletedTask : RunJobAsync("Branching", async report =>
+    /// <summary>Executes a command in the playground, and returns whether that was possible. In the past it begins a branch.</summary>
+    public async Task<bool> ExecuteAsync(string command)
     {
-        if (!branch!.Player.IsAtEnd) await BranchOffAsync(report);
-        ((Simulation)branch.Player.Timeline).Execute(command);
-        branch.Player.SeekEnd();
-        ShowLink();
-    });
+        if (Job is not null) return false;
+
+        var isExecuted = false;
+        await RunJobAsync("Branching", async reportProgress =>
+        {
+            if (!branch!.Player.IsAtEnd) await BranchOffAsync(reportProgress);
+            ((Simulation)branch.Player.Timeline).Execute(command);
+            branch.Player.SeekEnd();
+            ShowLink();
+            isExecuted = true;
+        });
+        return isExecuted;
+    }
+
+    /// <summary>Cancels the job. The address may name the run that it was opening, so it returns to the one that is shown.</summary>
+    public void CancelJob()
+    {
+        Job = null;
+        if (Page == Page.Playground && branch is not null) ShowLink();
+        else Browser.SetAddress(Tour is null ? Page.ToString().ToLowerInvariant() : TourPrefix + Tour.Lesson.Id);
+    }
 
     /// <summary>Continues from the moment that is shown, of a run or a lesson, in a new branch of the playground.</summary>
     public Task BranchOffAsync() => RunJobAsync("Branching", BranchOffAsync);
@@ -160,7 +176,8 @@ public sealed class Workspace
 
     private async Task OpenLinkAsync(string link, ReportProgress reportProgress)
     {
-        var (parts, index) = (link.Split(MomentParameter, 2), 0);
+        // Some programs for mail and chat escape the punctuation of a link.
+        var (parts, index) = (Uri.UnescapeDataString(link).Split(MomentParameter, 2), 0);
         if (parts.Length == 2 && !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out index))
             throw new ScriptException("The moment in the link is not a number. Copy the whole link again.");
 

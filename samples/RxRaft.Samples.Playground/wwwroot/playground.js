@@ -1,16 +1,36 @@
 // What C# cannot reach: animation frames, dropped files, the clipboard and the focus. Browser.cs declares these functions.
 (() => {
-    let files = [];
+    let files = [], focused = null;
     const contents = new Map();
 
     function startFrames(onFrame) {
         let last = performance.now();
         requestAnimationFrame(function drawFrame(now) {
-            const elapsed = onFrame(Math.max(0, now - last));
+            try {
+                const elapsed = onFrame(Math.max(0, now - last));
+                document.querySelector('.raft-diagram')?.style.setProperty('--raft-elapsed', elapsed);
+            } catch (error) {
+                // Blazor does not see this failure, and the picture would only freeze.
+                document.getElementById('blazor-error-ui').style.display = 'block';
+                throw error;
+            }
             last = now;
-            document.querySelector('.raft-diagram')?.style.setProperty('--raft-elapsed', elapsed);
+            keepFocus();
             requestAnimationFrame(drawFrame);
         });
+    }
+
+    // A control that is removed or disabled loses the focus, and a screen reader loses its place.
+    addEventListener('focusin', ({ target }) => focused = { control: target, section: target.closest('section') });
+
+    function keepFocus() {
+        if (!focused || (focused.control.isConnected && !focused.control.matches(':disabled'))) return;
+        const { control, section } = focused;
+        focused = null;
+        if (document.activeElement !== document.body && document.activeElement !== control) return;
+        const target = section?.isConnected ? section : document.querySelector('main');
+        target.tabIndex = -1;
+        target.focus({ preventScroll: true });
     }
 
     async function listFiles(entry) {
