@@ -25,6 +25,7 @@ public sealed class PlaygroundTests(PublishedSite site) : PageTest(site)
         await Button("Propose").ClickAsync();
 
         await PlayUntilAsync(Page.Locator(".raft-logs [data-status=committed][title*='x']").Nth(4));
+        await Expect(Page.Locator(".result")).ToHaveTextAsync("Result of put x 1: done");
     }
 
     [Fact]
@@ -35,7 +36,7 @@ public sealed class PlaygroundTests(PublishedSite site) : PageTest(site)
 
         await Page.GetByLabel("Link from S1 to S2", new() { Exact = true }).ClickAsync();
 
-        await Expect(Page.Locator(".raft-cut-link")).ToHaveAttributeAsync("aria-label", "The link from S1 to S2 is cut");
+        await Expect(Page.Locator("g.raft-cut-link")).ToHaveAttributeAsync("aria-label", "The link from S1 to S2 is cut");
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class RecordingTests(PublishedSite site) : PageTest(site)
         await Expect(Page.Locator(".scroller .hint")).ToContainTextAsync("2 matches");
         await Page.Locator(".raft-events button").Last.ClickAsync();
 
-        await Expect(Headline).ToContainTextAsync("leads term 2");
+        await Expect(Headline).ToContainTextAsync("leads in term 2");
         await Expect(Page.Locator(".raft-node")).ToHaveCountAsync(3);
         await Expect(Page.Locator(".alert-warning")).ToHaveCountAsync(0);
         Assert.Empty(requests);

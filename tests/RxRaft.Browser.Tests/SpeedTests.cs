@@ -76,7 +76,7 @@ public sealed class SpeedTests(PublishedSite site, ITestOutputHelper output) : P
                 return times.sort((a, b) => a - b)[44];
             }
             """));
-        await Expect(Headline).ToContainTextAsync("leads term 2");
+        await Expect(Headline).ToContainTextAsync("leads in term 2");
 
         var index = 90_000;
         await AssertAtMostAsync(1_000, "ms to stop at an exact moment", async () =>
