@@ -103,7 +103,11 @@ internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         timeout.CancelAfter(ProbeTimeout);
         var probe = NodeConnection.OpenAsync(address, resolved.Client.Cluster, resolved.Client.CreateAuthenticator(), timeout.Token);
         await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!probe.IsCompletedSuccessfully) return;
+        if (!probe.IsCompletedSuccessfully)
+        {
+            cancellationToken.ThrowIfCancellationRequested();       // then the probe has proved nothing
+            return;
+        }
 
         using var connection = await probe.ConfigureAwait(false);
         throw new InvalidOperationException(connection.Node.Value == node.Id

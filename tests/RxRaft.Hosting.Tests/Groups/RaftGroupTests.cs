@@ -47,6 +47,15 @@ public sealed class RaftGroupTests : IDisposable
         Assert.StartsWith("Another process already runs as the voter 'a'", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Cancelled_start_does_not_skip_the_check_for_a_second_process()
+    {
+        using var host = CreateHost("a");
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => host.Services.GetRequiredService<RaftGroup>().StartingAsync(new(canceled: true)));
+    }
+
     [Theory]
     [InlineData("Voters is empty: name", "Voters:1:Name", "Voters:1:Address")]
     [InlineData("The voters 1 and 2 have the same name, 'a'", "Voters:2:Name=A", "Voters:2:Address=localhost:1")]
