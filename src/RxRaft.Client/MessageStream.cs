@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.IO;
 using System.IO.Pipelines;
 using System.Threading.Channels;
@@ -11,6 +12,9 @@ internal sealed class MessageStream(Stream stream) : IDisposable
 {
     /// <summary>Waiting messages are written together, up to about this many bytes.</summary>
     private const int BatchBytes = 64 << 10;
+
+    /// <summary>Messages that are slow to create must not delay the earlier ones, or the connection would seem silent.</summary>
+    private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(5);
 
     private readonly PipeReader reader = PipeReader.Create(stream, new(leaveOpen: true));
 
@@ -43,7 +47,7 @@ internal sealed class MessageStream(Stream stream) : IDisposable
     /// <summary>Writes messages until the connection ends.</summary>
     /// <param name="queue">The items to send, in order.</param>
     /// <param name="kind">The kind of all frames.</param>
-    /// <param name="createMessage">Called when it is an item's turn, so that waiting items need little memory. Null skips the item.</param>
+    /// <param name="createMessage">Called just before an item is written, so waiting items need little memory. Null skips the item.</param>
     /// <param name="cancellationToken">Ends the writing.</param>
     public async Task WriteAllAsync<T>(
         ChannelReader<T> queue, Proto.Kind kind, Func<T, IMessage?> createMessage, CancellationToken cancellationToken)
@@ -51,7 +55,8 @@ internal sealed class MessageStream(Stream stream) : IDisposable
         var buffer = new SendBuffer();
         while (await queue.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
         {
-            while (buffer.Count < BatchBytes && queue.TryRead(out var item))
+            var start = Stopwatch.GetTimestamp();
+            while (buffer.Count < BatchBytes && Stopwatch.GetElapsedTime(start) < MaxBatchTime && queue.TryRead(out var item))
                 if (createMessage(item) is { } message) MessageWriter.WritePlainMessage(kind, message, buffer);
             if (buffer.Count > 0) await stream.WriteAsync(buffer.WrittenMemory, cancellationToken).ConfigureAwait(false);
             buffer.Clear();

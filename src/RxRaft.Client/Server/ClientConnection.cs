@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO;
+using System.Security.Cryptography;
 using System.Threading.Channels;
-using Google.Protobuf;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -13,11 +13,14 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
     /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is written.</summary>
     private const int Permits = 1_024, BytesPerPermit = 16 << 10;
 
-    private const int MaxObservations = 4_096;
+    private const int MaxObservations = 4_096, MaxObservationMebibytes = 16;
+
+    /// <summary>Half of the shortest <see cref="RemoteClientOptions.SilenceTimeout"/>.</summary>
+    private static readonly TimeSpan BusyStatusInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly SemaphoreSlim permits = new(Permits);
     private readonly Channel<Func<Reply?>> replies = Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
-    private readonly ConcurrentDictionary<ulong, CancellationTokenSource> observations = new();
+    private readonly ConcurrentDictionary<ulong, (CancellationTokenSource Cancelled, long Bytes)> observations = new();
     private readonly TaskCompletionSource failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Serves a client until its connection or the node ends.</summary>
@@ -51,14 +54,21 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
             if (request is null) continue;
             if (request.Cancel is not null)
             {
-                if (observations.TryRemove(request.Id, out var observation)) observation.Cancel();
+                if (observations.TryRemove(request.Id, out var observation)) observation.Cancelled.Cancel();
                 continue;
             }
 
             var cost = Math.Min(Permits, 1 + bytes / BytesPerPermit);
-            for (var i = 0; i < cost; i++) await permits.WaitAsync(silence.Token).ConfigureAwait(false);
+            for (var i = 0; i < cost; i++) await AcquirePermitAsync(silence.Token).ConfigureAwait(false);
             _ = AnswerAsync(request, cost, ended);
         }
+    }
+
+    /// <summary>Sends statuses while it waits, because neither pings nor the end of the connection are read meanwhile.</summary>
+    private async Task AcquirePermitAsync(CancellationToken cancellationToken)
+    {
+        while (!await permits.WaitAsync(BusyStatusInterval, cancellationToken).ConfigureAwait(false))
+            await SendAsync(id: 0, handler.GetStatus, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task SendStatusChangesAsync(CancellationToken ended)
@@ -91,9 +101,15 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
     private async Task ObserveAsync(Request request, int cost, CancellationToken ended)
     {
         var cancelled = new CancellationTokenSource();      // never disposed: a Cancel may arrive at any time
-        if (observations.Count >= MaxObservations || !observations.TryAdd(request.Id, cancelled))
+        long bytes = request.CalculateSize();
+        if (observations.Count >= MaxObservations || bytes + observations.Sum(other => other.Value.Bytes) > MaxObservationMebibytes << 20
+            || !observations.TryAdd(request.Id, (cancelled, bytes)))
         {
-            Post(request.Id, () => new() { Rejected = $"a client may have {MaxObservations} observations, each with its own id" }, cost);
+            Post(request.Id, () => new()
+            {
+                Rejected = $"a client may have {MaxObservations} observations, each with its own id, "
+                    + $"and with {MaxObservationMebibytes} MiB of arguments in total",
+            }, cost);
             return;
         }
 
@@ -106,13 +122,13 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         }
         finally
         {
-            observations.TryRemove(new(request.Id, cancelled));
+            observations.TryRemove(new(request.Id, (cancelled, bytes)));
         }
     }
 
     private async Task SendChangesAsync(ulong id, DeferredReply createReply, CancellationToken cancelled)
     {
-        var (last, hasEnded) = ((ByteString?)null, false);
+        var (lastHash, hasEnded) = (System.Array.Empty<byte>(), false);      // not the value: each could fill a frame
         while (true)
         {
             var (change, start) = (handler.NextState, Stopwatch.GetTimestamp());
@@ -121,15 +137,18 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
 
             // Under load, an observation uses at most a fifth of the time for which it had to wait for the connection.
             var pause = (int)Math.Clamp(4 * Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1, 500);
-            await Task.WhenAll(change, Task.Delay(pause, cancelled)).WaitAsync(cancelled).ConfigureAwait(false);
+            await Task.Delay(pause, cancelled).ConfigureAwait(false);
+            await change.WaitAsync(cancelled).ConfigureAwait(false);        // unlike WhenAll, it leaves nothing behind when cancelled
         }
 
         Reply? CreateReplyIfChanged()
         {
             var reply = createReply();
-            var isSame = last is not null && last == reply.Value?.Value_;
-            (last, hasEnded) = (reply.Value?.Value_, reply.Value is null);
-            return isSame ? null : reply;
+            hasEnded = reply.Value is null;
+            if (hasEnded) return reply;
+
+            (var previousHash, lastHash) = (lastHash, SHA256.HashData(reply.Value!.Value_.Span));
+            return previousHash.AsSpan().SequenceEqual(lastHash) ? null : reply;
         }
     }
 

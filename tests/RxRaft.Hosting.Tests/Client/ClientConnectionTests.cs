@@ -1,0 +1,180 @@
+using System.Collections.Concurrent;
+using System.IO;
+using System.Linq;
+using System.Net;
+using System.Net.Sockets;
+using System.Threading;
+using System.Threading.Channels;
+using System.Threading.Tasks;
+using Google.Protobuf;
+using RxRaft.Client.Wire;
+using static RxRaft.Client.ServingCluster;
+
+namespace RxRaft.Client;
+
+/// <summary>The limits of one connection at a node whose replies the test controls.</summary>
+public sealed class ClientConnectionTests : IDisposable
+{
+    private const int MaxPendingRequests = 1_024;
+
+    private readonly FakeHandler node = new();
+    private readonly ConcurrentQueue<Reply> replies = new();
+    private readonly NetworkStream clientSide, nodeSide;
+    private readonly NodeConnection client;
+    private int statusCount;
+
+    public ClientConnectionTests()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        socket.Connect(listener.LocalEndpoint);
+        (clientSide, nodeSide) = (new(socket, ownsSocket: true), new(listener.AcceptSocket(), ownsSocket: true));
+        client = new(clientSide, new(clientSide), new() { MaxFrameBytes = 4 << 20 });
+    }
+
+    public void Dispose()
+    {
+        clientSide.Dispose();
+        nodeSide.Dispose();
+        client.Dispose();
+    }
+
+    [Fact]
+    public async Task Node_with_too_many_requests_stops_reading_but_is_not_silent()
+    {
+        _ = Connect();
+        Send(2 * MaxPendingRequests, new() { Read = new() });
+        await WaitUntil(() => node.RequestCount >= MaxPendingRequests);
+
+        var before = statusCount;
+        await WaitUntil(() => statusCount > before + 2);
+        Assert.Equal(MaxPendingRequests, node.RequestCount);
+
+        node.MayAnswer.SetResult();
+        await WaitUntil(() => replies.Count == 2 * MaxPendingRequests);
+    }
+
+    [Fact]
+    public async Task Connection_that_is_closed_while_the_node_does_not_read_ends()
+    {
+        var served = Connect();
+        Send(MaxPendingRequests + 1, new() { Read = new() });
+        await WaitUntil(() => node.RequestCount == MaxPendingRequests && statusCount > 0);
+
+        nodeSide.Socket.Shutdown(SocketShutdown.Send);
+
+        await Assert.ThrowsAsync<IOException>(() => served.WaitAsync(MaxWait));
+    }
+
+    [Fact]
+    public async Task Client_that_reads_nothing_causes_few_replies_and_is_disconnected()
+    {
+        node.ValueBytes = 1 << 20;
+        node.MayAnswer.SetResult();
+        var requests = new SendBuffer();
+        for (var id = 1ul; id <= 2 * MaxPendingRequests; id++)
+            MessageWriter.WritePlainMessage(Proto.Kind.ClientRequest, new Request { Id = id, Read = new() }, requests);
+        await clientSide.WriteAsync(requests.WrittenMemory);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Serve(TimeSpan.FromSeconds(0.3)).WaitAsync(MaxWait));
+
+        Assert.InRange(node.Values.Count, 0, 100);
+    }
+
+    [Fact]
+    public async Task Observations_do_not_keep_their_last_values_in_memory()
+    {
+        node.MayAnswer.SetResult();
+        _ = Connect();
+        Send(20, new() { Observe = new() });
+        await WaitUntil(() => replies.Count == 20);
+
+        GC.Collect();
+
+        Assert.InRange(node.Values.Count(value => value.IsAlive), 0, 2);
+    }
+
+    [Fact]
+    public async Task Arguments_of_all_observations_are_limited_in_size()
+    {
+        var observe = new Request { Observe = new() { Argument = ByteString.CopyFrom(new byte[3 << 20]) } };
+        node.MayAnswer.SetResult();
+        _ = Connect();
+
+        Send(6, observe);
+        await WaitUntil(() => replies.Count == 6);
+
+        Assert.Contains("16 MiB", Assert.Single(replies, reply => reply.HasRejected).Rejected, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Reply_does_not_wait_for_a_series_of_slow_queries()
+    {
+        using var output = new MemoryStream();
+        using var messages = new MessageStream(output);
+        var (queue, writtenBefore) = (Channel.CreateUnbounded<int>(), new long[2]);
+        Assert.True(queue.Writer.TryWrite(0) && queue.Writer.TryWrite(1) && queue.Writer.TryComplete());
+
+        await messages.WriteAllAsync(queue.Reader, Proto.Kind.ClientReply, number =>
+        {
+            writtenBefore[number] = output.Length;
+            SpinWait.SpinUntil(() => false, TimeSpan.FromMilliseconds(50));
+            return new Reply { Id = 1 };
+        }, CancellationToken.None);
+
+        Assert.NotEqual(0, writtenBefore[1]);
+    }
+
+    private Task Serve(TimeSpan frameTimeout) => ClientConnection.ServeAsync(
+        nodeSide, node, new(new(Name, new(1), new(IPAddress.Loopback, 0)) { FrameTimeout = frameTimeout }));
+
+    /// <returns>Completes when the node no longer serves the client.</returns>
+    private Task Connect()
+    {
+        _ = client.RunAsync(TimeSpan.FromHours(1), _ => Interlocked.Increment(ref statusCount), CancellationToken.None);
+        return Serve(TimeSpan.FromHours(1));
+    }
+
+    private void Send(int count, Request request)
+    {
+        for (var i = 0; i < count; i++) client.Send(request, replies.Enqueue);
+    }
+
+    private sealed class FakeHandler : IRequestHandler
+    {
+        private readonly Task never = new TaskCompletionSource().Task;
+        private int requestCount;
+
+        public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ConcurrentQueue<WeakReference> Values { get; } = new();
+
+        public int ValueBytes { get; set; } = 100;
+
+        /// <summary>Without pings.</summary>
+        public int RequestCount => Volatile.Read(ref requestCount);
+
+        public Task Completion => never;
+
+        public Task NextStatus => never;
+
+        public Task NextState => never;
+
+        public Reply GetStatus() => new() { Status = new() };
+
+        public async Task<DeferredReply> ExecuteAsync(Request request, CancellationToken cancellationToken)
+        {
+            if (request.Ping is not null) return GetStatus;
+
+            Interlocked.Increment(ref requestCount);
+            await MayAnswer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return () =>
+            {
+                var value = new byte[ValueBytes];
+                Values.Enqueue(new(value));
+                return new() { Value = new() { Value_ = UnsafeByteOperations.UnsafeWrap(value) } };
+            };
+        }
+    }
+}
