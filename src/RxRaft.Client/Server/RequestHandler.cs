@@ -4,7 +4,7 @@ using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
-/// <summary>Executes the requests of remote clients at one node. It never retries: that is the client's part.</summary>
+/// <summary>Executes the requests of remote clients at one node. Only the client retries.</summary>
 internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandler
 {
     private readonly RaftNode<TState, TCommand, TResult> node;
@@ -76,7 +76,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var request = Runtime.RequestIds.Next();
         var pending = Runtime.Requests.Add<SessionId>(request, Runtime.RequestTimeouts.CreateDeadline());
         var payload = new Payload.OpenSession(request, node.State.Settings.Limits.MaxSessions);
-        var outcome = await Runtime.Propose(request, pending, payload, cancellationToken).ConfigureAwait(false);
+        var outcome = await Runtime.Propose(pending, payload, cancellationToken).ConfigureAwait(false);
         return () => CreateReply(outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value } });
     }
 
@@ -87,8 +87,12 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             throw Reject($"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
                 + "it must hold that 1 <= first_unanswered <= sequence < 2^63");
 
-        // This node may be behind, and not know the cluster's identity or feature level yet.
+        // The leader checks the size, too. But a follower may be unable to forward the command, and its outcome would stay unknown.
         var prepared = Prepare(command);
+        if (node.State.Settings.Limits.MaxCommandBytes is var limit && prepared.Bytes.Length > limit)
+            throw Reject($"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}");
+
+        // This node may be behind, and not know the cluster's identity or feature level yet.
         if (session.ClusterIdentity != ClusterIdentity || prepared.FindMissingLevel(node.State) is not null)
         {
             var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
@@ -103,7 +107,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         if (!Runtime.Requests.TryAdd(pending)) return () => new() { Unknown = $"an earlier attempt is still pending at {node.Id}" };
 
         var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = prepared.Key };
-        var outcome = await node.MeasureAttempt(() => Runtime.Propose(request, pending, payload, cancellationToken)).ConfigureAwait(false);
+        var outcome = await node.MeasureAttempt(() => Runtime.Propose(pending, payload, cancellationToken)).ConfigureAwait(false);
         return () => CreateReply(outcome, CreateResult);
     }
 
@@ -191,6 +195,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         RequestOutcome<T>.Applied(var result) => createSuccess(result),
         RequestOutcome<T>.Failed(var type, var message) => new() { Failed = new() { ExceptionType = type, Message = message } },
+        RequestOutcome<T>.Rejected(var reason) when node.State.HasAlarm(AlarmKind.ApplyStopped) => new() { Retry = reason },
         RequestOutcome<T>.Rejected(var reason) => new() { Rejected = reason },
         RequestOutcome<T>.SessionExpired => new() { SessionExpired = new() },
         RequestOutcome<T>.Busy(var limit) => new() { Retry = $"{node.Id} is busy: {limit}" },

@@ -63,6 +63,14 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
         if (Remove<IPendingRequest>(request) is not null) DecrementCount();
     }
 
+    /// <summary>Removes one attempt of a request, but not a later one with the same id, which a remote client may have sent.</summary>
+    public void Forget(IPendingRequest attempt)
+    {
+        bool isRemoved;
+        lock (gate) isRemoved = table.GetValueOrDefault(attempt.Request) == attempt && table.Remove(attempt.Request);
+        if (isRemoved) DecrementCount();
+    }
+
     /// <summary>Called when a client continues with its answer, or gives up.</summary>
     public void DecrementCount() => waitingClients.Add(-1);
 

@@ -212,8 +212,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     }
 
     private Task<RequestOutcome<TResult>> SubmitAttempt(SessionCommand command, CancellationToken cancellationToken) =>
-        runtime.Propose(
-            command.Request, runtime.Requests.Add<TResult>(command.Request, command.Deadline), command.Command, cancellationToken);
+        runtime.Propose(runtime.Requests.Add<TResult>(command.Request, command.Deadline), command.Command, cancellationToken);
 
     /// <summary>The node's session if it is open, or null.</summary>
     private ClientSession? CurrentSession =>
@@ -249,7 +248,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
         var pending = sessionRequest = runtime.Requests.Add<SessionId>(request);
 
         // Not cancellable, because all current proposals of this node wait for the session.
-        var outcome = await runtime.Propose(request, pending, payload, CancellationToken.None).ContinueInline();
+        var outcome = await runtime.Propose(pending, payload, CancellationToken.None).ContinueInline();
         return outcome.Map(id => new ClientSession(id));
     }
 

@@ -90,31 +90,29 @@ internal sealed class NodeRuntime : IDisposable
         var pending = Requests.AddRead(request, read, deadline);
         RequestQueue.AddRead(request);
         Threads.OnRequestQueued();
-        return WaitForOutcome(request, pending, cancellationToken);
+        return WaitForOutcome(pending, cancellationToken);
     }
 
     /// <summary>Proposes a log entry for a client at this node, and waits for the outcome.</summary>
-    public Task<RequestOutcome<T>> Propose<T>(
-        RequestId request, PendingRequest<T> pending, Payload payload, CancellationToken cancellationToken)
+    public Task<RequestOutcome<T>> Propose<T>(PendingRequest<T> pending, Payload payload, CancellationToken cancellationToken)
     {
         RequestQueue.Add(payload);
         Threads.OnRequestQueued();
-        return WaitForOutcome(request, pending, cancellationToken);
+        return WaitForOutcome(pending, cancellationToken);
     }
 
-    private Task<RequestOutcome<T>> WaitForOutcome<T>(
-        RequestId request, PendingRequest<T> pending, CancellationToken cancellationToken) =>
-        cancellationToken.CanBeCanceled ? WaitOrForget(request, pending.Task, cancellationToken) : pending.Task;
+    private Task<RequestOutcome<T>> WaitForOutcome<T>(PendingRequest<T> pending, CancellationToken cancellationToken) =>
+        cancellationToken.CanBeCanceled ? WaitOrForget(pending, cancellationToken) : pending.Task;
 
-    private async Task<T> WaitOrForget<T>(RequestId request, Task<T> outcome, CancellationToken cancellationToken)
+    private async Task<RequestOutcome<T>> WaitOrForget<T>(PendingRequest<T> pending, CancellationToken cancellationToken)
     {
         try
         {
-            return await outcome.WaitAsync(cancellationToken).ContinueInline();
+            return await pending.Task.WaitAsync(cancellationToken).ContinueInline();
         }
         finally
         {
-            if (!outcome.IsCompleted) Requests.Forget(request);     // a completed request has already been removed
+            if (!pending.Task.IsCompleted) Requests.Forget(pending);     // a completed request has already been removed
         }
     }
 

@@ -7,7 +7,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Client;
 
-/// <summary>Sends single requests of client.proto to S1, also those that the real client would not send.</summary>
+/// <summary>Sends single requests of client.proto to one node, also those that the real client would not send.</summary>
 internal sealed class RawClient : IAsyncDisposable
 {
     private readonly CancellationTokenSource stop = new();
@@ -17,10 +17,11 @@ internal sealed class RawClient : IAsyncDisposable
     private RawClient(NodeConnection connection) =>
         (this.connection, running) = (connection, connection.RunAsync(ServingCluster.MaxWait, _ => { }, stop.Token));
 
-    public static async Task<RawClient> Connect(ServingCluster cluster)
+    public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)
     {
         await cluster.WaitForLeader();
-        return new(await NodeConnection.OpenAsync($"{cluster.Addresses[new(1)]}", ServingCluster.Name, tls: null, CancellationToken.None));
+        var address = $"{cluster.Addresses[new(node)]}";
+        return new(await NodeConnection.OpenAsync(address, ServingCluster.Name, tls: null, CancellationToken.None));
     }
 
     /// <summary>Creates the first command of a session.</summary>

@@ -101,6 +101,54 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
+    public async Task Command_whose_reply_is_lost_is_applied_once_and_returns_its_result()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        using var relay = new Relay(cluster.Addresses[S1]) { KeepsForwardPath = true };
+        var client = cluster.Connect(options => options with { Addresses = [$"{relay.Address}"], SilenceTimeout = MaxWait });
+        await client.ProposeAsync(new Append("x", "a"));
+        relay.BreakOnlyExistingConnections();
+
+        var result = client.ProposeAsync(new Append("x", "b"));
+        await cluster.Connect().Observe(GetValue, "x").FirstAsync(value => value.Result == "ab").ToTask().WaitAsync(MaxWait);
+        Assert.False(result.IsCompleted);
+        relay.FirstClient!.Socket.Close();
+
+        Assert.Equal("a", await result);
+        Assert.Equal("ab", await client.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Cancelled_attempt_does_not_remove_a_later_attempt_of_the_same_command()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var (runtime, request) = (cluster[S1].Runtime, new RequestId(new(7), 1));
+        PendingRequest<int> CreateAttempt() => new(request, RequestTimeouts.Never, runtime.Requests);
+        Assert.True(runtime.Requests.TryAdd(CreateAttempt()));
+
+        // An attempt that has been answered is no longer pending, but its task completes a moment later.
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => runtime.Propose(CreateAttempt(), new Payload.OpenSession(runtime.RequestIds.Next(), 1), new(canceled: true)));
+
+        Assert.False(runtime.Requests.TryAdd(CreateAttempt()));
+    }
+
+    [Fact]
+    public async Task Node_that_has_stopped_applying_lets_the_client_retry_elsewhere()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        await using var raw = await RawClient.Connect(cluster);
+        var (session, node) = (await raw.OpenSession(), cluster[S1]);
+        await WaitUntil(() => node.State is var state && state.LastApplied.Value >= session.Id && state.LastApplied == state.Log.LastIndex);
+
+        node.Runtime.Report(new Input.ApplyStopped(node.State.LastApplied, "the program is too old"));
+        await WaitUntil(() => node.State.HasAlarm(AlarmKind.ApplyStopped));
+
+        Assert.True((await raw.Send(RawClient.CreateCommand(session, new Put("x", "1")))).HasRetry);
+        Assert.True((await raw.Send(new() { Read = new() })).HasRetry);
+    }
+
+    [Fact]
     public async Task Idempotency_key_holds_across_clients()
     {
         await using var cluster = new ServingCluster(1).StartAll();
@@ -192,6 +240,18 @@ public sealed class RemoteClientTests
 
         Assert.Equal("xx", await client.ReadAsync(Repeat, 2));
         Assert.Null(Assert.Single(changes).Problem);
+    }
+
+    [Fact]
+    public async Task Follower_rejects_a_command_that_is_too_large_to_forward()
+    {
+        await using var cluster = new ServingCluster(2).StartAll();
+        await using var raw = await RawClient.Connect(cluster, node: 3 - (await cluster.WaitForLeader()).Value);
+        var session = new Wire.Session { Id = 1, ClusterIdentity = cluster[S1].State.Configuration.Metadata.Identity.Value };
+
+        var reply = await raw.Send(RawClient.CreateCommand(session, new Put("x", new('x', (4 << 20) - 70))));
+
+        Assert.Contains("is 1048576", reply.Rejected, StringComparison.Ordinal);
     }
 
     [Theory]

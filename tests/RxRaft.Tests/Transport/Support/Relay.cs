@@ -38,6 +38,9 @@ internal sealed class Relay : IDisposable
     /// <summary>Whether broken connections still deliver the bytes from the target.</summary>
     public bool KeepsReturnPath { get; set; }
 
+    /// <summary>Whether broken connections still deliver the bytes to the target.</summary>
+    public bool KeepsForwardPath { get; set; }
+
     /// <summary>The existing connections never deliver anything again; new ones work.</summary>
     public void BreakOnlyExistingConnections() => lastBroken = AcceptedConnections;
 
@@ -70,7 +73,8 @@ internal sealed class Relay : IDisposable
                 foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
                 {
                     if (to == far && Delay > TimeSpan.Zero) await Observable.Timer(Delay);
-                    if (number > lastBroken || (to == near && KeepsReturnPath)) await to.GetStream().WriteAsync(part, cancellationToken);
+                    if (number > lastBroken || (to == near ? KeepsReturnPath : KeepsForwardPath))
+                        await to.GetStream().WriteAsync(part, cancellationToken);
                 }
             }
 
