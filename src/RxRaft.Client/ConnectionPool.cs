@@ -63,12 +63,12 @@ internal sealed class ConnectionPool : IAsyncDisposable
                 await connection.RunAsync(options.SilenceTimeout, status =>
                 {
                     failures = 1;
-                    Update(link, connection, status, problem: null);
+                    UpdateLink(link, connection, status, problem: null);
                 }, stop).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
-                Update(link, connection: null, status: null, failure.Message);
+                UpdateLink(link, connection: null, status: null, failure.Message);
             }
 
             var delay = ReconnectDelay.Calculate(failures, MinReconnectDelay, MaxReconnectDelay, Random.Shared.NextDouble());
@@ -107,22 +107,22 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
     }
 
-    private void Update(Link link, NodeConnection? connection, Status? status, string? problem)
+    private void UpdateLink(Link link, NodeConnection? connection, Status? status, string? problem)
     {
-        bool isNews;
+        bool hasChanged;
         lock (gate)
         {
-            isNews = !link.Stop.IsCancellationRequested && (problem != link.Problem || connection != link.Connection);
+            hasChanged = !link.Stop.IsCancellationRequested && (problem != link.Problem || connection != link.Connection);
             (link.Connection, link.Status, link.Problem) = (connection, status, problem);
 
             // Of equal nodes, the current one stays.
             var best = links.Values.Where(other => other.Status is not null)
                 .MaxBy(other => (Route.Rank(other.Connection!.Node, other.Status!), other.Connection == route.Connection));
             SetRoute(best?.Connection, best?.Status?.Term ?? 0, best?.Status?.Leader ?? 0);
-            if (best?.Status is { Members.Count: > 0 } known && !isDisposed) FollowMembers(known);
+            if (best?.Status is { Members.Count: > 0 } known && !isDisposed) UpdateLearnedLinks(known);
         }
 
-        if (isNews) Report(new(link.Address, problem));
+        if (hasChanged) ReportChange(new(link.Address, problem));
     }
 
     private void SetRoute(NodeConnection? connection, ulong term, ulong leader)
@@ -135,7 +135,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     }
 
     /// <summary>Connects to the members that no configured address reaches, and disconnects from former ones.</summary>
-    private void FollowMembers(Status status)
+    private void UpdateLearnedLinks(Status status)
     {
         var reached = links.Values.Where(link => link.IsConfigured).Select(link => link.Connection?.Node.Value).ToList();
         var wanted = status.Members.Where(member => !reached.Contains(member.Key) && options.FindProblem(member.Value) is null)
@@ -151,7 +151,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
     }
 
-    private void Report(ConnectionChange change)
+    private void ReportChange(ConnectionChange change)
     {
         try
         {

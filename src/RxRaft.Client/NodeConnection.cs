@@ -58,7 +58,7 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
 
     /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
     /// <param name="request">It is copied, so that it can be repeated.</param>
-    /// <param name="onReply">Must be quick: it runs where the connection is read. It is not told if the connection ends.</param>
+    /// <param name="onReply">Must be quick: it runs where the connection is read. It is not called when the connection ends.</param>
     public IDisposable Send(Request request, Action<Reply> onReply)
     {
         var copy = request.Clone();

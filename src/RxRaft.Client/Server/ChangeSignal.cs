@@ -1,6 +1,6 @@
 namespace RxRaft.Client;
 
-/// <summary>Wakes all that wait for the next change, on the thread pool. Costs next to nothing while none waits. Thread-safe.</summary>
+/// <summary>Completes a task at the next change, on the thread pool. Allocates nothing while no task waits. Thread-safe.</summary>
 internal sealed class ChangeSignal
 {
     private TaskCompletionSource? next;

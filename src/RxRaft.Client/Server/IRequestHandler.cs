@@ -5,7 +5,7 @@ namespace RxRaft.Client;
 /// <summary>Creates a reply when the connection can send it. So a client that reads nothing occupies no memory with replies.</summary>
 internal delegate Reply DeferredReply();
 
-/// <summary>A node as the connections of its remote clients see it. Thread-safe.</summary>
+/// <summary>The operations of a node that the connections of remote clients use. Thread-safe.</summary>
 internal interface IRequestHandler
 {
     /// <summary>Completes when the node has stopped or halted.</summary>
