@@ -11,4 +11,8 @@ namespace RxRaft;
 /// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early. It does not advance below library level 3.
 /// </param>
 /// <param name="Index">The index of the command's entry. It grows with each command, so it can serve as a fencing token.</param>
-public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index);
+public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index)
+{
+    /// <summary>The term of the command's entry. Unlike an index, it does not repeat after a restore or a recovery.</summary>
+    public Term Term { get; init; }
+}

@@ -71,9 +71,9 @@ public static class ReplicatedState
     /// <summary>Applies the next entry, which is the packed command with this number, and changes the builder.</summary>
     internal static CommandOutcome<TResult> ApplyPacked<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
-        Payload.Command first, PackedCommands packed, int number)
+        Term term, Payload.Command first, PackedCommands packed, int number)
     {
-        builder.LastApplied = builder.LastApplied.Next;
+        (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
         builder.AdvanceClock(TimeSpan.Zero);
         return ApplyOnce(stateMachine, builder, PackedCommands.GetRequest(first, number), first.FirstUnanswered, key: null, packed[number]);
     }
@@ -84,7 +84,7 @@ public static class ReplicatedState
     {
         Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
 
-        builder.LastApplied = entry.Index;
+        (builder.LastApplied, builder.Term) = (entry.Index, entry.Term);
         if (entry.Payload is Payload.Command timed) builder.AdvanceClock(timed.TimeSincePrevious);
         return entry.Payload switch
         {
@@ -166,7 +166,7 @@ public static class ReplicatedState
         var command = stateMachine.CommandSerializer.Deserialize(bytes);        // a newer program may be able to read it
         try
         {
-            var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied);
+            var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied) { Term = builder.Term };
             (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
             return new(result, Other: null);
         }

@@ -35,6 +35,9 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
 
     internal int FeatureLevel { get; set; }
 
+    /// <summary>That of the entry that is being applied. It is not part of the state.</summary>
+    internal Term Term { get; set; }
+
     internal TimeSpan ElapsedTime { get; private set; }
 
     internal KeyedResults<TResult> KeyedResults { get; set; }

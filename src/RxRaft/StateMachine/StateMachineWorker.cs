@@ -144,7 +144,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult>(
         {
             var outcome = offset == 0
                 ? stateMachine.ApplyEntry(replicatedState, run.First)
-                : stateMachine.ApplyPacked(replicatedState, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
+                : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
             if (outcome.Other is RequestOutcome<TResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
             return outcome;
         }
