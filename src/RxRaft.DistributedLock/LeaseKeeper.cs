@@ -1,0 +1,207 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Renews the leases of one provider, observes its grants, and reports the loss of a lock before the cluster frees it.</summary>
+/// <remarks>
+/// §6.4.1: a lease counts from the time when its command was sent, because the cluster has received it later. Nothing depends on the
+/// state of a connection. Thread-safe; tasks are completed and commands are sent outside the lock.
+/// </remarks>
+internal sealed class LeaseKeeper : IDisposable
+{
+    private const int RoundsPerLease = 20, NumbersPerCommand = 1_000;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<long, Lease> leases = [];
+    private readonly SerialDisposable observation = new();
+    private readonly LockConnection connection;
+    private readonly IScheduler scheduler;
+    private readonly IStopwatch clock;
+    private readonly LockMetrics metrics;
+    private long lastNumber;
+    private bool isScheduled, isObserving, isDisposed;
+
+    /// <param name="scheduler">Its timers must be punctual also when the thread pool is busy.</param>
+    public LeaseKeeper(LockConnection connection, TimeSpan expiry, double clockDriftBound, IScheduler scheduler, LockMetrics metrics)
+    {
+        (this.connection, this.scheduler, this.metrics, clock) = (connection, scheduler, metrics, NodeClock.Start(scheduler));
+
+        // The drift counts twice. The second time is the margin for a late timer, and for work that needs a moment to stop.
+        Duration = expiry * (1 - clockDriftBound) * (1 - clockDriftBound);
+    }
+
+    public TimeSpan Now => clock.Elapsed;
+
+    /// <summary>Asynchronous, except in virtual time, where all must run on the thread of the scheduler.</summary>
+    public TaskCreationOptions Continuations =>
+        scheduler is LocalScheduler ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
+
+    private TimeSpan Duration { get; }
+
+    private TimeSpan RoundInterval => Duration / RoundsPerLease;
+
+    /// <summary>Adds a lease before its command is sent, since the grant may be observed before the result arrives.</summary>
+    public Lease Add(LockTarget target)
+    {
+        lock (gate)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, typeof(RaftLockProvider));
+            var lease = new Lease(++lastNumber, target, Continuations);
+            leases.Add(lease.Number, lease);
+            if (!isScheduled) scheduler.Schedule(RoundInterval, RunRound);
+            isScheduled = true;
+            return lease;
+        }
+    }
+
+    /// <summary>Ends the renewals of a lease.</summary>
+    public void Remove(Lease lease)
+    {
+        lock (gate) leases.Remove(lease.Number);
+    }
+
+    /// <summary>Records that the cluster has accepted a request: with a token as a holder, with 0 as a waiter.</summary>
+    public void Confirm(Lease lease, TimeSpan sent, long token)
+    {
+        Update([lease.Number], confirmed => (confirmed.ValidUntil, confirmed.Token) = (sent + Duration, Math.Max(confirmed.Token, token)));
+        if (token == 0) ObserveGrants();
+    }
+
+    /// <summary>Loses a lock now if its time is over. After a pause of the process, its holder may run before the timer does.</summary>
+    public void Check(Lease lease)
+    {
+        lock (gate)
+            if (lease.ValidUntil > Now) return;
+        End([lease.Number], "its lease has ended, probably because the process was paused");
+    }
+
+    public async Task RenewAsync(long[] numbers, CancellationToken cancellationToken)
+    {
+        var (sent, command) = (Now, new LockCommand.Renew(connection.Client, new(numbers)));
+        var result = await connection.Propose(command, cancellationToken).ConfigureAwait(false);
+        End(((LockResult.Renewed)result).Missing, "the cluster has ended it");
+        Update(numbers, lease => lease.ValidUntil = lease.ValidUntil > sent + Duration ? lease.ValidUntil : sent + Duration);
+    }
+
+    /// <summary>Loses all locks and ends all waits. The locks are left to expire, because their holders may still be at work.</summary>
+    public void Dispose()
+    {
+        long[] all;
+        lock (gate) (isDisposed, all) = (true, [.. leases.Keys]);
+        observation.Dispose();
+        End(all, "its provider was disposed");
+    }
+
+    private void RunRound()
+    {
+        long[] overdue, abandoned, renewed;
+        bool hasWaiters, stopsObserving;
+        lock (gate)
+        {
+            // A lease that would end before the next round ends now.
+            var nextRound = Now + RoundInterval;
+            overdue = Find(lease => lease.IsHeld && lease.ValidUntil <= nextRound);
+            abandoned = Find(lease => lease.IsAbandoned);
+            isScheduled = leases.Count > 0;
+            if (isScheduled) scheduler.Schedule(RoundInterval, RunRound);
+        }
+
+        End(overdue, "it was not renewed in time: the group was out of reach, or the process was paused or overloaded");
+        End(abandoned, "its handle was collected as garbage without being disposed");
+        lock (gate)
+        {
+            renewed = Find(lease => lease.ValidUntil is not null);
+            hasWaiters = leases.Values.Any(lease => lease is { ValidUntil: not null, Token: 0 });
+            stopsObserving = isObserving && !hasWaiters;
+        }
+
+        if (stopsObserving) StopObserving();
+        if (hasWaiters || stopsObserving) ObserveGrants();
+
+        // Earlier renewals continue: if the group is slow, one of them is the first to be answered.
+        foreach (var numbers in renewed.Chunk(NumbersPerCommand)) _ = TryRenewAsync(numbers);
+
+        long[] Find(Func<Lease, bool> condition) => [.. leases.Values.Where(condition).Select(lease => lease.Number)];
+    }
+
+    private async Task TryRenewAsync(long[] numbers)
+    {
+        var useless = new CancellationTokenSource();
+        using (scheduler.Schedule(Duration, useless.Cancel))
+            await RenewAsync(numbers, useless.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Starts the observation if there are waiters. It costs the node a query for each change, so it ends without them.</summary>
+    private void ObserveGrants()
+    {
+        var subscription = new SingleAssignmentDisposable();
+        lock (gate)
+        {
+            if (isObserving || !leases.Values.Any(lease => lease is { ValidUntil: not null, Token: 0 })) return;
+            (isObserving, observation.Disposable) = (true, subscription);
+        }
+
+        // After a failure, the next round observes again.
+        subscription.Disposable = connection.Grants.Subscribe(OnGrants, _ => StopObserving(), StopObserving);
+    }
+
+    private void StopObserving()
+    {
+        lock (gate) (isObserving, observation.Disposable) = (false, null);
+    }
+
+    private void OnGrants(Grant[] grants)
+    {
+        var tokens = grants.ToDictionary(grant => grant.Number, grant => grant.Token);
+        Update(tokens.Keys, lease => lease.Token = lease.IsHeld ? lease.Token : tokens[lease.Number]);
+    }
+
+    /// <summary>Changes leases, and hands out those that are granted and have half of their time left. Others wait for a renewal.</summary>
+    private void Update(IEnumerable<long> numbers, Action<Lease> change)
+    {
+        List<Lease> ready = [];
+        lock (gate)
+        {
+            foreach (var lease in numbers.Select(leases.GetValueOrDefault).OfType<Lease>())
+            {
+                change(lease);
+                if (lease.IsHeld || lease.Token == 0 || !(lease.ValidUntil >= Now + Duration / 2)) continue;
+
+                lease.IsHeld = true;
+                ready.Add(lease);
+            }
+        }
+
+        foreach (var lease in ready) lease.WaitEnded.TrySetResult(true);
+    }
+
+    private void End(IEnumerable<long> numbers, string reason)
+    {
+        List<Lease> ended = [];
+        lock (gate)
+        {
+            foreach (var number in numbers)
+            {
+                if (!leases.Remove(number, out var lease)) continue;
+
+                // Cancels at once, but runs the callbacks on the thread pool: one that blocks must not delay the loss of other locks.
+                _ = lease.Lost.CancelAsync();
+                ended.Add(lease);
+            }
+        }
+
+        foreach (var lease in ended)
+        {
+            lease.WaitEnded.TrySetResult(false);
+            if (lease.IsHeld) metrics.RecordLost(lease, reason);
+        }
+    }
+}
+
+/// <summary>The way of one provider to the group: a remote client, or in tests a simulated node.</summary>
+/// <param name="Client">Random, and new for each provider.</param>
+/// <param name="Propose">Applies a command at most once.</param>
+/// <param name="Grants">The values of <see cref="LockStateMachine.Grants"/> for this client.</param>
+internal sealed record LockConnection(
+    Guid Client, Func<LockCommand, CancellationToken, Task<LockResult>> Propose, IObservable<Grant[]> Grants);

@@ -1,0 +1,167 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using Medallion.Threading;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Acquires and releases the locks of one provider. Thread-safe.</summary>
+internal sealed class LockClient(
+    LockConnection connection, TimeSpan expiry, double clockDriftBound, IScheduler scheduler, LockMetrics metrics) : IDisposable
+{
+    /// <summary>The longest time for which a cancelled attempt waits until it has left the queue.</summary>
+    private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly LeaseKeeper keeper = new(connection, expiry, clockDriftBound, scheduler, metrics);
+    private readonly CancellationTokenSource disposed = new();
+
+    public static T Wait<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();
+
+    public static async ValueTask<IDistributedSynchronizationHandle?> ToInterface(ValueTask<RaftLockHandle?> attempt) =>
+        await attempt.ConfigureAwait(false);
+
+    public ValueTask<RaftLockHandle?> TryAcquireAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken) =>
+        new(MeasureAsync(target, ToLimit(timeout), cancellationToken));
+
+    public ValueTask<RaftLockHandle> AcquireAsync(LockTarget target, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        return RequireAsync(TryAcquireAsync(target, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken));
+
+        async ValueTask<RaftLockHandle> RequireAsync(ValueTask<RaftLockHandle?> attempt) => await attempt.ConfigureAwait(false)
+            ?? throw new TimeoutException($"The {target.GetQueueName()} was not free within {timeout}");
+    }
+
+    public void Check(Lease lease) => keeper.Check(lease);
+
+    public Task ReleaseAsync(Lease lease)
+    {
+        metrics.AddHeld(-1);
+        return ReleaseAsync(lease, expiry);
+    }
+
+    public void Dispose()
+    {
+        keeper.Dispose();
+        disposed.Cancel();
+    }
+
+    /// <returns>Null for no limit.</returns>
+    private static TimeSpan? ToLimit(TimeSpan timeout) =>
+        timeout == Timeout.InfiniteTimeSpan ? null
+        : timeout >= TimeSpan.Zero && timeout.TotalMilliseconds <= int.MaxValue ? timeout
+        : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "Use a timeout from 0 to 24 days, or Timeout.InfiniteTimeSpan");
+
+    private async Task<RaftLockHandle?> MeasureAsync(LockTarget target, TimeSpan? limit, CancellationToken cancellationToken)
+    {
+        var (start, outcome) = (keeper.Now, "failed");
+        metrics.RecordAttemptStarted();
+        try
+        {
+            var lease = await RepeatAsync(target, start + limit, cancellationToken).ConfigureAwait(false);
+            outcome = lease is null ? "timed_out" : "acquired";
+            if (lease is null) return null;
+
+            metrics.AddHeld(1);
+            return new(this, lease);
+        }
+        catch (OperationCanceledException)
+        {
+            outcome = "cancelled";
+            throw;
+        }
+        finally
+        {
+            metrics.RecordAttemptEnded(keeper.Now - start, outcome);
+        }
+    }
+
+    /// <summary>Sends a new request, while there is time, if the group has not answered or has ended the place in the queue.</summary>
+    private async Task<Lease?> RepeatAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
+    {
+        do
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                if (await RequestAsync(target, deadline, cancellationToken).ConfigureAwait(false) is { } lease) return lease;
+            }
+            catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Unknown && HasTime(deadline))
+            {
+                // The client has already tried for its RequestTimeout, so this needs no pause.
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RaftLockProvider));
+        }
+        while (HasTime(deadline));
+        return null;
+    }
+
+    private bool HasTime(TimeSpan? deadline) => deadline is null || keeper.Now < deadline;
+
+    private async Task<Lease?> RequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
+    {
+        var (lease, sent, needsRelease) = (keeper.Add(target), keeper.Now, true);
+        try
+        {
+            var command = new LockCommand.Acquire(new(connection.Client, lease.Number), target, expiry, Waits: HasTime(deadline));
+            var result = await connection.Propose(command, cancellationToken).ConfigureAwait(false);
+            if (result is not (LockResult.Granted or LockResult.Queued))
+            {
+                needsRelease = false;
+                keeper.Remove(lease);
+                return result is LockResult.Rejected(var reason)
+                    ? throw new InvalidOperationException($"The {target.GetQueueName()} cannot be acquired. {reason}")
+                    : null;
+            }
+
+            keeper.Confirm(lease, sent, (result as LockResult.Granted)?.Token ?? 0);
+
+            // The answer was so late that little is left of the lease.
+            if (result is LockResult.Granted && !lease.WaitEnded.Task.IsCompleted)
+                await keeper.RenewAsync([lease.Number], cancellationToken).ConfigureAwait(false);
+
+            needsRelease = !await WaitAsync(lease, deadline, cancellationToken).ConfigureAwait(false);
+            return needsRelease ? null : lease;
+        }
+        finally
+        {
+            if (needsRelease) await ReleaseAsync(lease, WithdrawalTimeout).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> WaitAsync(Lease lease, TimeSpan? deadline, CancellationToken cancellationToken)
+    {
+        if (lease.WaitEnded.Task.IsCompleted) return await lease.WaitEnded.Task.ConfigureAwait(false);
+
+        using (deadline is { } end ? scheduler.Schedule(end - keeper.Now, EndWait) : Disposable.Empty)
+        using (cancellationToken.Register(EndWait))
+            return await lease.WaitEnded.Task.ConfigureAwait(false);
+
+        void EndWait() => lease.WaitEnded.TrySetResult(false);
+    }
+
+    /// <summary>Never fails: the request is no longer renewed, so it expires if the release does not arrive.</summary>
+    private async Task ReleaseAsync(Lease lease, TimeSpan maxWait)
+    {
+        keeper.Remove(lease);
+        var ended = new TaskCompletionSource(keeper.Continuations);
+        using (scheduler.Schedule(maxWait, () => ended.TrySetResult()))
+        using (disposed.Token.Register(() => ended.TrySetResult()))
+        {
+            _ = SendAsync();
+            await ended.Task.ConfigureAwait(false);
+        }
+
+        async Task SendAsync()
+        {
+            var useless = new CancellationTokenSource();
+            using (scheduler.Schedule(expiry, useless.Cancel))
+            {
+                await ((Task)connection.Propose(new LockCommand.Release(new(connection.Client, lease.Number), expiry), useless.Token))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            ended.TrySetResult();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using RxRaft.Hosting;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>The metrics and log messages of the locks of one process. PACKAGE.md lists the metrics. Thread-safe.</summary>
+internal sealed partial class LockMetrics
+{
+    private readonly ILogger logger;
+    private readonly Histogram<double>? acquireDuration;
+    private long held, waiting, lost, expired;
+
+    public LockMetrics(string cluster, IMeterFactory? meterFactory, ILoggerFactory loggerFactory)
+    {
+        logger = loggerFactory.CreateExceptionSafeLogger("RxRaft.DistributedLock");
+        if (meterFactory?.Create(new(RaftMetrics.MeterName) { Tags = [new("rxraft.cluster.name", cluster)] }) is not { } meter) return;
+
+        acquireDuration = meter.CreateHistogram<double>(
+            "rxraft.lock.acquire.duration", "s", "Time of attempts to acquire a lock, by outcome", tags: null,
+            new() { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60] });
+        meter.CreateObservableUpDownCounter("rxraft.lock.held", () => Volatile.Read(ref held), "{handle}", "Handles that are not disposed");
+        meter.CreateObservableUpDownCounter("rxraft.lock.waiting", () => Volatile.Read(ref waiting), "{call}", "Attempts in progress");
+        meter.CreateObservableCounter("rxraft.lock.lost", () => Volatile.Read(ref lost), "{handle}", "Handles that have lost their lock");
+        meter.CreateObservableCounter(
+            "rxraft.lock.expired", () => Volatile.Read(ref expired), "{request}", "Holders and waiters that this node removed as leader");
+    }
+
+    public void RecordAttemptStarted() => Interlocked.Increment(ref waiting);
+
+    public void RecordAttemptEnded(TimeSpan duration, string outcome)
+    {
+        Interlocked.Decrement(ref waiting);
+        try
+        {
+            acquireDuration?.Record(duration.TotalSeconds, new KeyValuePair<string, object?>("rxraft.lock.outcome", outcome));
+        }
+        catch (Exception)
+        {
+            // A listener that fails must not keep a handle from its caller.
+        }
+    }
+
+    public void AddHeld(int count) => Interlocked.Add(ref held, count);
+
+    public void RecordExpired(int count) => Interlocked.Add(ref expired, count);
+
+    public void RecordLost(Lease lease, string reason)
+    {
+        Interlocked.Increment(ref lost);
+
+        // A logger may block, and the caller has to report the loss of other locks in time.
+        ThreadPool.QueueUserWorkItem(_ => LogLost(logger, lease.Target.Name, lease.Token, reason));
+    }
+
+    [LoggerMessage(EventId = 1, EventName = "LockLost", Level = LogLevel.Warning, Message = "Lost '{Name}' with token {Token}: {Reason}")]
+    private static partial void LogLost(ILogger logger, string name, long token, string reason);
+}

@@ -1,0 +1,57 @@
+using Medallion.Threading;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>A lock or a ticket of a semaphore that this process holds, until the handle is disposed or lost. Thread-safe.</summary>
+/// <remarks>Keep a reference to it: a handle that is collected as garbage loses its lock, as with other providers.</remarks>
+public sealed class RaftLockHandle : IDistributedSynchronizationHandle
+{
+    private readonly LockClient client;
+    private readonly Lease lease;
+    private int isDisposed;
+
+    internal RaftLockHandle(LockClient client, Lease lease) => (this.client, this.lease, FencingToken) = (client, lease, lease.Token);
+
+    /// <summary>Lets the lock expire.</summary>
+    ~RaftLockHandle() => lease.IsAbandoned = true;
+
+    /// <summary>A number above those of all earlier holders, also after a restore of the group. Store it in 64 bits.</summary>
+    /// <remarks>
+    /// A process can be paused between a check of <see cref="HandleLostToken"/> and a write. So send this token with each write, and let
+    /// the store reject it if it has seen a higher one. Readers and holders of a semaphore each have their own token.
+    /// </remarks>
+    public long FencingToken { get; }
+
+    /// <summary>Cancelled if the lock is lost, before the group can give it to another holder. Callbacks run on the thread pool.</summary>
+    /// <exception cref="ObjectDisposedException">The handle was disposed.</exception>
+    /// <remarks>
+    /// This holds while clock rates differ at most by the drift bound. After a pause of the process, a timer cancels the token at once;
+    /// reading this property checks the clock without waiting for that timer. Disposing does not cancel the token.
+    /// </remarks>
+    public CancellationToken HandleLostToken
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(Volatile.Read(ref isDisposed) != 0, this);
+            client.Check(lease);
+            return lease.Lost.Token;
+        }
+    }
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose()
+    {
+        GC.SuppressFinalize(this);
+        ReleaseAsync().GetAwaiter().GetResult();
+    }
+
+    /// <summary>Releases the lock, and waits for the group at most for the expiry. Never fails; further calls do nothing.</summary>
+    /// <remarks>If the group is out of reach, the lock expires.</remarks>
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return new(ReleaseAsync());
+    }
+
+    private Task ReleaseAsync() => Interlocked.Exchange(ref isDisposed, 1) == 0 ? client.ReleaseAsync(lease) : Task.CompletedTask;
+}

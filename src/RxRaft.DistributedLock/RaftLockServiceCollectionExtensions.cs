@@ -1,0 +1,65 @@
+using System.Diagnostics.Metrics;
+using System.Reactive.Concurrency;
+using Medallion.Threading;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RxRaft.Client;
+using RxRaft.Hosting;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Adds distributed locks to a .NET host.</summary>
+public static class RaftLockServiceCollectionExtensions
+{
+    private const string Key = "locks";
+
+    /// <summary>Adds a <see cref="RaftLockProvider"/>, also as its three interfaces, and a node if this process is a voter.</summary>
+    /// <param name="services">Services of the application.</param>
+    /// <param name="section">Contains the properties of <see cref="RaftLockOptions"/>. The host does not start if one is wrong.</param>
+    /// <exception cref="InvalidOperationException">The services already contain locks.</exception>
+    /// <remarks>The node starts before all hosted services and stops after them, so they can use locks while they start and stop.</remarks>
+    public static IServiceCollection AddRxRaftLocks(this IServiceCollection services, IConfiguration section)
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        return services.AddRxRaftLocks(options => StrictOptionsBinder.Bind(section, options));
+    }
+
+    /// <inheritdoc cref="AddRxRaftLocks(IServiceCollection, IConfiguration)"/>
+    /// <param name="services">Services of the application.</param>
+    /// <param name="configure">Sets the options. The host does not start if one is wrong.</param>
+    public static IServiceCollection AddRxRaftLocks(this IServiceCollection services, Action<RaftLockOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configure);
+        services.AddRaftGroup<RaftLockOptions, LockTable, LockCommand, LockResult>(Key, LockStateMachine.Instance, AddToNode)
+            .Configure(configure);
+        return services
+            .AddSingleton<IValidateOptions<RaftLockOptions>, Validator>()
+            .AddSingleton(provider => new LockMetrics(
+                GetOptions(provider).Cluster, provider.GetRequiredService<IMeterFactory>(), provider.GetRequiredService<ILoggerFactory>()))
+            .AddSingleton(provider => RaftLockProvider.Create(
+                provider.GetRequiredService<RemoteClient<LockTable, LockCommand, LockResult>>(), GetOptions(provider),
+                provider.GetRequiredService<LockMetrics>(), ownsRemote: false))
+            .AddSingleton<IDistributedLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
+            .AddSingleton<IDistributedReaderWriterLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
+            .AddSingleton<IDistributedSemaphoreProvider>(provider => provider.GetRequiredService<RaftLockProvider>());
+    }
+
+    private static RaftLockOptions GetOptions(IServiceProvider provider) => provider.GetRequiredService<IOptions<RaftLockOptions>>().Value;
+
+    private static void AddToNode(RaftBuilder node, IServiceProvider application)
+    {
+        node.Services.AddSingleton(application.GetRequiredService<LockMetrics>()).AddSingleton<IScheduler>(DefaultScheduler.Instance);
+        node.ServeClients(LockStateMachine.Grants).AddLeaderService<ExpiryService>();
+    }
+
+    private sealed class Validator : IValidateOptions<RaftLockOptions>
+    {
+        public ValidateOptionsResult Validate(string? name, RaftLockOptions options) =>
+            options.FindProblems().Select(problem => $"RxRaft for {Key}: {problem}").ToList() is { Count: > 0 } problems
+                ? ValidateOptionsResult.Fail(problems)
+                : ValidateOptionsResult.Success;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Text.Json.Serialization;
+using LanguageExt;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>A command of the <see cref="LockStateMachine"/>.</summary>
+[JsonDerivedType(typeof(Acquire), "acquire"), JsonDerivedType(typeof(Renew), "renew")]
+[JsonDerivedType(typeof(Release), "release"), JsonDerivedType(typeof(Expire), "expire")]
+internal abstract record LockCommand
+{
+    private LockCommand() { }
+
+    /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the expiry, unless renewed.</summary>
+    public sealed record Acquire(RequestKey Key, LockTarget Target, TimeSpan Expiry, bool Waits) : LockCommand;
+
+    /// <summary>Starts the expiry of some requests of one client again.</summary>
+    public sealed record Renew(Guid Client, Arr<long> Numbers) : LockCommand;
+
+    /// <summary>Ends a request. If its <see cref="Acquire"/> has not arrived yet, that is refused during the expiry.</summary>
+    public sealed record Release(RequestKey Key, TimeSpan Expiry) : LockCommand;
+
+    /// <summary>Ends all requests whose time is over. Only the leader proposes it.</summary>
+    public sealed record Expire : LockCommand;
+}
+
+/// <summary>The result of a <see cref="LockCommand"/>.</summary>
+[JsonDerivedType(typeof(Granted), "granted"), JsonDerivedType(typeof(Queued), "queued"), JsonDerivedType(typeof(Refused), "refused")]
+[JsonDerivedType(typeof(Rejected), "rejected"), JsonDerivedType(typeof(Renewed), "renewed")]
+[JsonDerivedType(typeof(Released), "released"), JsonDerivedType(typeof(Expired), "expired")]
+internal abstract record LockResult
+{
+    private LockResult() { }
+
+    public sealed record Granted(long Token) : LockResult;
+
+    public sealed record Queued : LockResult;
+
+    /// <summary>The lock is not free and the request does not wait; or its key is already used.</summary>
+    public sealed record Refused : LockResult;
+
+    /// <summary>The request is wrong, or exceeds a limit.</summary>
+    public sealed record Rejected(string Reason) : LockResult;
+
+    /// <param name="Missing">The numbers of the requests that have already ended.</param>
+    public sealed record Renewed(Arr<long> Missing) : LockResult;
+
+    public sealed record Released : LockResult;
+
+    /// <param name="Count">The number of holders and waiters that were removed.</param>
+    /// <param name="UntilNext">The time until the next request expires; null if there is none.</param>
+    public sealed record Expired(int Count, TimeSpan? UntilNext) : LockResult;
+}

@@ -1,0 +1,30 @@
+namespace RxRaft.DistributedLock;
+
+/// <summary>Identifies one attempt to acquire a lock: a random id of the provider, and a number that it uses once.</summary>
+internal readonly record struct RequestKey(Guid Client, long Number) : IComparable<RequestKey>
+{
+    public int CompareTo(RequestKey other) => (Client, Number).CompareTo((other.Client, other.Number));
+}
+
+internal enum LockMode { Exclusive, Shared, Semaphore }
+
+/// <summary>What a request asks for.</summary>
+/// <param name="MaxCount">The number of tickets of a semaphore; otherwise 1.</param>
+internal sealed record LockTarget(string Name, LockMode Mode, int MaxCount = 1)
+{
+    public const int MaxNameLength = 256;
+
+    /// <summary>Locks and reader-writer locks share their names. Semaphores have their own.</summary>
+    public string GetQueueName() => (Mode == LockMode.Semaphore ? "semaphore " : "lock ") + Name;
+
+    public bool IsValid() => Name is { Length: > 0 and <= MaxNameLength } && Enum.IsDefined(Mode) && MaxCount > 0;
+}
+
+/// <summary>A holder or a waiter, as the cluster knows it.</summary>
+/// <param name="Target">Null if the request was released before it arrived. It then only blocks its key.</param>
+/// <param name="Arrival">Orders the waiters.</param>
+/// <param name="Deadline">On the replicated clock.</param>
+/// <param name="Token">The fencing token; 0 unless the request holds its lock.</param>
+/// <param name="HasWaited">Whether its client learns the token by observing the state, and not from the result of its command.</param>
+internal sealed record LockRequest(
+    RequestKey Key, LockTarget? Target, long Arrival, TimeSpan Expiry, TimeSpan Deadline, long Token = 0, bool HasWaited = false);

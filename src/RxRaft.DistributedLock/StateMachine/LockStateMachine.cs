@@ -1,0 +1,122 @@
+using System.Buffers;
+using RxRaft.Client;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Locks, reader-writer locks and semaphores, each with one queue that is served in the order of arrival.</summary>
+/// <remarks>
+/// Every request has a lease of its own, and its client renews only those that it still wants. So a request whose result or release was
+/// lost ends by itself. Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
+/// </remarks>
+internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachine<LockTable, LockCommand, LockResult>
+{
+    public static readonly LockStateMachine Instance = new();
+
+    public static readonly TimeSpan MinExpiry = TimeSpan.FromSeconds(1), MaxExpiry = TimeSpan.FromHours(1);
+
+    /// <summary>One observation of this query serves all waiters of a client.</summary>
+    public static readonly RemoteQuery<LockTable, Guid, Grant[]> Grants = new("grants", (table, client) => table.GetGrants(client));
+
+    /// <summary>
+    /// A restore takes the counter back, but sets the term to the Unix time in milliseconds. The counter is at least the term times this
+    /// factor, so it passes all earlier values unless a million were used per millisecond. It fits into 63 bits until the year 2262.
+    /// </summary>
+    private const long NumbersPerTerm = 1_000_000;
+
+    public LockTable InitialState => LockTable.Empty;
+
+    public ISerializer<LockTable> StateSerializer { get; } = new TableSerializer();
+
+    public ISerializer<LockCommand> CommandSerializer { get; } = new SystemTextJsonSerializer<LockCommand>();
+
+    public ISerializer<LockResult> ResultSerializer { get; } = new SystemTextJsonSerializer<LockResult>();
+
+    public object GetComparedValue(LockTable state) => state.ToSnapshot();
+
+    public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
+    {
+        var table = state with { Counter = Math.Max(state.Counter, checked((long)context.Term.Value * NumbersPerTerm)) };
+        return command switch
+        {
+            LockCommand.Acquire acquire => Acquire(table, acquire, context.ElapsedTime),
+            LockCommand.Renew renew => Renew(table, renew, context.ElapsedTime),
+            LockCommand.Release release => (Release(table, release, context.ElapsedTime), new LockResult.Released()),
+            LockCommand.Expire => Expire(table, context.ElapsedTime),
+            _ => throw new ArgumentOutOfRangeException(nameof(command)),
+        };
+    }
+
+    private static bool IsValid(TimeSpan expiry) => expiry >= MinExpiry && expiry <= MaxExpiry;
+
+    private static (LockTable, LockResult) Renew(LockTable table, LockCommand.Renew renew, TimeSpan now)
+    {
+        var missing = new List<long>();
+        foreach (var number in renew.Numbers)
+        {
+            if (table.Requests.GetValueOrDefault(new(renew.Client, number)) is { Target: not null } request)
+                table = table.SetDeadline(request, now + request.Expiry);
+            else missing.Add(number);
+        }
+
+        return (table, new LockResult.Renewed(new(missing)));
+    }
+
+    private static (LockTable, LockResult) Expire(LockTable table, TimeSpan now)
+    {
+        // All are removed first, so that no lock goes to a waiter that has expired as well.
+        var expired = table.Deadlines.TakeWhile(entry => entry.Deadline <= now).Select(entry => table.Requests[entry.Key]).ToList();
+        var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
+        var rest = targets.Aggregate(expired.Aggregate(table, (current, request) => current.Remove(request)), GrantToWaiters);
+        return (rest, new LockResult.Expired(targets.Count, rest.Deadlines.IsEmpty ? null : rest.Deadlines.Min.Deadline - now));
+    }
+
+    private static LockTable GrantToWaiters(LockTable table, LockTarget target)
+    {
+        var name = target.GetQueueName();
+        while (table.Queues.GetValueOrDefault(name) is { Waiters.IsEmpty: false } queue
+            && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target!))
+            table = table.Remove(first).Add(first with { Token = table.Counter + 1 }) with { Counter = table.Counter + 1 };
+        return table;
+    }
+
+    private (LockTable, LockResult) Acquire(LockTable table, LockCommand.Acquire acquire, TimeSpan now)
+    {
+        var (key, target, expiry, waits) = acquire;
+        if (target?.IsValid() != true || !IsValid(expiry)) return Reject("Its name, mode, count or expiry is out of range");
+        if (table.Requests.ContainsKey(key)) return (table, new LockResult.Refused());
+
+        var queue = table.Queues.GetValueOrDefault(target.GetQueueName());
+        if (queue is not null && queue.Held.MaxCount != target.MaxCount)
+            return Reject($"It is in use with a maxCount of {queue.Held.MaxCount}, not {target.MaxCount}: use the same in all processes");
+
+        // A reader does not pass a writer that waits, so writers do not starve.
+        var isFree = queue is null || (queue.Waiters.IsEmpty && queue.HasRoomFor(target));
+        if (!isFree && !waits) return (table, new LockResult.Refused());
+        if (table.Requests.Count >= maxRequests)
+            return Reject($"The group has its maximum of {maxRequests} holders and waiters: dispose of handles that are no longer needed");
+
+        var number = table.Counter + 1;
+        var request = new LockRequest(key, target, number, expiry, now + expiry, Token: isFree ? number : 0, HasWaited: !isFree);
+        return (table.Add(request) with { Counter = number }, isFree ? new LockResult.Granted(number) : new LockResult.Queued());
+
+        (LockTable, LockResult) Reject(string reason) => (table, new LockResult.Rejected(reason));
+    }
+
+    private LockTable Release(LockTable table, LockCommand.Release release, TimeSpan now) =>
+        table.Requests.GetValueOrDefault(release.Key) switch
+        {
+            { Target: { } target } request => GrantToWaiters(table.Remove(request), target),
+            null when IsValid(release.Expiry) && table.Requests.Count < maxRequests =>
+                table.Add(new(release.Key, Target: null, Arrival: 0, release.Expiry, now + release.Expiry)),
+            _ => table,
+        };
+
+    private sealed class TableSerializer : ISerializer<LockTable>
+    {
+        private readonly SystemTextJsonSerializer<LockSnapshot> json = new();
+
+        public void Serialize(LockTable value, IBufferWriter<byte> writer) => json.Serialize(value.ToSnapshot(), writer);
+
+        public LockTable Deserialize(ReadOnlyMemory<byte> bytes) => LockTable.FromSnapshot(json.Deserialize(bytes));
+    }
+}

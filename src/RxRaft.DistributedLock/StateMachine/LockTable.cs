@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>The replicated state: all requests, and indexes of them. It is immutable, and keeps nothing of a free lock.</summary>
+internal sealed record LockTable
+{
+    public static readonly LockTable Empty = new();
+
+    /// <summary>The highest number that was used, as a fencing token or as an arrival.</summary>
+    public long Counter { get; init; }
+
+    public ImmutableSortedDictionary<RequestKey, LockRequest> Requests { get; private init; } =
+        ImmutableSortedDictionary<RequestKey, LockRequest>.Empty;
+
+    public ImmutableSortedSet<(TimeSpan Deadline, RequestKey Key)> Deadlines { get; private init; } = [];
+
+    /// <summary>By <see cref="LockTarget.GetQueueName"/>. The default order of strings would depend on the culture of the node.</summary>
+    public ImmutableSortedDictionary<string, LockQueue> Queues { get; private init; } =
+        ImmutableSortedDictionary.Create<string, LockQueue>(StringComparer.Ordinal);
+
+    /// <summary>The holders that have waited, so that those of one client are found without a search through all requests.</summary>
+    private ImmutableSortedSet<RequestKey> FormerWaiters { get; init; } = [];
+
+    public static LockTable FromSnapshot(LockSnapshot snapshot) =>
+        snapshot.Requests.Aggregate(Empty with { Counter = snapshot.Counter }, (table, request) => table.Add(request));
+
+    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values]);
+
+    /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
+    public Grant[] GetGrants(Guid client)
+    {
+        var (start, end) = (FormerWaiters.IndexOf(new(client, long.MinValue)), FormerWaiters.IndexOf(new(client, long.MaxValue)));
+        (start, end) = (start < 0 ? ~start : start, end < 0 ? ~end : end + 1);
+        return [.. Enumerable.Range(start, end - start).Select(i => new Grant(FormerWaiters[i].Number, Requests[FormerWaiters[i]].Token))];
+    }
+
+    public LockTable Add(LockRequest request) => this with
+    {
+        Requests = Requests.Add(request.Key, request),
+        Deadlines = Deadlines.Add((request.Deadline, request.Key)),
+        FormerWaiters = request is { HasWaited: true, Token: > 0 } ? FormerWaiters.Add(request.Key) : FormerWaiters,
+        Queues = request.Target?.GetQueueName() is { } name
+            ? Queues.SetItem(name, (Queues.GetValueOrDefault(name) ?? new(request.Target, Holders: 0, Waiters: [])).Add(request))
+            : Queues,
+    };
+
+    public LockTable Remove(LockRequest request) => this with
+    {
+        Requests = Requests.Remove(request.Key),
+        Deadlines = Deadlines.Remove((request.Deadline, request.Key)),
+        FormerWaiters = FormerWaiters.Remove(request.Key),
+        Queues = request.Target?.GetQueueName() is not { } name ? Queues
+            : Queues[name].Remove(request) is var queue && (queue.Holders > 0 || !queue.Waiters.IsEmpty) ? Queues.SetItem(name, queue)
+            : Queues.Remove(name),
+    };
+
+    public LockTable SetDeadline(LockRequest request, TimeSpan deadline) => this with
+    {
+        Requests = Requests.SetItem(request.Key, request with { Deadline = deadline }),
+        Deadlines = Deadlines.Remove((request.Deadline, request.Key)).Add((deadline, request.Key)),
+    };
+}
+
+/// <summary>The holders and waiters of one name.</summary>
+/// <param name="Held">What the holders have asked for. They all have the same mode.</param>
+internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSet<(long Arrival, RequestKey Key)> Waiters)
+{
+    public bool HasRoomFor(LockTarget target) => Holders == 0 || target.Mode switch
+    {
+        LockMode.Shared => Held.Mode == LockMode.Shared,
+        LockMode.Semaphore => Holders < target.MaxCount,
+        _ => false,
+    };
+
+    public LockQueue Add(LockRequest request) => request.Token > 0
+        ? this with { Held = request.Target!, Holders = Holders + 1 }
+        : this with { Waiters = Waiters.Add((request.Arrival, request.Key)) };
+
+    public LockQueue Remove(LockRequest request) => request.Token > 0
+        ? this with { Holders = Holders - 1 }
+        : this with { Waiters = Waiters.Remove((request.Arrival, request.Key)) };
+}
+
+/// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
+internal sealed record LockSnapshot(long Counter, LockRequest[] Requests);
+
+/// <summary>The fencing token that the request with a number has got.</summary>
+internal readonly record struct Grant(long Number, long Token);

@@ -1,0 +1,50 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RxRaft.DistributedLock;
+
+namespace Examples;
+
+public sealed class LockExample
+{
+    [Fact]
+    public async Task Holder_of_a_lock_writes_with_its_fencing_token()
+    {
+        var (store, directory) = (new InvoiceStore(), Directory.CreateTempSubdirectory("rxraft-"));
+        string[] settings =
+        [
+            "Cluster=shop-locks", "Name=web-1", "Voters:1:Name=web-1", $"Voters:1:Address={FreeAddresses.Take(1)[0]}", "Expiry=00:10:00",
+            $"DataDirectory={directory.FullName}", "MinElectionTimeout=00:00:00.100", "Storage:SegmentBytes=1048576",
+        ];
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [.. settings.Select(setting => $"--Locks:{setting}")] });
+
+        // example
+        builder.Services.AddRxRaftLocks(builder.Configuration.GetSection("Locks"));
+        // end
+
+        using (var host = builder.Build())
+        {
+            await host.StartAsync();
+            var locks = host.Services.GetRequiredService<RaftLockProvider>();
+
+            // example
+            await using (var handle = await locks.CreateLock("invoices").AcquireAsync(TimeSpan.FromSeconds(30)))
+            {
+                await store.WriteAsync("next invoice", handle.FencingToken, handle.HandleLostToken);
+            }
+            // end
+
+            await host.StopAsync();
+        }
+
+        directory.Delete(recursive: true);
+        Assert.True(store.Tokens["next invoice"] > 0);
+    }
+
+    private sealed class InvoiceStore
+    {
+        public Dictionary<string, long> Tokens { get; } = [];
+
+        public Task WriteAsync(string text, long fencingToken, CancellationToken cancellationToken) =>
+            Task.Run(() => Tokens.Add(text, fencingToken), cancellationToken);
+    }
+}
