@@ -1,0 +1,282 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using static RxRaft.DistributedLock.SimulatedLocks;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Failures of holders, connections and nodes. In all of them, the simulation checks that no lock is freed too early.</summary>
+public sealed class FailureTests
+{
+    [Theory]
+    [InlineData(true, false), InlineData(false, true)]
+    public void Holder_with_a_broken_connection_finds_out_before_the_next_one_starts(bool losesCommands, bool losesReplies)
+    {
+        using var group = new SimulatedLocks();
+        var holder = group.AddProcess(clockRate: 0.97);
+        var lost = group.Await(holder.Acquire()).HandleLostToken;
+        var next = group.AddProcess().Acquire();
+        group.RunFor(Seconds(3));
+
+        (holder.LosesCommands, holder.LosesReplies) = (losesCommands, losesReplies);
+
+        Assert.True(group.RunUntil(() => lost.IsCancellationRequested, Expiry));
+        Assert.False(group.RunUntil(() => next.IsCompleted, Seconds(0.5)));          // the time that the holder has to stop
+        group.Await(next, maxSeconds: losesCommands ? 1.5 : 10.3);
+    }
+
+    [Fact]
+    public void Lease_counts_from_the_command_and_not_from_its_reply()
+    {
+        using var group = new SimulatedLocks();
+        var holder = group.AddProcess();
+        holder.ReplyDelay = Seconds(2.5);
+        var lost = group.Await(holder.Acquire(), maxSeconds: 3).HandleLostToken;
+        group.RunFor(Seconds(5));
+
+        holder.LosesCommands = true;
+
+        group.Await(group.AddProcess().Acquire(), maxSeconds: 10.3);
+        Assert.True(lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Paused_holder_finds_out_when_it_continues()
+    {
+        using var group = new SimulatedLocks();
+        var holder = group.AddProcess();
+        var lost = group.Await(holder.Track(holder.Locks.CreateLock("a").AcquireAsync())).HandleLostToken;
+        var untracked = group.Await(holder.Locks.CreateLock("b").AcquireAsync().AsTask());
+        var lostByTimer = untracked.HandleLostToken;
+
+        holder.Pause(Seconds(15));
+        group.RunFor(Seconds(14.99));
+        Assert.Equal((true, false), (lost.IsCancellationRequested, lostByTimer.IsCancellationRequested));
+        group.RunFor(Seconds(0.011));
+
+        Assert.True(lostByTimer.IsCancellationRequested);
+        GC.KeepAlive(untracked);
+    }
+
+    [Fact]
+    public void Paused_waiter_does_not_use_a_grant_that_has_expired()
+    {
+        using var group = new SimulatedLocks();
+        var (holder, waiter) = (group.AddProcess(), group.AddProcess());
+        var (first, attempt) = (group.Await(holder.Acquire()), waiter.Acquire());
+        group.RunFor(Seconds(1));
+
+        waiter.Pause(Seconds(15));
+        group.Await(holder.Release(first));
+        var second = group.Await(holder.Acquire(), maxSeconds: 11);
+
+        Assert.False(group.RunUntil(() => attempt.IsCompleted, Seconds(10)));
+        group.Await(holder.Release(second));
+        Assert.True(group.Await(attempt).FencingToken > second.FencingToken);
+    }
+
+    [Fact]
+    public void Grant_that_arrives_late_is_renewed_before_it_is_handed_out()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        process.ReplyDelay = Seconds(0.5);
+        var attempt = process.TryAcquire();
+
+        process.Pause(Seconds(9.5));
+        process.CommandDelay = _ => TimeSpan.Zero;
+
+        Assert.False(group.Await(attempt, maxSeconds: 11)!.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Crashed_holder_and_crashed_waiters_delay_the_next_by_one_expiry()
+    {
+        using var group = new SimulatedLocks();
+        var crashing = Enumerable.Range(0, 4).Select(_ => group.AddProcess()).ToList();
+        crashing.ForEach(process => process.Acquire());
+        group.RunFor(Seconds(2));
+
+        crashing.ForEach(process => process.Crash());
+
+        group.Await(group.AddProcess().Acquire(), maxSeconds: 10.3);
+    }
+
+    [Theory]
+    [InlineData(0, false), InlineData(5, false), InlineData(9.4, false), InlineData(7, true)]
+    public void Crashed_holder_loses_its_lock_within_the_expiry_and_one_failover(double leaderCrash, bool followersRestart)
+    {
+        using var group = new SimulatedLocks();
+        var holder = group.AddProcess();
+        group.Await(holder.Acquire());
+        group.RunFor(Seconds(2));
+        var (leader, start) = (group.Leader, group.Cluster.Now);
+
+        // No process sends commands now. A node that restarts forgets how long ago the last one was.
+        holder.Crash();
+        group.RunFor(Seconds(leaderCrash));
+        group.Cluster.Crash(leader);
+        foreach (var follower in group.Cluster.RunningNodes.Where(_ => followersRestart))
+        {
+            group.Cluster.Crash(follower);
+            group.Cluster.Restart(follower);
+        }
+
+        Assert.True(group.RunUntil(() => group.Latest.State.Requests.IsEmpty, Seconds(20)));
+        Assert.InRange(group.Cluster.Now - start, Seconds(9.3), Expiry + Seconds(1));
+    }
+
+    [Theory]
+    [InlineData(0), InlineData(0.15), InlineData(0.3), InlineData(0.44)]
+    public void Holder_keeps_its_lock_through_a_failover_of_three_quarters_of_the_expiry(double phase)
+    {
+        using var group = new SimulatedLocks();
+        var handle = group.Await(group.AddProcess().Acquire());
+        group.RunFor(Seconds(2 + phase));
+
+        foreach (var node in group.Cluster.Nodes) group.Cluster.Crash(node);
+        group.RunFor(Seconds(7.2));
+        foreach (var node in group.Cluster.Nodes) group.Cluster.Restart(node);
+        group.RunFor(Expiry * 2);
+
+        Assert.False(handle.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Tokens_follow_the_term_so_that_they_jump_with_it_after_a_restore()
+    {
+        using var group = new SimulatedLocks();
+        group.Cluster.Crash(group.Leader);
+        group.RunFor(Seconds(2));
+
+        var handle = group.Await(group.AddProcess().Acquire());
+
+        Assert.Equal(group.Cluster.GetState(group.Leader).CurrentTerm.Value * 1_000_000 + 1, (ulong)handle.FencingToken);
+    }
+
+    [Fact]
+    public void Acquire_that_arrives_after_its_release_takes_nothing()
+    {
+        using var group = new SimulatedLocks();
+        using var cancellation = new CancellationTokenSource();
+        var process = group.AddProcess();
+        process.CommandDelay = command => Seconds(command is LockCommand.Acquire ? 2 : 0);
+        var attempt = process.Acquire(cancellationToken: cancellation.Token);
+
+        cancellation.Cancel();
+
+        Assert.ThrowsAny<OperationCanceledException>(() => group.Await(attempt));
+        group.RunFor(Seconds(3));
+        Assert.NotNull(group.Await(group.AddProcess().TryAcquire()));
+    }
+
+    [Fact]
+    public void Lock_whose_release_is_lost_expires_while_the_process_keeps_its_others()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var (released, kept) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
+        process.CommandDelay = command => Seconds(command is LockCommand.Release ? 1_000 : 0);
+
+        group.Await(Task.WhenAll(process.Release(released), group.AddProcess().Acquire("a")), maxSeconds: 10.3);
+
+        Assert.False(kept.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Attempt_without_an_answer_fails_unless_it_has_time_to_repeat()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        process.LosesReplies = true;
+        var (brief, patient) = (process.TryAcquire(), process.Acquire());
+
+        Assert.Throws<RaftRequestException>(() => group.Await(brief, maxSeconds: 5));
+        group.RunFor(Seconds(30));
+        process.LosesReplies = false;
+
+        group.Await(patient, maxSeconds: 5);
+        Assert.Single(group.Latest.State.Requests);
+    }
+
+    [Theory]
+    [InlineData("rxraft.lock.lost", 1), InlineData("rxraft.lock.expired", 2), InlineData("rxraft.lock.waiting", 1)]
+    public void Failure_of_a_holder_and_a_waiter_is_measured(string metric, long expected)
+    {
+        using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
+        using var group = new SimulatedLocks(meterFactory: services.GetRequiredService<IMeterFactory>());
+        using var collector = new MetricCollector<long>(services.GetRequiredService<IMeterFactory>(), "RxRaft", metric);
+        var process = group.AddProcess();
+        group.Await(process.Acquire());
+        process.Acquire();
+
+        process.LosesCommands = true;
+        group.RunFor(Expiry * 2);
+
+        collector.RecordObservableInstruments();
+        Assert.Equal(expected, collector.LastMeasurement?.Value);
+    }
+
+    [Fact]
+    public void Group_without_locks_writes_no_commands()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        group.Await(process.Release(group.Await(process.Acquire())));
+        group.RunFor(Seconds(1));
+        var idle = group.Latest.State;
+
+        group.RunFor(Expiry * 3);
+
+        Assert.Same(idle, group.Latest.State);              // each command makes a new one
+    }
+
+    [Theory]
+    [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(8)]
+    public void Lock_has_one_holder_and_growing_tokens_whatever_fails(ulong seed)
+    {
+        using var group = new SimulatedLocks(seed);
+        var random = new SeededRandom(seed);
+        var faults = new FaultInjector(group.Cluster, random.Fork(), new() { Pauses = true, LeadershipTransfers = true });
+        var processes = Enumerable.Range(0, 4).Select(_ => group.AddProcess(random.NextBetween(0.97, 1.03))).ToList();
+        var attempts = processes.Select(process => process.Acquire()).ToArray();
+        var tokens = new List<long>();
+
+        for (var step = 0; step < 400; step++)
+        {
+            var i = random.NextInt(processes.Count);
+            if (random.NextBool(0.1)) faults.Inject(1);
+            if (random.NextBool(0.05)) faults.StopFaults();
+            if (random.NextBool(0.15)) Disturb(processes[i], random);
+            if (attempts[i].IsCompleted && !processes[i].IsPaused && random.NextBool(0.7))
+            {
+                _ = processes[i].Release(group.Await(attempts[i]));
+                attempts[i] = processes[i].Acquire();
+            }
+
+            group.RunUntil(RecordOnlyHolder, random.NextBetween(TimeSpan.Zero, Seconds(1)));
+        }
+
+        Assert.True(tokens.Count >= 10, $"only {tokens.Count} holders, seed {seed}");
+        Assert.Equal(tokens.Order(), tokens);
+
+        bool RecordOnlyHolder()
+        {
+            if (processes.SelectMany(process => process.GetValidHandles()).SingleOrDefault() is { FencingToken: var token }
+                && token != tokens.LastOrDefault()) tokens.Add(token);
+            return false;
+        }
+    }
+
+    private static void Disturb(SimulatedProcess process, SeededRandom random)
+    {
+        var maxDelay = Seconds(random.NextBool(0.15) ? 5 : 0.05);
+        (process.LosesCommands, process.LosesReplies) = (random.NextBool(0.15), random.NextBool(0.15));
+        (process.CommandDelay, process.ReplyDelay) = (_ => random.NextBetween(TimeSpan.Zero, maxDelay), maxDelay / 2);
+        if (random.NextBool(0.15)) process.Pause(random.NextBetween(TimeSpan.Zero, Expiry * 2));
+    }
+}

@@ -1,0 +1,153 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using Medallion.Threading;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using RxRaft.Tests;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Real hosts with TCP and files. Nothing here depends on how fast the machine is.</summary>
+public sealed class HostingTests : IDisposable
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
+
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
+    private readonly string[] addresses = [.. FreePorts.GetPorts(3).Select(port => $"127.0.0.1:{port}")];
+
+    public void Dispose() => directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
+    {
+        var voters = Enumerable.Range(1, 3).Select(id => CreateHost($"voter-{id}", voters: 3)).ToArray();
+        using var other = CreateHost("other", voters: 3);
+        await Task.WhenAll(voters.Append(other).Select(host => host.StartAsync()));
+        await using var withoutHost = Connect(voters: 3, TimeSpan.FromHours(1));
+        var first = await withoutHost.CreateLock("a").AcquireAsync(MaxWait);
+        var waiter = other.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").AcquireAsync(MaxWait * 2).AsTask();
+
+        for (var i = 0; i < voters.Length; i++)
+        {
+            await voters[i].StopAsync();
+            voters[i].Dispose();
+            await (voters[i] = CreateHost($"voter-{i + 1}", voters: 3)).StartAsync();
+            Assert.Null(await withoutHost.CreateLock("a").TryAcquireAsync());
+        }
+
+        Assert.False(waiter.IsCompleted || first.HandleLostToken.IsCancellationRequested);
+        await first.DisposeAsync();
+        await using (var second = await waiter) Assert.True(second.FencingToken > first.FencingToken);
+        await Task.WhenAll(voters.Select(voter => voter.StopAsync()));
+        foreach (var voter in voters) voter.Dispose();
+    }
+
+    [Fact]
+    public async Task Leader_frees_the_lock_of_a_silent_holder()
+    {
+        using var host = CreateHost("voter-1");
+        await host.StartAsync();
+        var silent = Connect(voters: 1, TimeSpan.FromSeconds(2));
+        var first = await silent.CreateLock("a").AcquireAsync(MaxWait);
+
+        await silent.DisposeAsync();
+
+        await using var second = await host.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").AcquireAsync(MaxWait);
+        Assert.True(first.HandleLostToken.IsCancellationRequested);
+        await first.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Interfaces_work_synchronously_and_are_measured()
+    {
+        using var host = CreateHost("voter-1");
+        await host.StartAsync();
+        using var durations = Collect<double>(host, "rxraft.lock.acquire.duration");
+        using var held = Collect<long>(host, "rxraft.lock.held");
+        var locks = host.Services.GetRequiredService<IDistributedLockProvider>();
+        var shared = host.Services.GetRequiredService<IDistributedReaderWriterLockProvider>();
+        var semaphores = host.Services.GetRequiredService<IDistributedSemaphoreProvider>();
+
+        using (locks.AcquireLock("a"))
+        using (shared.AcquireReadLock("b"))
+        using (semaphores.AcquireSemaphore("c", 1))
+        {
+            Assert.Null(shared.TryAcquireReadLock("a"));
+            Assert.Null(await shared.TryAcquireWriteLockAsync("b"));
+            Assert.Null(semaphores.TryAcquireSemaphore("c", 1));
+            Assert.Equal(3, Read(held));
+        }
+
+        Assert.Equal(0, Read(held));
+        Assert.Equal(
+            ["acquired", "acquired", "acquired", "timed_out", "timed_out", "timed_out"],
+            durations.GetMeasurementSnapshot().Select(measurement => $"{measurement.Tags["rxraft.lock.outcome"]}"));
+    }
+
+    [Fact]
+    public async Task Process_has_more_waiters_than_a_client_has_observations()
+    {
+        using var host = CreateHost("voter-1");
+        await host.StartAsync();
+        var shared = host.Services.GetRequiredService<RaftLockProvider>().CreateReaderWriterLock("a");
+        var writer = await shared.AcquireWriteLockAsync(MaxWait);
+        var readers = Enumerable.Range(0, 5_000).Select(_ => shared.AcquireReadLockAsync(MaxWait).AsTask()).ToList();
+        Assert.Null(await shared.TryAcquireReadLockAsync());
+
+        await writer.DisposeAsync();
+
+        Assert.Equal(5_000, (await Task.WhenAll(readers)).DistinctBy(handle => handle.FencingToken).Count());
+    }
+
+    [Theory]
+    [InlineData("Expiry", "00:00:00.500", "Expiry is 00:00:00.5000000: set it to between 1 s and 1 h")]
+    [InlineData("Expiry", "30", "Expiry is '30', which would mean days")]
+    [InlineData("ClockDriftBound", "0", "ClockDriftBound is 0: set it")]
+    [InlineData("Timeout", "00:00:30", "Timeout is not a known option")]
+    public async Task Invalid_option_stops_the_host(string name, string value, string error)
+    {
+        using var host = CreateHost("other", change: (name, value));
+
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+
+        Assert.Contains($"RxRaft for locks: {error}", failure.Message, StringComparison.Ordinal);
+    }
+
+    private static MetricCollector<T> Collect<T>(IHost host, string name) where T : struct =>
+        new(host.Services.GetRequiredService<IMeterFactory>(), "RxRaft", name);
+
+    private static long Read(MetricCollector<long> collector)
+    {
+        collector.RecordObservableInstruments();
+        return collector.LastMeasurement!.Value;
+    }
+
+    private RaftLockProvider Connect(int voters, TimeSpan expiry) =>
+        RaftLockProvider.Connect(new() { Cluster = new("test"), Addresses = addresses[..voters], RequestTimeout = MaxWait }, expiry);
+
+    private IHost CreateHost(string name, int voters = 1, (string Name, string Value)? change = null)
+    {
+        var settings = new Dictionary<string, string?>
+        {
+            ["Cluster"] = "test",
+            ["Name"] = name,
+            ["DataDirectory"] = Path.Combine(directory.FullName, name),
+            ["Expiry"] = "01:00:00",
+            ["RequestTimeout"] = $"{MaxWait}",
+            ["Storage:SegmentBytes"] = "4194304",
+        };
+        for (var id = 1; id <= voters; id++)
+            (settings[$"Voters:{id}:Name"], settings[$"Voters:{id}:Address"]) = ($"voter-{id}", addresses[id - 1]);
+        if (change is var (key, value)) settings[key] = value;
+
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddRxRaftLocks(new ConfigurationBuilder().AddInMemoryCollection(settings).Build());
+        return builder.Build();
+    }
+}

@@ -1,0 +1,162 @@
+using System.Linq;
+using System.Runtime.CompilerServices;
+using System.Threading;
+using System.Threading.Tasks;
+using static RxRaft.DistributedLock.SimulatedLocks;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>The rules of the interfaces of DistributedLock.Core, in virtual time.</summary>
+public sealed class ProviderTests
+{
+    [Fact]
+    public void Lock_has_one_holder_and_is_not_reentrant()
+    {
+        using var group = new SimulatedLocks();
+        var (one, other) = (group.AddProcess(), group.AddProcess());
+        var first = group.Await(one.Acquire());
+
+        Assert.Null(group.Await(one.TryAcquire()));
+        Assert.Null(group.Await(other.TryAcquire()));
+        Assert.NotNull(group.Await(other.TryAcquire("A")));
+        group.Await(one.Release(first));
+        Assert.True(group.Await(other.TryAcquire())!.FencingToken > first.FencingToken);
+    }
+
+    [Fact]
+    public void Handle_is_disposed_once_without_being_lost()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var handle = group.Await(process.Acquire());
+        var lost = handle.HandleLostToken;
+
+        group.Await(process.Release(handle));
+
+        Assert.True(process.Release(handle).IsCompletedSuccessfully);
+        group.RunFor(Expiry * 2);
+        Assert.False(lost.IsCancellationRequested);
+        Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
+    }
+
+    [Fact]
+    public void Attempt_that_times_out_or_is_cancelled_leaves_the_queue()
+    {
+        using var group = new SimulatedLocks();
+        using var cancellation = new CancellationTokenSource();
+        var process = group.AddProcess();
+        group.Await(process.Acquire());
+        var (tried, required) = (process.TryAcquire(timeout: Seconds(2)), process.Acquire(timeout: Seconds(2)));
+        var cancelled = process.Acquire(cancellationToken: cancellation.Token);
+
+        Assert.False(group.RunUntil(() => tried.IsCompleted || required.IsCompleted, Seconds(1.99)));
+        cancellation.Cancel();
+
+        Assert.Null(group.Await(tried));
+        Assert.Throws<TimeoutException>(() => group.Await(required));
+        Assert.ThrowsAny<OperationCanceledException>(() => group.Await(cancelled));
+        Assert.Single(group.Latest.State.Requests);
+    }
+
+    [Fact]
+    public void Waiters_are_served_in_order_however_long_they_wait()
+    {
+        using var group = new SimulatedLocks();
+        var turns = Enumerable.Range(0, 5).Select(_ => group.AddProcess()).Reverse().Select(process =>
+        {
+            var attempt = process.Acquire();
+            group.RunFor(Seconds(0.1));
+            return (Process: process, Attempt: attempt);
+        }).ToList();
+        group.RunFor(Expiry * 3);
+
+        foreach (var (process, attempt) in turns) group.Await(process.Release(group.Await(attempt, maxSeconds: 0.1)));
+        Assert.Empty(group.Latest.State.Queues);
+    }
+
+    [Fact]
+    public void Readers_share_a_lock_but_do_not_pass_a_waiting_writer()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var shared = process.Locks.CreateReaderWriterLock("a");
+        var readers = Enumerable.Range(0, 2).Select(_ => group.Await(process.Track(shared.AcquireReadLockAsync()))).ToList();
+        var writer = process.Track(shared.AcquireWriteLockAsync());
+        group.RunFor(Seconds(0.1));
+        var lateReaders = Task.WhenAll(process.Track(shared.AcquireReadLockAsync()), process.Track(shared.AcquireReadLockAsync()));
+
+        group.Await(process.Release(readers[0]));
+        Assert.False(group.RunUntil(() => writer.IsCompleted, Seconds(1)));
+        group.Await(process.Release(readers[1]));
+        group.Await(writer);
+        Assert.False(group.RunUntil(() => lateReaders.IsCompleted, Seconds(1)));
+        group.Await(process.Release(group.Await(writer)));
+        group.Await(lateReaders);
+    }
+
+    [Fact]
+    public void Semaphore_has_as_many_holders_as_tickets()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        group.Await(process.Acquire("pool"));
+        var attempts = Enumerable.Range(0, 5).Select(_ => process.Track(process.Locks.CreateSemaphore("pool", 3).AcquireAsync())).ToList();
+
+        group.RunFor(Seconds(1));
+        Assert.Equal(3, attempts.Count(attempt => attempt.IsCompleted));
+        group.Await(process.Release(group.Await(attempts.First(attempt => attempt.IsCompleted))));
+        group.RunFor(Seconds(1));
+        Assert.Equal(4, attempts.Count(attempt => attempt.IsCompleted));
+
+        var failure = Assert.Throws<InvalidOperationException>(
+            () => group.Await(process.Track(process.Locks.CreateSemaphore("pool", 4).AcquireAsync())));
+        Assert.Equal(
+            "The semaphore pool cannot be acquired. It is in use with a maxCount of 3, not 4: use the same in all processes",
+            failure.Message);
+    }
+
+    [Fact]
+    public void Disposed_provider_loses_its_handles_and_ends_its_waits()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var (handle, waiter) = (group.Await(process.Acquire()), process.Acquire());
+        group.RunFor(Seconds(1));
+
+        process.Locks.Dispose();
+
+        Assert.True(handle.HandleLostToken.IsCancellationRequested);
+        Assert.Throws<ObjectDisposedException>(() => group.Await(waiter));
+        Assert.Throws<ObjectDisposedException>(() => group.Await(process.Acquire("b")));
+    }
+
+    [Fact]
+    public void Handle_that_is_collected_as_garbage_loses_its_lock()
+    {
+        using var group = new SimulatedLocks();
+        var lost = AcquireAndForget(group);
+
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+
+        group.Await(group.AddProcess().Acquire(), Expiry.TotalSeconds + 1);
+        Assert.True(lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Invalid_arguments_are_refused_at_once()
+    {
+        using var group = new SimulatedLocks();
+        var locks = group.AddProcess().Locks;
+
+        Assert.Throws<ArgumentException>(() => locks.CreateLock(""));
+        Assert.Throws<ArgumentException>(() => locks.CreateReaderWriterLock(new('x', 257)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateSemaphore("a", 0));
+        Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateLock("a").TryAcquire(Seconds(-1)));
+        Assert.ThrowsAny<OperationCanceledException>(() => locks.CreateLock("a").Acquire(cancellationToken: new(canceled: true)));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static CancellationToken AcquireAndForget(SimulatedLocks group) =>
+        group.Await(group.AddProcess().Locks.CreateLock("a").AcquireAsync().AsTask()).HandleLostToken;
+}

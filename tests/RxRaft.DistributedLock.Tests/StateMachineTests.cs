@@ -1,0 +1,227 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft.DistributedLock;
+
+public sealed class StateMachineTests
+{
+    private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(1);
+    private static readonly LockStateMachine Machine = LockStateMachine.Instance;
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Results_are_linearizable_in_a_swarm(int seed)
+    {
+        var machine = new CountedTime();
+        var workload = new WorkloadDefinition<LockTable, LockCommand, LockResult>(machine, Generate)
+        {
+            StateComparer = SimulatedLocks.TableComparer,
+            Model = new GuidedModel(machine),
+        };
+
+        // Some plans give nodes a limit of at most 16 bytes for commands. Such a leader would reject all of these.
+        var plan = SwarmPlan.FromSeed((ulong)seed);
+        plan = plan with { Options = plan.Options with { CustomizeSettings = (_, settings) => settings } };
+
+        Assert.Equal(None, new SwarmTest<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed, plan).Failure);
+    }
+
+    [Fact]
+    public void Indexes_and_snapshots_agree_with_a_plain_list()
+    {
+        var (random, machine, model) = (new SeededRandom(1), new CountedTime(), new ListModel());
+        var (table, kinds) = (LockTable.Empty, new SortedSet<string>());
+        for (var number = 1; number <= 20_000; number++)
+        {
+            var command = Generate(random, number, table);
+            var expected = model.Apply(table, command);
+            (table, var result) = machine.Apply(random.NextBool(0.05) ? CopyBySnapshot(table) : table, command, default);
+
+            Assert.Equal(expected.Result, result);
+            Assert.Equal(expected.State, table, SimulatedLocks.TableComparer);
+            Assert.Equal(
+                table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Client == GetClient(1))
+                    .Select(request => new Grant(request.Key.Number, request.Token)),
+                table.GetGrants(GetClient(1)));
+            kinds.Add(result.GetType().Name);
+        }
+
+        Assert.Equal(7, kinds.Count);
+    }
+
+    [Fact]
+    public void Tokens_grow_after_each_restore_of_one_backup()
+    {
+        var (backup, _) = Machine.Apply(LockTable.Empty, Acquire(1, "held"), new() { Term = new(3) });
+        var year2200 = (ulong)new DateTimeOffset(2200, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+
+        var tokens = new[] { 3ul, year2200, year2200 + 1 }
+            .Select(term => Machine.Apply(backup, Acquire(2, "a"), new() { Term = new(term) }).Result)
+            .Select(result => Assert.IsType<LockResult.Granted>(result).Token).ToList();
+
+        Assert.Equal(tokens.Distinct().Order(), tokens);
+    }
+
+    [Fact]
+    public void State_is_bounded_and_forgets_free_locks()
+    {
+        var small = new LockStateMachine(maxRequests: 2);
+        var table = LockTable.Empty;
+        foreach (var number in Enumerable.Range(1, 5))
+        {
+            (table, _) = small.Apply(table, Acquire(number, $"{number}"), default);
+            (table, _) = small.Apply(table, new LockCommand.Release(new(Guid.Empty, -number), Expiry), default);
+        }
+
+        Assert.Equal(2, table.Requests.Count);
+        Assert.IsType<LockResult.Rejected>(small.Apply(table, Acquire(9, "a"), default).Result);
+        Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(9, new('x', 257)), default).Result);
+        (table, _) = small.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = Expiry });
+        Assert.Equal((0, 0, 0), (table.Requests.Count, table.Queues.Count, table.Deadlines.Count));
+    }
+
+    private static Guid GetClient(int number) => new(number % 3, 0, 0, new byte[8]);
+
+    private static LockCommand.Acquire Acquire(int number, string name) =>
+        new(new(Guid.Empty, number), new(name, LockMode.Exclusive), Expiry, Waits: true);
+
+    private static LockTable CopyBySnapshot(LockTable table)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        Machine.StateSerializer.Serialize(table, bytes);
+        return Machine.StateSerializer.Deserialize(bytes.WrittenMemory);
+    }
+
+    private static LockCommand Generate(SeededRandom random, int number, LockTable table)
+    {
+        var known = table.Requests.IsEmpty || random.NextBool(0.1)
+            ? new(GetClient(number + 2), number + 2)
+            : table.Requests.Keys.ElementAt(random.NextInt(table.Requests.Count));
+        var mode = (LockMode)random.NextInt(3);
+        var target = new LockTarget(random.NextBool(0.8) ? "a" : "b", mode, mode != LockMode.Semaphore ? 1 : random.NextBool(0.9) ? 2 : 3);
+        return random.NextInt(10) switch
+        {
+            < 5 => new LockCommand.Acquire(new(GetClient(number), number), target, Expiry, Waits: random.NextBool(0.7)),
+            < 8 => new LockCommand.Release(known, Expiry),
+            < 9 => new LockCommand.Renew(known.Client, Prelude.Array(known.Number, known.Number - 3)),
+            _ => new LockCommand.Expire(),
+        };
+    }
+
+    /// <summary>A sequential model cannot know the clock and the term of a command. So here, time passes with the counter.</summary>
+    private static TimeSpan GetTime(LockTable table) => TimeSpan.FromMilliseconds(100 * table.Counter);
+
+    private sealed class CountedTime : IStateMachine<LockTable, LockCommand, LockResult>
+    {
+        private readonly System.Collections.Generic.HashSet<(int StateHash, LockCommand Command)> applied = [];
+
+        public LockTable InitialState => Machine.InitialState;
+
+        public ISerializer<LockTable> StateSerializer => Machine.StateSerializer;
+
+        public ISerializer<LockCommand> CommandSerializer => Machine.CommandSerializer;
+
+        public ISerializer<LockResult> ResultSerializer => Machine.ResultSerializer;
+
+        public object GetComparedValue(LockTable state) => Machine.GetComparedValue(state);
+
+        public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
+        {
+            applied.Add((SimulatedLocks.TableComparer.GetHashCode(state), command));
+            return Machine.Apply(state, command, context with { ElapsedTime = GetTime(state), Term = default });
+        }
+
+        public bool HasApplied(LockTable state, LockCommand command) =>
+            applied.Contains((SimulatedLocks.TableComparer.GetHashCode(state), command));
+    }
+
+    /// <summary>The list model, but only with steps that a node has taken. That can make the check fail, and never makes it pass.</summary>
+    /// <remarks>All locks share the counter, so the search cannot be split by name, and would take minutes without this help.</remarks>
+    private sealed class GuidedModel(CountedTime machine) : ISequentialModel<LockTable, LockCommand, LockResult>
+    {
+        private readonly ListModel model = new();
+
+        public LockTable InitialState => model.InitialState;
+
+        public IEqualityComparer<LockTable> StateComparer => model.StateComparer;
+
+        public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command) =>
+            machine.HasApplied(state, command) ? model.Apply(state, command) : (state, new LockResult.Rejected("no client gets this"));
+    }
+
+    /// <summary>The rules on a plain list, without indexes: a request holds its lock if it is compatible with all earlier ones.</summary>
+    private sealed class ListModel : ISequentialModel<LockTable, LockCommand, LockResult>
+    {
+        public LockTable InitialState => LockTable.Empty;
+
+        public IEqualityComparer<LockTable> StateComparer => SimulatedLocks.TableComparer;
+
+        public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command)
+        {
+            var (all, counter, now) = (state.Requests.Values.ToList(), state.Counter, GetTime(state));
+            var result = command switch
+            {
+                LockCommand.Acquire acquire => Acquire(acquire),
+                LockCommand.Release(var key, _) => Release(key),
+                LockCommand.Renew(var client, var numbers) =>
+                    new LockResult.Renewed(new(numbers.ToList().Where(number => !Renew(new(client, number))).ToList())),
+                _ => Expire(),
+            };
+            return (LockTable.FromSnapshot(new(counter, [.. all])), result);
+
+            List<LockRequest> GetQueue(LockTarget target) =>
+                [.. all.Where(other => other.Target?.GetQueueName() == target.GetQueueName()).OrderBy(other => other.Arrival)];
+
+            static bool Fits(LockTarget target, List<LockRequest> earlier) => target.Mode == LockMode.Shared
+                ? earlier.All(other => other.Target!.Mode == LockMode.Shared)
+                : earlier.Count < target.MaxCount;
+
+            LockResult Acquire(LockCommand.Acquire acquire)
+            {
+                var (queue, count) = (GetQueue(acquire.Target), acquire.Target.MaxCount);
+                if (all.Any(other => other.Key == acquire.Key)) return new LockResult.Refused();
+                if (queue.Find(other => other.Target!.MaxCount != count)?.Target is { MaxCount: var used })
+                    return new LockResult.Rejected($"It is in use with a maxCount of {used}, not {count}: use the same in all processes");
+
+                var fits = Fits(acquire.Target, queue);
+                if (!fits && !acquire.Waits) return new LockResult.Refused();
+
+                all.Add(new(acquire.Key, acquire.Target, ++counter, Expiry, now + Expiry, fits ? counter : 0, HasWaited: !fits));
+                return fits ? new LockResult.Granted(counter) : new LockResult.Queued();
+            }
+
+            LockResult Release(RequestKey key)
+            {
+                if (all.Any(request => request.Key == key)) Remove([.. all.Where(request => request.Key == key && request.Target != null)]);
+                else all.Add(new(key, Target: null, Arrival: 0, Expiry, now + Expiry));
+                return new LockResult.Released();
+            }
+
+            bool Renew(RequestKey key)
+            {
+                var index = all.FindIndex(request => request.Key == key && request.Target != null);
+                if (index >= 0) all[index] = all[index] with { Deadline = now + Expiry };
+                return index >= 0;
+            }
+
+            LockResult Expire()
+            {
+                var due = all.Where(request => request.Deadline <= now).OrderBy(request => (request.Deadline, request.Key)).ToList();
+                Remove(due);
+                var next = all.Min(request => (TimeSpan?)request.Deadline);
+                return new LockResult.Expired(due.Count(request => request.Target != null), next - now);
+            }
+
+            void Remove(List<LockRequest> ended)
+            {
+                all.RemoveAll(ended.Contains);
+                foreach (var queue in ended.Where(request => request.Target != null).Select(request => GetQueue(request.Target!)))
+                    foreach (var waiter in queue.Where((request, place) => request.Token == 0 && Fits(request.Target!, queue[..place])))
+                        all[all.IndexOf(waiter)] = waiter with { Token = ++counter };
+            }
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>A process with a provider, a clock of its own, and a connection to the group that can fail in each direction.</summary>
+internal sealed class SimulatedProcess
+{
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly SimulatedLocks group;
+    private readonly PausingScheduler scheduler;
+    private readonly Dictionary<RaftLockHandle, CancellationToken> handles = [];
+
+    public SimulatedProcess(SimulatedLocks group, Guid id, PausingScheduler scheduler)
+    {
+        (this.group, this.scheduler) = (group, scheduler);
+        var grants = Observable.Generate(0, _ => true, tick => tick, tick => tick, _ => TimeSpan.FromMilliseconds(10), scheduler)
+            .Where(_ => !LosesReplies).Select(_ => group.Latest.State.GetGrants(id));
+        var connection = new LockConnection(id, ProposeAsync, grants);
+        Locks = new(new(connection, SimulatedLocks.Expiry, clockDriftBound: 0.05, scheduler, group.Metrics), () => default);
+    }
+
+    public RaftLockProvider Locks { get; }
+
+    public bool LosesCommands { get; set; }
+
+    public bool LosesReplies { get; set; }
+
+    public Func<LockCommand, TimeSpan> CommandDelay { get; set; } = _ => TimeSpan.FromMilliseconds(1);
+
+    public TimeSpan ReplyDelay { get; set; } = TimeSpan.FromMilliseconds(1);
+
+    public bool IsPaused => scheduler.IsPaused;
+
+    public void Pause(TimeSpan duration) => scheduler.Pause(duration);
+
+    public void Crash() => Pause(TimeSpan.FromDays(1));
+
+    public Task<RaftLockHandle> Acquire(string name = "a", TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        Track(Locks.CreateLock(name).AcquireAsync(timeout, cancellationToken));
+
+    public Task<RaftLockHandle?> TryAcquire(string name = "a", TimeSpan timeout = default) =>
+        Track(Locks.CreateLock(name).TryAcquireAsync(timeout));
+
+    /// <summary>Includes the handle in the checks of the group.</summary>
+    public async Task<T> Track<T>(ValueTask<T> attempt)
+    {
+        var result = await attempt;
+        if (result is RaftLockHandle handle) handles.Add(handle, handle.HandleLostToken);
+        return result;
+    }
+
+    public Task Release(RaftLockHandle handle)
+    {
+        handles.Remove(handle);
+        return handle.DisposeAsync().AsTask();
+    }
+
+    /// <summary>A running process relies on the token that it has got earlier. A paused one asks again, as if it continued now.</summary>
+    public IEnumerable<RaftLockHandle> GetValidHandles() => handles
+        .Where(held => !(scheduler.IsPaused ? held.Key.HandleLostToken : held.Value).IsCancellationRequested).Select(held => held.Key);
+
+    private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken)
+    {
+        var reply = new TaskCompletionSource<LockResult>();
+        cancellationToken.Register(() => reply.TrySetCanceled(cancellationToken));
+        scheduler.Schedule(RequestTimeout, () => reply.TrySetException(new RaftRequestException(new RequestOutcome.Unknown())));
+        if (!LosesCommands) group.Cluster.Schedule(CommandDelay(command), () => _ = DeliverAsync(command, reply));
+        return reply.Task;
+    }
+
+    private async Task DeliverAsync(LockCommand command, TaskCompletionSource<LockResult> reply)
+    {
+        if (group.Cluster.Leader.Case is not NodeId leader) return;
+
+        var result = await group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command);
+        if (!LosesReplies) scheduler.Schedule(ReplyDelay, () => reply.TrySetResult(result));
+    }
+}
