@@ -7,8 +7,8 @@ namespace RxRaft.Benchmarks;
 
 /// <summary>Runs one benchmark. Without arguments, lists the benchmarks that use BenchmarkDotNet.</summary>
 /// <remarks>
-/// <c>core</c>, <c>apply</c>, <c>memory</c>, <c>wire</c>, <c>inline</c>, <c>journal</c>, <c>cluster</c>, <c>redis</c>, <c>idle</c> and
-/// <c>failover</c> print reports of their own. <c>election</c>, <c>step</c>, <c>loglength</c> and <c>virtualtime</c> use
+/// <c>core</c>, <c>apply</c>, <c>memory</c>, <c>wire</c>, <c>inline</c>, <c>journal</c>, <c>cluster</c>, <c>redis</c>, <c>idle</c>,
+/// <c>locks</c> and <c>failover</c> print reports of their own. <c>election</c>, <c>step</c>, <c>loglength</c> and <c>virtualtime</c> use
 /// BenchmarkDotNet; with <c>--quick</c> they run in this process and take seconds.
 /// </remarks>
 internal static class Program
@@ -24,6 +24,7 @@ internal static class Program
         else if (args is ["redis", ..]) await StoreThroughput.RunAsync(args[1..]);
         else if (args is ["failover", ..]) await FailoverTime.RunAsync(args[1..]);
         else if (args is [DotNextProcesses.NodeCommand, ..]) await DotNextProcesses.RunNodeAsync(args[1..]);
+        else if (args is ["locks", ..]) await LockComparison.RunAsync(args[1..]);
         else if (args is ["idle", ..]) await IdleCost.RunAsync(args[1..]);
         else if (args is ["journal", ..]) await JournalCost.RunAsync(args[1..]);
         else if (args is ["cluster", "--serve"]) await ClusterProcess.ServeAsync();

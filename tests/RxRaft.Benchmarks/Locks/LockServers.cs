@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using Medallion.Threading;
+using Medallion.Threading.Redis;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Client;
+using RxRaft.DistributedLock;
+using StackExchange.Redis;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>The server processes of a lock provider: voters of RxRaft, or Redis. Both have their defaults, but the same expiry.</summary>
+/// <param name="count">With three, Redis uses RedLock and writes each change to disk before it answers, as the voters do.</param>
+internal sealed class LockServers(string name, bool isRedis, int count) : IDisposable
+{
+    public static readonly TimeSpan Expiry = TimeSpan.FromSeconds(5);
+
+    private readonly string directory = Directory.CreateTempSubdirectory("rxraft-locks-").FullName;
+    private readonly string[] addresses = [.. FreePorts.GetPorts(count).Select(port => $"127.0.0.1:{port}")];
+    private readonly Process?[] servers = new Process?[count];
+
+    public string Name => name;
+
+    public int Count => count;
+
+    /// <summary>The arguments of <see cref="Connect"/>.</summary>
+    public string[] Connection => [isRedis ? "redis" : "rxraft", .. addresses];
+
+    public static ProcessStartInfo CreateChild(params string[] arguments) =>
+        new("dotnet", [typeof(LockServers).Assembly.Location, "locks", .. arguments])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+
+    /// <summary>Creates a provider that lives as long as the process.</summary>
+    public static IDistributedLockProvider Connect(string[] connection) => connection[0] == "redis"
+        ? new RedisDistributedSynchronizationProvider(
+            [.. connection[1..].Select(address => ConnectionMultiplexer.Connect($"{address},abortConnect=false").GetDatabase())],
+            options => options.Expiry(Expiry))
+        : RaftLockProvider.Connect(new() { Cluster = new("locks"), Addresses = connection[1..] }, Expiry);
+
+    /// <summary>Runs in a child process, until its input closes.</summary>
+    public static async Task RunVoterAsync(string name, string dataDirectory, string[] addresses)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddRxRaftLocks(options =>
+        {
+            (options.Cluster, options.Name, options.DataDirectory) = ("locks", name, dataDirectory);
+            foreach (var (index, address) in addresses.Index()) options.AddVoter((ulong)index + 1, $"{index}", address);
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
+    }
+
+    /// <summary>Starts the servers that are not running.</summary>
+    public void Start()
+    {
+        foreach (var (index, address) in addresses.Index())
+        {
+            var data = Directory.CreateDirectory(Path.Combine(directory, $"{index}")).FullName;
+            servers[index] ??= !isRedis ? Process.Start(CreateChild(["--voter", $"{index}", data, .. addresses])) : ExternalProgram.Start(
+                "redis-server", "redis-server",
+                [
+                    "--bind", "127.0.0.1", "--port", address.Split(':')[1], "--dir", data, "--save", "",
+                    "--appendonly", count > 1 ? "yes" : "no", "--appendfsync", "always",
+                ]);
+        }
+    }
+
+    /// <summary>Returns the index of the server whose loss costs the most: the leader, or any Redis.</summary>
+    public async Task<int> FindLeaderAsync()
+    {
+        if (isRedis) return 0;
+
+        // Only the connections of this client matter, so any state machine will do.
+        await using var client = RemoteClient.Connect(new() { Cluster = new("locks"), Addresses = addresses }, new KeyValueStateMachine());
+        await LockComparison.PauseAsync(TimeSpan.FromSeconds(1));
+        return (int)(client.CurrentNode ?? throw new InvalidOperationException("No voter answers")).Value - 1;
+    }
+
+    public void Kill(int index)
+    {
+        if (servers[index] is { } server) ExternalProgram.Kill(server);
+        servers[index] = null;
+    }
+
+    public void Dispose()
+    {
+        for (var index = 0; index < count; index++) Kill(index);
+        Directory.Delete(directory, recursive: true);
+    }
+}
