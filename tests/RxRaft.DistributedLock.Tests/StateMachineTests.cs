@@ -22,11 +22,7 @@ public sealed class StateMachineTests
             Model = new GuidedModel(machine),
         };
 
-        // Some plans give nodes a limit of at most 16 bytes for commands. Such a leader would reject all of these.
-        var plan = SwarmPlan.FromSeed((ulong)seed);
-        plan = plan with { Options = plan.Options with { CustomizeSettings = (_, settings) => settings } };
-
-        Assert.Equal(None, new SwarmTest<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed, plan).Failure);
+        Assert.Equal(None, new SwarmTest<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed).Failure);
     }
 
     [Fact]

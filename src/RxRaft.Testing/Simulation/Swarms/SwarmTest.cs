@@ -1,4 +1,5 @@
 using System.IO;
+using System.Linq;
 using System.Reactive.Concurrency;
 
 namespace RxRaft.Testing;
@@ -32,7 +33,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
     public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null)
     {
-        var result = Run(seed, SwarmPlan.FromSeed(seed), onCreated);
+        var result = Run(seed, CreatePlan(seed), onCreated);
         return FailureDirectory is { } directory && result.Failure.IsSome ? WriteFailureFile(result, directory) : result;
     }
 
@@ -75,6 +76,21 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         SimulationFailure.Linearizability => RunCheck.ForLinearizability(definition),
         _ => RunCheck.PropertiesOnly,
     };
+
+    /// <summary>Some plans give nodes a tiny limit for commands. It is dropped if such a leader could not serve this workload.</summary>
+    private SwarmPlan CreatePlan(ulong seed)
+    {
+        var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
+        var limit = plan.Options.Configuration.Members.Union(plan.Options.NewMembers).AsEnumerable()
+            .Min(node => plan.Options.CustomizeSettings(node, plan.Options.Settings).Limits.MaxCommandBytes);
+        var samples = Enumerable.Range(1, 100).Select(n => definition.GenerateCommand(random, n, definition.StateMachine.InitialState));
+        return limit == plan.Options.Settings.Limits.MaxCommandBytes || (samples.Any(IsServed) && definition.FinalCommands.All(IsServed))
+            ? plan
+            : plan with { Options = plan.Options with { CustomizeSettings = (_, settings) => settings } };
+
+        bool IsServed(TCommand command) =>
+            definition.QueryFor(command).IsSome || definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
+    }
 
     /// <summary>Repeats a failed run with a journal. If no file results, the failure says why: it must not get lost.</summary>
     private SimulationResult WriteFailureFile(SimulationResult result, string directory)

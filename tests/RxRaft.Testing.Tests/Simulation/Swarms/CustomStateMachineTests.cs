@@ -22,6 +22,16 @@ public sealed class CustomStateMachineTests
     }
 
     [Fact]
+    public void Tiny_limit_for_commands_does_not_fail_a_workload_with_larger_ones()
+    {
+        var test = new SwarmTest<long, int, long>(new(new SumStateMachine(), (_, _, _) => int.MinValue));       // 11 bytes
+        var seeds = Enumerable.Range(1, 2_000).Select(seed => (ulong)seed).Where(seed => SwarmPlan.FromSeed(seed).Options is var options
+            && options.Configuration.Members.Count == 1 && options.CustomizeSettings(new(1), options.Settings).Limits.MaxCommandBytes < 11);
+
+        Assert.Equal(Option<SimulationFailure>.None, test.Run(seeds.First()).Failure);
+    }
+
+    [Fact]
     public void Failure_with_any_state_machine_can_be_shrunk()
     {
         var test = new SwarmTest<long, int, long>(SumWorkload) { AlgorithmFactory = () => Defects.ReplyBeforePersisting };
