@@ -17,6 +17,9 @@ internal sealed class RequestSender(RemoteClientOptions options) : IAsyncDisposa
 
     public Route Route => pool.Route;
 
+    /// <summary>Gets the cluster's identity from each value and new session, before they are used. An exception ends the request.</summary>
+    public Action<ulong>? CheckClusterIdentity { get; set; }
+
     /// <summary>Sends a read until it is answered with a value.</summary>
     public Task<Value> ReadAsync(Request request, CancellationToken cancellationToken) => WithTimeoutAsync(
         async token => RequireValue((await RepeatAsync(request, token).ConfigureAwait(false)).Reply), cancellationToken);
@@ -74,9 +77,15 @@ internal sealed class RequestSender(RemoteClientOptions options) : IAsyncDisposa
         await pool.DisposeAsync().ConfigureAwait(false);
     }
 
-    private static Value RequireValue(Reply reply) => reply.KindCase switch
+    private T CheckIdentity<T>(T answer, ulong identity)
     {
-        Reply.KindOneofCase.Value => reply.Value,
+        CheckClusterIdentity?.Invoke(identity);
+        return answer;
+    }
+
+    private Value RequireValue(Reply reply) => reply.KindCase switch
+    {
+        Reply.KindOneofCase.Value => CheckIdentity(reply.Value, reply.Value.ClusterIdentity),
         Reply.KindOneofCase.Failed => throw new CommandFailedException(reply.Failed.ExceptionType, reply.Failed.Message, null),
         Reply.KindOneofCase.ResultLost => throw new InvalidOperationException(
             $"The command was applied, but its result cannot be sent: {reply.ResultLost}"),
@@ -118,7 +127,7 @@ internal sealed class RequestSender(RemoteClientOptions options) : IAsyncDisposa
 
             var (reply, _) = await RepeatAsync(new() { OpenSession = new() }, token).ConfigureAwait(false);
             var id = reply.Session ?? throw CreateException(reply);
-            return session = new(id, new(new(id.Id)));
+            return session = new(CheckIdentity(id, id.ClusterIdentity), new(new(id.Id)));
         }
         finally
         {

@@ -188,8 +188,11 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
     }
 
-    private Reply CreateValue(LogIndex index, Action<IBufferWriter<byte>> write) =>
-        new() { Value = new() { Index = index.Value, Value_ = LimitedBuffer.Serialize(transport.Clients.MaxFrameBytes, write) } };
+    private Reply CreateValue(LogIndex index, Action<IBufferWriter<byte>> write)
+    {
+        var bytes = LimitedBuffer.Serialize(transport.Clients.MaxFrameBytes, write);
+        return new() { Value = new() { Index = index.Value, Value_ = bytes, ClusterIdentity = ClusterIdentity } };
+    }
 
     private Reply CreateReply<T>(RequestOutcome<T> outcome, Func<T, Reply> createSuccess) => outcome switch
     {
