@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Counters;
+
+/// <summary>Runs this program as several silos, and starts each again after it has ended, as systemd or Kubernetes would.</summary>
+internal sealed class LocalSilos : IAsyncDisposable
+{
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(15);
+
+    private readonly CancellationTokenSource stop = new();
+    private readonly ConcurrentDictionary<string, int> processIds = new();
+    private readonly DirectoryInfo? temporary;
+    private readonly Task running;
+
+    /// <param name="count">The number of silos.</param>
+    /// <param name="directory">For the data of the voters; null for one that is deleted at the end.</param>
+    public LocalSilos(int count, string? directory)
+    {
+        directory ??= (temporary = Directory.CreateTempSubdirectory("rxraft-orleans-")).FullName;
+        running = Task.WhenAll(Enumerable.Range(1, count).Select(number => RunAsync(number, Path.GetFullPath(directory))));
+    }
+
+    public int GetProcessId(string silo) => processIds[silo];
+
+    public async ValueTask DisposeAsync()
+    {
+        await stop.CancelAsync();
+        await running;
+        stop.Dispose();
+        temporary?.Delete(recursive: true);
+    }
+
+    private async Task RunAsync(int number, string directory)
+    {
+        var name = $"silo{number}";
+        while (!stop.IsCancellationRequested)
+        {
+            using var process = Process.Start(
+                "dotnet", [typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--RxRaft:DataDirectory={Path.Combine(directory, name)}"]);
+            Console.WriteLine($"{name} starts as process {processIds[name] = process.Id}");
+            await process.WaitForExitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            process.Kill();
+            await process.WaitForExitAsync();
+            if (!stop.IsCancellationRequested) Console.WriteLine($"{name} has ended, and starts again in {RestartDelay.TotalSeconds} s");
+            await Task.Delay(RestartDelay, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Runtime;
+using RxRaft.Client;
+
+namespace RxRaft.Orleans;
+
+/// <summary>The way of all providers to the group. A call returns the current data or throws, within the request timeout. Thread-safe.</summary>
+/// <param name="guard">Null in a client, which has no grains and may follow a new group.</param>
+internal sealed class OrleansGroup(
+    RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RxRaftClusteringOptions> options, OrleansMetrics metrics,
+    ILogger<OrleansGroup> logger, SiloGuard? guard = null)
+{
+    /// <summary>The name of the group in errors and in <c>MapRaft</c>.</summary>
+    public const string Key = "orleans";
+
+    private static readonly TimeSpan StartPause = TimeSpan.FromMilliseconds(250), StartLogPeriod = TimeSpan.FromSeconds(5);
+
+    /// <summary>Reads linearizably.</summary>
+    /// <exception cref="OrleansException">There is no answer. The message says why.</exception>
+    public Task<T> ReadAsync<TArgument, T>(
+        RemoteQuery<OrleansState, TArgument, Answer<T>> query, TArgument argument, CancellationToken cancellationToken) =>
+        SendAsync(query.Name, () => client.ReadAsync(query, argument, cancellationToken), answer => (answer.Value, "done"));
+
+    /// <summary>Applies a command at most once, and returns the new ETag; null if an ETag of the command was not the current one.</summary>
+    /// <exception cref="OrleansException">The command was rejected, or it is unknown whether it was applied.</exception>
+    public Task<string?> WriteAsync(OrleansCommand command, CancellationToken cancellationToken) => SendAsync<bool, string?>(
+        command.GetType().Name, () => client.ProposeAsync(command, cancellationToken),
+        answer => answer.Value ? (OrleansStateMachine.ToETag(answer.Revision), "done") : (null, "conflict"));
+
+    /// <summary>Repeats a step of the start until it succeeds. The other processes may start minutes later.</summary>
+    /// <param name="subject">What the process waits for.</param>
+    /// <param name="attempt">Returns null on success, and otherwise the cause.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="TimeoutException"><see cref="RxRaftClusteringOptions.StartTimeout"/> has passed.</exception>
+    public async Task WaitAtStartAsync(string subject, Func<CancellationToken, Task<string?>> attempt, CancellationToken cancellationToken)
+    {
+        var (clock, nextLog, limit) = (Stopwatch.StartNew(), TimeSpan.Zero, options.Value.StartTimeout);
+        while (await TryAsync(attempt, cancellationToken).ConfigureAwait(false) is { } cause)
+        {
+            if (clock.Elapsed >= limit)
+                throw new TimeoutException($"Waited {limit} for {subject}: start the missing silos, or raise StartTimeout ({cause})");
+            if (clock.Elapsed >= nextLog)
+            {
+                logger.WaitingAtStart(subject, (int)clock.Elapsed.TotalSeconds, cause);
+                nextLog = clock.Elapsed + StartLogPeriod;
+            }
+
+            await Task.Delay(StartPause, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<string?> TryAsync(Func<CancellationToken, Task<string?>> attempt, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await attempt(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OrleansException failure) when (guard?.Refusal is null)
+        {
+            return failure.Message;
+        }
+    }
+
+    private async Task<TResult> SendAsync<T, TResult>(
+        string operation, Func<Task<Answer<T>>> send, Func<Answer<T>, (TResult Result, string Outcome)> evaluate)
+    {
+        var (start, outcome) = (Stopwatch.GetTimestamp(), "failed");
+        try
+        {
+            (var result, outcome) = evaluate(await (guard?.CheckAsync(send) ?? send()).ConfigureAwait(false));
+            return result;
+        }
+        catch (RaftRequestException failure)
+        {
+            // The exception may travel to the caller of a grain, where Orleans can create only the types that it knows.
+            throw new OrleansException($"The request '{operation}' to the Raft group {options.Value.Cluster} has failed: {failure.Message}");
+        }
+        finally
+        {
+            metrics.RecordRequest(operation, outcome, start);
+        }
+    }
+}
