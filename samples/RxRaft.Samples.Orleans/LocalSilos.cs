@@ -36,8 +36,8 @@ internal sealed class LocalSilos : IAsyncDisposable
         var name = $"silo{number}";
         while (!stop.IsCancellationRequested)
         {
-            using var process = Process.Start(
-                "dotnet", [typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--RxRaft:DataDirectory={Path.Combine(directory, name)}"]);
+            using var process = Process.Start("dotnet",
+                [typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--RxRaft:DataDirectory={Path.Combine(directory, name)}"]);
             Console.WriteLine($"{name} starts as process {processIds[name] = process.Id}");
             await process.WaitForExitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             process.Kill();

@@ -17,7 +17,7 @@ internal sealed class ClusteringOptionsValidator(string? siloName, Version orlea
         if (orleans is not { Major: 10, Minor: >= 4 })
             yield return $"Orleans {orleans.ToString(3)} is not supported: use 10.4 or a later 10.x for all Microsoft.Orleans packages";
         if (options.Name != siloName)
-            yield return $"Name is '{options.Name}', but the name of the silo counts: remove it, and set SiloOptions.SiloName (Orleans:Name)";
+            yield return $"Name is '{options.Name}', but the name of the silo counts: remove it, and set SiloOptions.SiloName";
         if (options.RequestTimeout == TimeSpan.Zero)
             yield return "RequestTimeout is 0, so one call could stop the heartbeat of a silo for good: set a limit, such as 00:00:10";
         if (options.StartTimeout <= TimeSpan.Zero || options.StartTimeout > TimeSpan.FromDays(1))

@@ -45,7 +45,8 @@ internal static class Conversions
     private static GrainId ToGrainId(RowKey key)
     {
         var parts = key.Grain.Split('/', 2);
-        return new(new GrainType(Encoding.Latin1.GetBytes(Uri.UnescapeDataString(parts[0]))), new IdSpan(Encoding.Latin1.GetBytes(parts[1])));
+        var type = new GrainType(Encoding.Latin1.GetBytes(Uri.UnescapeDataString(parts[0])));
+        return new(type, new IdSpan(Encoding.Latin1.GetBytes(parts[1])));
     }
 
     private static DateTime ToTime(long ticks) => new(ticks, DateTimeKind.Utc);

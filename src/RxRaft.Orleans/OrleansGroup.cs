@@ -6,7 +6,7 @@ using RxRaft.Client;
 
 namespace RxRaft.Orleans;
 
-/// <summary>The way of all providers to the group. A call returns the current data or throws, within the request timeout. Thread-safe.</summary>
+/// <summary>Sends the requests of all providers. Each returns current data or throws, within the request timeout. Thread-safe.</summary>
 /// <param name="guard">Null in a client, which has no grains and may follow a new group.</param>
 internal sealed class OrleansGroup(
     RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RxRaftClusteringOptions> options, OrleansMetrics metrics,
@@ -75,7 +75,7 @@ internal sealed class OrleansGroup(
         catch (RaftRequestException failure)
         {
             // The exception may travel to the caller of a grain, where Orleans can create only the types that it knows.
-            throw new OrleansException($"The request '{operation}' to the Raft group {options.Value.Cluster} has failed: {failure.Message}");
+            throw new OrleansException($"The request '{operation}' to the Raft group has failed: {failure.Message}");
         }
         finally
         {

@@ -6,27 +6,39 @@ using Orleans.Runtime;
 namespace RxRaft.Orleans;
 
 /// <summary>Lists the active silos that accept clients.</summary>
-internal sealed class RaftGatewayListProvider(OrleansGroup group, IOptions<ClusterOptions> cluster, IOptions<GatewayOptions> gateways)
+internal sealed class RaftGatewayListProvider(OrleansGroup group, IOptions<ClusterOptions> cluster, IOptions<GatewayOptions> options)
     : IGatewayListProvider
 {
-    public TimeSpan MaxStaleness => gateways.Value.GatewayListRefreshPeriod;
+    private volatile bool hasStarted;
+
+    public TimeSpan MaxStaleness => options.Value.GatewayListRefreshPeriod;
 
     public bool IsUpdatable => true;
 
-    /// <summary>Waits for the first gateway, because Orleans would fail to start without one.</summary>
-    public Task InitializeGatewayListProviderAsync(CancellationToken cancellationToken = default) => group.WaitAtStartAsync(
-        $"a silo with the ClusterId '{cluster.Value.ClusterId}'",
-        async token => (await GetGatewaysAsync(token).ConfigureAwait(false)).Count > 0 ? null : "none is active and has a gateway",
-        cancellationToken);
+    public Task InitializeGatewayListProvider() => Task.CompletedTask;
 
-    public async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken = default) =>
-    [
-        .. from row in await @group.ReadAsync(OrleansQueries.Gateways, cluster.Value.ClusterId, cancellationToken).ConfigureAwait(false)
-           let silo = SiloAddress.FromParsableString(row.Address)
-           select SiloAddress.New(silo.Endpoint.Address, row.ProxyPort, silo.Generation).ToGatewayUri(),
-    ];
+    /// <summary>The first call waits for a gateway, because the client would fail to start without one.</summary>
+    public async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken = default)
+    {
+        if (hasStarted) return await ReadAsync(cancellationToken).ConfigureAwait(false);
 
-    public Task InitializeGatewayListProvider() => InitializeGatewayListProviderAsync();
+        List<Uri> gateways = [];
+        await group.WaitAtStartAsync(
+            $"a silo with the ClusterId '{cluster.Value.ClusterId}'",
+            async token => (gateways = await ReadAsync(token).ConfigureAwait(false)).Count > 0 ? null : "none is active and has a gateway",
+            cancellationToken).ConfigureAwait(false);
+        hasStarted = true;
+        return gateways;
+    }
 
     public Task<IList<Uri>> GetGateways() => GetGatewaysAsync();
+
+    private static Uri ToGateway(SiloRow row)
+    {
+        var silo = SiloAddress.FromParsableString(row.Address);
+        return SiloAddress.New(silo.Endpoint.Address, row.ProxyPort, silo.Generation).ToGatewayUri();
+    }
+
+    private async Task<List<Uri>> ReadAsync(CancellationToken token) =>
+        [.. (await group.ReadAsync(OrleansQueries.Gateways, cluster.Value.ClusterId, token).ConfigureAwait(false)).Select(ToGateway)];
 }

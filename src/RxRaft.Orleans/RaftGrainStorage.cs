@@ -21,7 +21,8 @@ internal sealed class RaftGrainStorage(
     {
         // No ConfigureAwait in this class: the state may be changed only on the grain's scheduler.
         var row = await group.ReadAsync(OrleansQueries.Grain, GetKey(stateName, grainId), cancellationToken);
-        grainState.State = row is null ? activators.GetActivator<T>().Create() : serializer.Deserialize<T>(new BinaryData(row.Data.Memory))!;
+        grainState.State = row is null ? activators.GetActivator<T>().Create()
+            : serializer.Deserialize<T>(new BinaryData(row.Data.Memory))!;
         (grainState.ETag, grainState.RecordExists) = (row?.ETag, row is not null);
     }
 

@@ -57,12 +57,13 @@ internal sealed class RaftMembershipTable(
     public Task DeleteMembershipTableEntries(string clusterId) => DeleteMembershipTableEntriesAsync(clusterId);
 
     private static MembershipTableData ToData(SiloTable table, Func<SiloRow, bool> includes) =>
-        new([.. table.Rows.Filter(includes).Select(row => Tuple.Create(row.ToEntry(), row.ETag))], new TableVersion(table.Version, table.ETag));
+        new([.. table.Rows.Filter(includes).Select(row => Tuple.Create(row.ToEntry(), row.ETag))], new(table.Version, table.ETag));
 
     private Task<SiloTable> ReadTableAsync(CancellationToken token) => group.ReadAsync(OrleansQueries.Silos, ClusterId, token);
 
     private async Task<bool> WriteAsync(SiloRow row, string? eTag, TableVersion version, CancellationToken token) =>
-        await group.WriteAsync(new WriteSilo(ClusterId, row, eTag, version.Version, version.VersionEtag), token).ConfigureAwait(false) is not null;
+        await group.WriteAsync(new WriteSilo(ClusterId, row, eTag, version.Version, version.VersionEtag), token).ConfigureAwait(false)
+            is not null;
 
     /// <summary>
     /// Only one process runs as a voter, so other rows with its name are left from earlier ones. Orleans sees that only if the address is

@@ -68,7 +68,8 @@ internal sealed class RaftReminderTable(OrleansGroup group, IOptions<ClusterOpti
         {
             for (RowKey? next = range.From; next is { } first;)
             {
-                (var rows, next) = await group.ReadAsync(OrleansQueries.Reminders, range with { From = first }, token).ConfigureAwait(false);
+                var rest = range with { From = first };
+                (var rows, next) = await group.ReadAsync(OrleansQueries.Reminders, rest, token).ConfigureAwait(false);
                 entries.AddRange(rows.Select(pair => pair.Row.ToEntry(pair.Key)));
             }
         }

@@ -30,7 +30,8 @@ internal static class OrleansQueries
 
     public static RemoteQuery[] All => [Ping, Silos, Gateways, Reminder, Reminders, Grain];
 
-    private static RemoteQuery<OrleansState, TArgument, Answer<T>> Define<TArgument, T>(string name, Func<OrleansState, TArgument, T> read) =>
+    private static RemoteQuery<OrleansState, TArgument, Answer<T>> Define<TArgument, T>(
+        string name, Func<OrleansState, TArgument, T> read) =>
         new(name, (state, argument) => new(state.Revision, read(state, argument)))
         {
             ResultSerializer = new SystemTextJsonSerializer<Answer<T>>(OrleansStateMachine.Json),

@@ -27,7 +27,7 @@ internal sealed record SiloRow(
     string Address, SiloStatus Status, Arr<Suspicion> Suspicions, int ProxyPort, string HostName, string SiloName, string? RoleName,
     int UpdateZone, int FaultZone, long StartTime, long IAmAliveTime, string ETag)
 {
-    public long GetLastUpdate() => Suspicions.Select(suspicion => suspicion.Time).Concat([StartTime, IAmAliveTime]).Max();
+    public long GetLastUpdate() => Suspicions.Fold(Math.Max(StartTime, IAmAliveTime), (last, vote) => Math.Max(last, vote.Time));
 }
 
 /// <summary>The vote of a silo that another one is dead.</summary>
@@ -37,7 +37,7 @@ internal sealed record ReminderRow(long StartAt, TimeSpan Period, string ETag);
 
 internal sealed record GrainRow(ByteString Data, string ETag);
 
-/// <summary>The key of a reminder or of a grain's state. Keys are ordered like the ring by which Orleans assigns reminders to silos.</summary>
+/// <summary>The key of a reminder or of a grain's state. Ordered like the ring by which Orleans assigns reminders to silos.</summary>
 /// <param name="Hash">The grain's place on that ring.</param>
 internal readonly record struct RowKey(string ServiceId, uint Hash, string Grain, string Name) : IComparable<RowKey>
 {

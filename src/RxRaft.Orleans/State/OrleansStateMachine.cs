@@ -7,7 +7,7 @@ using static RxRaft.Orleans.OrleansCommand;
 
 namespace RxRaft.Orleans;
 
-/// <summary>Applies the writes of all providers. A result says whether the command has succeeded; its revision is then the new ETag.</summary>
+/// <summary>Applies the writes of all providers. A result says if the command has succeeded; its revision is then the new ETag.</summary>
 internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, OrleansCommand, Answer<bool>>(Json)
 {
     /// <summary>
