@@ -1,0 +1,89 @@
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using RxRaft.Tests;
+
+namespace RxRaft.Orleans.Harness;
+
+/// <summary>Silos in processes, and a client in this one. The silos 1 to 3 are the voters. Each start of a silo has new ports.</summary>
+internal sealed class ProcessCluster : IAsyncDisposable
+{
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
+    private readonly List<SiloProcess> everStarted = [];
+    private readonly string[] settings;
+    private readonly IHost client;
+
+    /// <param name="redis">The address of a server that replaces RxRaft; null for RxRaft.</param>
+    /// <param name="membership">Properties of <see cref="ClusterMembershipOptions"/>, as Name=value.</param>
+    public ProcessCluster(string? redis, params string[] membership)
+    {
+        settings =
+        [
+            .. membership.Select(setting => $"--Membership:{setting}"),
+            .. redis is not null ? [$"--Redis={redis}"] : Enumerable.Range(1, 3).SelectMany(id =>
+                new[] { $"--RxRaft:Voters:{id}:Name={GetName(id)}", $"--RxRaft:Voters:{id}:Address={FreePorts.GetEndPoint()}" }),
+            "--RxRaft:Storage:SegmentBytes=1048576",
+        ];
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = settings });
+        builder.Services.AddHealthChecks().AddRaftGroups();
+        builder.UseOrleansClient(orleans => (redis is null ? orleans.UseRxRaftClustering() : orleans.UseRedisClustering(redis))
+            .Configure<ClientMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(5))
+            .Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2)));
+        client = builder.Build();
+    }
+
+    /// <summary>The silos that should be members, by number.</summary>
+    public SortedDictionary<int, SiloProcess> Silos { get; } = [];
+
+    public IEnumerable<SiloProcess> EverStarted => everStarted;
+
+    public IGrainFactory Grains => client.Services.GetRequiredService<IGrainFactory>();
+
+    public static string GetName(int number) => $"silo{number:00}";
+
+    public void Start(params IEnumerable<int> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            var (name, ports) = (GetName(number), FreePorts.GetPorts(2));
+            everStarted.Add(Silos[number] = new(name,
+            [
+                .. settings, $"--SiloPort={ports[0]}", $"--GatewayPort={ports[1]}",
+                $"--RxRaft:DataDirectory={Path.Combine(directory.FullName, name)}",
+            ]));
+        }
+    }
+
+    public Task StartClientAsync() => client.StartAsync();
+
+    /// <summary>Returns a silo that the others should soon declare dead.</summary>
+    public SiloProcess Remove(int number) => Silos.Remove(number, out var silo) ? silo : throw new ArgumentException($"No silo {number}");
+
+    /// <summary>Waits until each of <see cref="Silos"/> knows that exactly these are members, and active.</summary>
+    public async Task WaitForMembersAsync()
+    {
+        var expected = string.Join(' ', Silos.Values.Select(silo => $"{silo.Name}:Active"));
+        foreach (var silo in Silos.Values) await Wait.UntilAsync(async () => await silo.AskAsync("members") == expected, expected);
+    }
+
+    /// <summary>Waits for a leader of the Raft group, and returns the number of its silo.</summary>
+    public async Task<int> GetLeaderAsync()
+    {
+        var leader = 0;
+        await Wait.UntilAsync(async () =>
+            (await client.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Values.Single()
+                is { Status: HealthStatus.Healthy, Description: { } description }
+            && int.TryParse(Regex.Match(description, @"\bS(\d)").Groups[1].Value, out leader));
+        return leader;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await client.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        client.Dispose();
+        everStarted.ForEach(silo => silo.Dispose());
+        directory.Delete(recursive: true);
+    }
+}
