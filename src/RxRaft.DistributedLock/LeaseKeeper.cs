@@ -69,7 +69,7 @@ internal sealed class LeaseKeeper : IDisposable
     }
 
     /// <summary>Loses a lock now if its time is over. After a pause of the process, its holder may run before the timer does.</summary>
-    public void Check(Lease lease)
+    public void EndIfOverdue(Lease lease)
     {
         lock (gate)
             if (lease.ValidUntil > Now) return;
@@ -127,9 +127,9 @@ internal sealed class LeaseKeeper : IDisposable
 
     private async Task TryRenewAsync(long[] numbers)
     {
-        var useless = new CancellationTokenSource();
-        using (scheduler.Schedule(Duration, useless.Cancel))
-            await RenewAsync(numbers, useless.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var timeout = new CancellationTokenSource();
+        using (scheduler.Schedule(Duration, timeout.Cancel))
+            await RenewAsync(numbers, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Starts the observation if there are waiters. It costs the node a query for each change, so it ends without them.</summary>
@@ -199,7 +199,7 @@ internal sealed class LeaseKeeper : IDisposable
     }
 }
 
-/// <summary>The way of one provider to the group: a remote client, or in tests a simulated node.</summary>
+/// <summary>The connection of one provider to the group: a remote client, or in tests a simulated node.</summary>
 /// <param name="Client">Random, and new for each provider.</param>
 /// <param name="Propose">Applies a command at most once.</param>
 /// <param name="Grants">The values of <see cref="LockStateMachine.Grants"/> for this client.</param>

@@ -20,7 +20,7 @@ internal sealed class LockClient(
         await attempt.ConfigureAwait(false);
 
     public ValueTask<RaftLockHandle?> TryAcquireAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken) =>
-        new(MeasureAsync(target, ToLimit(timeout), cancellationToken));
+        new(MeasureAttemptAsync(target, ToLimit(timeout), cancellationToken));
 
     public ValueTask<RaftLockHandle> AcquireAsync(LockTarget target, TimeSpan? timeout, CancellationToken cancellationToken)
     {
@@ -30,12 +30,12 @@ internal sealed class LockClient(
             ?? throw new TimeoutException($"The {target.GetQueueName()} was not free within {timeout}");
     }
 
-    public void Check(Lease lease) => keeper.Check(lease);
+    public void EndIfOverdue(Lease lease) => keeper.EndIfOverdue(lease);
 
     public Task ReleaseAsync(Lease lease)
     {
         metrics.AddHeld(-1);
-        return ReleaseAsync(lease, expiry);
+        return ReleaseAsync(lease, expiry, repeats: true);
     }
 
     public void Dispose()
@@ -50,13 +50,13 @@ internal sealed class LockClient(
         : timeout >= TimeSpan.Zero && timeout.TotalMilliseconds <= int.MaxValue ? timeout
         : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "Use a timeout from 0 to 24 days, or Timeout.InfiniteTimeSpan");
 
-    private async Task<RaftLockHandle?> MeasureAsync(LockTarget target, TimeSpan? limit, CancellationToken cancellationToken)
+    private async Task<RaftLockHandle?> MeasureAttemptAsync(LockTarget target, TimeSpan? limit, CancellationToken cancellationToken)
     {
         var (start, outcome) = (keeper.Now, "failed");
         metrics.RecordAttemptStarted();
         try
         {
-            var lease = await RepeatAsync(target, start + limit, cancellationToken).ConfigureAwait(false);
+            var lease = await RepeatRequestAsync(target, start + limit, cancellationToken).ConfigureAwait(false);
             outcome = lease is null ? "timed_out" : "acquired";
             if (lease is null) return null;
 
@@ -75,18 +75,23 @@ internal sealed class LockClient(
     }
 
     /// <summary>Sends a new request, while there is time, if the group has not answered or has ended the place in the queue.</summary>
-    private async Task<Lease?> RepeatAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
+    private async Task<Lease?> RepeatRequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
     {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, disposed.Token);
         do
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await RequestAsync(target, deadline, cancellationToken).ConfigureAwait(false) is { } lease) return lease;
+                if (await RequestAsync(target, deadline, stop.Token).ConfigureAwait(false) is { } lease) return lease;
             }
             catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Unknown && HasTime(deadline))
             {
                 // The client has already tried for its RequestTimeout, so this needs no pause.
+            }
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            {
+                // The next lines throw the exception that names the cause.
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -125,7 +130,7 @@ internal sealed class LockClient(
         }
         finally
         {
-            if (needsRelease) await ReleaseAsync(lease, WithdrawalTimeout).ConfigureAwait(false);
+            if (needsRelease) await ReleaseAsync(lease, WithdrawalTimeout, repeats: false).ConfigureAwait(false);
         }
     }
 
@@ -141,7 +146,12 @@ internal sealed class LockClient(
     }
 
     /// <summary>Never fails: the request is no longer renewed, so it expires if the release does not arrive.</summary>
-    private async Task ReleaseAsync(Lease lease, TimeSpan maxWait)
+    /// <param name="lease">The request to end.</param>
+    /// <param name="maxWait">The caller waits only for the first try, and at most for this time.</param>
+    /// <param name="repeats">
+    /// Whether to try until the expiry. Not for attempts: in a long outage each makes many requests, whose releases would fill the group.
+    /// </param>
+    private async Task ReleaseAsync(Lease lease, TimeSpan maxWait, bool repeats)
     {
         keeper.Remove(lease);
         var ended = new TaskCompletionSource(keeper.Continuations);
@@ -154,14 +164,17 @@ internal sealed class LockClient(
 
         async Task SendAsync()
         {
-            var useless = new CancellationTokenSource();
-            using (scheduler.Schedule(expiry, useless.Cancel))
+            var (command, expired) = (new LockCommand.Release(new(connection.Client, lease.Number), expiry), new CancellationTokenSource());
+            using var timer = scheduler.Schedule(expiry, expired.Cancel);
+            Task release;
+            do
             {
-                await ((Task)connection.Propose(new LockCommand.Release(new(connection.Client, lease.Number), expiry), useless.Token))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                release = connection.Propose(command, expired.Token);
+                await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                ended.TrySetResult();
             }
-
-            ended.TrySetResult();
+            while (repeats && !disposed.IsCancellationRequested
+                && release.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown });
         }
     }
 }

@@ -33,7 +33,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
         get
         {
             ObjectDisposedException.ThrowIf(Volatile.Read(ref isDisposed) != 0, this);
-            client.Check(lease);
+            client.EndIfOverdue(lease);
             return lease.Lost.Token;
         }
     }
@@ -46,7 +46,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     }
 
     /// <summary>Releases the lock, and waits for the group at most for the expiry. Never fails; further calls do nothing.</summary>
-    /// <remarks>If the group is out of reach, the lock expires.</remarks>
+    /// <remarks>If the group is out of reach, the release is repeated in the background until the lock expires.</remarks>
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

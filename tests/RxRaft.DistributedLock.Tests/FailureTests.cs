@@ -188,6 +188,33 @@ public sealed class FailureTests
     }
 
     [Fact]
+    public void Release_is_repeated_after_an_outage_that_outlasts_its_request()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var handle = group.Await(process.Acquire());
+
+        process.LosesCommands = true;
+        group.Await(process.Release(handle), maxSeconds: 3.1);
+        process.LosesCommands = false;
+
+        group.Await(group.AddProcess().Acquire(), maxSeconds: 3.5);
+    }
+
+    [Fact]
+    public void Disposed_provider_ends_an_attempt_that_the_group_has_not_answered()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        process.LosesCommands = true;
+        var attempt = process.TryAcquire();
+
+        process.Locks.Dispose();
+
+        Assert.Throws<ObjectDisposedException>(() => group.Await(attempt));
+    }
+
+    [Fact]
     public void Attempt_without_an_answer_fails_unless_it_has_time_to_repeat()
     {
         using var group = new SimulatedLocks();
