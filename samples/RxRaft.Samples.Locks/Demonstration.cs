@@ -10,7 +10,7 @@ internal static class Demonstration
     private static readonly string[] Names = ["a", "b", "c"];
     private static readonly ConcurrentDictionary<string, int> ProcessIds = [];
 
-    public static async Task RunAsync()
+    public static async Task RunAsync(int port)
     {
         var directory = Directory.CreateTempSubdirectory("rxraft-locks-").FullName;
         var table = new JobTable(directory);
@@ -23,7 +23,8 @@ internal static class Demonstration
             stop.Cancel();
         };
         Console.WriteLine("Try kill -9, or kill -STOP and kill -CONT, on any of these processes. Ctrl+C ends all.");
-        var all = Task.WhenAll([.. Names.Select(name => RunProcessAsync(name, directory, stop.Token)), PauseOnceAsync("c", stop.Token)]);
+        var processes = Names.Select(name => RunProcessAsync(port, name, directory, stop.Token));
+        var all = Task.WhenAll([.. processes, PauseOnceAsync("c", stop.Token)]);
         while (await WaitAsync(seconds: 2, stop.Token)) Console.WriteLine(table.Describe());
 
         await all;
@@ -31,11 +32,11 @@ internal static class Demonstration
         Directory.Delete(directory, recursive: true);
     }
 
-    private static async Task RunProcessAsync(string name, string directory, CancellationToken stop)
+    private static async Task RunProcessAsync(int port, string name, string directory, CancellationToken stop)
     {
         do
         {
-            string[] arguments = [typeof(Demonstration).Assembly.Location, name, directory];
+            string[] arguments = [typeof(Demonstration).Assembly.Location, $"{port}", name, directory];
             using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true })!;
             Console.WriteLine($"{name} runs as process {ProcessIds[name] = process.Id}");
             using (stop.Register(process.StandardInput.Close)) await process.WaitForExitAsync(CancellationToken.None);

@@ -4,10 +4,17 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RxRaft.DistributedLock;
 
-if (args is not [var name, var directory])
+// The processes listen at three ports in a row. An optional argument gives the first.
+if (!ushort.TryParse(args.FirstOrDefault("7201"), out var port) || port is 0 or > ushort.MaxValue - 2)
 {
-    await Demonstration.RunAsync();
-    return;
+    Console.Error.WriteLine($"'{args[0]}' is no usable port: give the first of three free ports, or no argument");
+    return 2;
+}
+
+if (args is not [_, var name, var directory])
+{
+    await Demonstration.RunAsync(port);
+    return 0;
 }
 
 var builder = Host.CreateApplicationBuilder();
@@ -17,9 +24,9 @@ builder.Services.AddRxRaftLocks(options =>
     options.Cluster = "jobs";
     options.Name = name;
     options.DataDirectory = Path.Combine(directory, name);
-    options.AddVoter(1, "a", "127.0.0.1:7201");
-    options.AddVoter(2, "b", "127.0.0.1:7202");
-    options.AddVoter(3, "c", "127.0.0.1:7203");
+    options.AddVoter(1, "a", $"127.0.0.1:{port}");
+    options.AddVoter(2, "b", $"127.0.0.1:{port + 1}");
+    options.AddVoter(3, "c", $"127.0.0.1:{port + 2}");
     options.Expiry = TimeSpan.FromSeconds(6);
 });
 builder.Services.AddHostedService(services => new Jobs(name, services.GetRequiredService<RaftLockProvider>(), new(directory)));
@@ -32,3 +39,4 @@ _ = Task.Run(() =>
     lifetime.StopApplication();
 });
 await host.RunAsync();
+return 0;

@@ -119,6 +119,18 @@ public sealed class HostingTests : IDisposable
         Assert.Contains($"RxRaft for locks: {error}", failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, "Voters is empty: name the three or five processes")]
+    [InlineData(3, "The voters 1 and 2 have the same name, 'voter-1': give each its own")]
+    public async Task Invalid_voters_stop_the_host(int voters, string error)
+    {
+        using var host = CreateHost("voter-1", voters, voters == 0 ? null : ("Voters:2:Name", "voter-1"));
+
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+
+        Assert.Contains(error, Assert.Single(failure.Failures), StringComparison.Ordinal);
+    }
+
     private static MetricCollector<T> Collect<T>(IHost host, string name) where T : struct =>
         new(host.Services.GetRequiredService<IMeterFactory>(), "RxRaft", name);
 
