@@ -74,6 +74,7 @@ internal sealed class LeaseKeeper : IDisposable
         lock (gate)
             if (lease.ValidUntil > Now) return;
         End([lease.Number], "its lease has ended, probably because the process was paused");
+        _ = lease.Lost.CancelAsync();           // another thread may have ended the lease, but not cancelled its token yet
     }
 
     public async Task RenewAsync(long[] numbers, CancellationToken cancellationToken)
@@ -182,15 +183,10 @@ internal sealed class LeaseKeeper : IDisposable
         lock (gate)
         {
             foreach (var number in numbers)
-            {
-                if (!leases.Remove(number, out var lease)) continue;
-
-                // Cancels at once, but runs the callbacks on the thread pool: one that blocks must not delay the loss of other locks.
-                _ = lease.Lost.CancelAsync();
-                ended.Add(lease);
-            }
+                if (leases.Remove(number, out var lease)) ended.Add(lease);
         }
 
+        LostTokens.Cancel([.. ended.Where(lease => lease.IsHeld).Select(lease => lease.Lost)]);
         foreach (var lease in ended)
         {
             lease.WaitEnded.TrySetResult(false);

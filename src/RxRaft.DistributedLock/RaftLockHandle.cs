@@ -22,11 +22,12 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     /// </remarks>
     public long FencingToken { get; }
 
-    /// <summary>Cancelled if the lock is lost, before the group can give it to another holder. Callbacks run on the thread pool.</summary>
+    /// <summary>Cancelled if the lock is lost, before the group can give it to another holder.</summary>
     /// <exception cref="ObjectDisposedException">The handle was disposed.</exception>
     /// <remarks>
     /// This holds while clock rates differ at most by the drift bound. After a pause of the process, a timer cancels the token at once;
-    /// reading this property checks the clock without waiting for that timer. Disposing does not cancel the token.
+    /// reading this property checks the clock without waiting for that timer. Disposing does not cancel the token. Callbacks run on a
+    /// thread of their own. Keep them short: after 20 ms, those of other locks move to the thread pool, which may be late.
     /// </remarks>
     public CancellationToken HandleLostToken
     {

@@ -131,6 +131,40 @@ public sealed class ProviderTests
     }
 
     [Fact]
+    public void Callback_of_a_lost_handle_does_not_need_the_thread_pool()
+    {
+        using var group = new SimulatedLocks();
+        using var called = new SemaphoreSlim(0);
+        var (process, usesPool) = (group.AddProcess(), true);
+        group.Await(process.Acquire()).HandleLostToken.Register(() =>
+        {
+            usesPool = Thread.CurrentThread.IsThreadPoolThread;
+            called.Release();
+        });
+
+        process.LosesCommands = true;
+        group.RunFor(Expiry);
+
+        Assert.True(called.Wait(TimeSpan.FromMinutes(2)));
+        Assert.False(usesPool);
+    }
+
+    [Fact]
+    public void Callback_that_blocks_or_throws_does_not_delay_the_loss_of_other_locks()
+    {
+        using var group = new SimulatedLocks();
+        var (process, unblocked) = (group.AddProcess(), new TaskCompletionSource());
+        var tokens = "abc".Select(name => group.Await(process.Acquire($"{name}")).HandleLostToken).ToList();
+        tokens[0].Register(() => throw new InvalidOperationException());
+        tokens[1].Register(unblocked.Task.Wait);
+
+        process.Locks.Dispose();
+
+        Assert.All(tokens, token => Assert.True(token.IsCancellationRequested));
+        unblocked.SetResult();
+    }
+
+    [Fact]
     public void Handle_that_is_collected_as_garbage_loses_its_lock()
     {
         using var group = new SimulatedLocks();

@@ -1,0 +1,40 @@
+namespace RxRaft.DistributedLock;
+
+/// <summary>Cancels the tokens of lost handles, whose callbacks are code of the application.</summary>
+/// <remarks>
+/// A blocked thread pool is a common cause of a loss. Callbacks, and so linked tokens, would then wait there while another process gets
+/// the lock. The thread of the timers cannot run them either, because one that blocks would delay the loss of other locks.
+/// </remarks>
+internal static class LostTokens
+{
+    /// <summary>Less than the margin of the shortest lease, with the default drift bound.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Runs the callbacks on a new thread, and those that it does not reach in time on the thread pool.</summary>
+    /// <remarks>All tokens are cancelled when this returns.</remarks>
+    public static void Cancel(CancellationTokenSource[] sources)
+    {
+        if (sources is not [var first, ..]) return;
+
+        var thread = new Thread(() => Array.ForEach(sources, CancelAndIgnoreFailures)) { IsBackground = true, Name = "RxRaft lost locks" };
+        thread.UnsafeStart();
+
+        // A token is cancelled before its callbacks run, so this waits only for the start of the thread.
+        first.Token.WaitHandle.WaitOne();
+        if (thread.Join(MaxWait)) return;
+
+        foreach (var source in sources) _ = source.CancelAsync();
+    }
+
+    private static void CancelAndIgnoreFailures(CancellationTokenSource source)
+    {
+        try
+        {
+            source.Cancel();
+        }
+        catch (AggregateException)
+        {
+            // A callback that fails must not end the process. All others have run.
+        }
+    }
+}
