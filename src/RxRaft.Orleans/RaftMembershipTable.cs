@@ -10,8 +10,8 @@ namespace RxRaft.Orleans;
 /// <summary>The membership table of the silo's <see cref="ClusterOptions.ClusterId"/>.</summary>
 /// <remarks>A write whose outcome is unknown throws. Orleans then reads the table again, and the ETags prevent a second effect.</remarks>
 internal sealed class RaftMembershipTable(
-    OrleansGroup group, IOptions<ClusterOptions> cluster, IOptions<RxRaftClusteringOptions> options, ILocalSiloDetails silo,
-    ILogger<RaftMembershipTable> logger) : IMembershipTable
+    OrleansGroup group, IOptions<ClusterOptions> cluster, SiloGuard guard, ILocalSiloDetails silo, ILogger<RaftMembershipTable> logger)
+    : IMembershipTable
 {
     private string ClusterId => cluster.Value.ClusterId;
 
@@ -66,18 +66,18 @@ internal sealed class RaftMembershipTable(
             is not null;
 
     /// <summary>
-    /// Only one process runs as a voter, so other rows with its name are left from earlier ones. Orleans sees that only if the address is
-    /// the same. Otherwise no silo could join until their heartbeats are overdue, for example after a restart of all pods.
+    /// Declares the earlier processes of this voter dead. Orleans does that only if the address is the same. Otherwise no silo could join
+    /// until their heartbeats are overdue, for example after a restart of all pods.
     /// </summary>
+    /// <remarks>Only one process can have the voter's disk. The name alone proves nothing: the voter may just be slow to answer.</remarks>
     private async Task<string?> DeclarePredecessorsDeadAsync(CancellationToken token)
     {
-        var isVoter = options.Value.Voters.Values.Any(voter => HasOwnName(voter.Name));
         while (true)
         {
             var table = await ReadTableAsync(token).ConfigureAwait(false);
             var own = silo.SiloAddress.ToParsableString();
             var row = table.Rows.FirstOrDefault(row => row.Status != SiloStatus.Dead && row.Address != own && HasOwnName(row.SiloName));
-            if (!isVoter || row is null) return null;
+            if (row is null || !guard.HasDiskOfVoter) return null;
 
             var dead = row with { Status = SiloStatus.Dead, Suspicions = row.Suspicions.Add(new(own, DateTime.UtcNow.Ticks)) };
             if (await WriteAsync(dead, row.ETag, new(table.Version + 1, table.ETag), token).ConfigureAwait(false))

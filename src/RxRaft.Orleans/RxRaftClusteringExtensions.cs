@@ -62,13 +62,15 @@ public static class RxRaftClusteringExtensions
     /// <param name="builder">A silo that also calls <c>UseRxRaftClustering</c>.</param>
     /// <param name="name">The name by which grains choose the provider.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
+    /// <remarks>Uses the <see cref="IGrainStorageSerializer"/> with this name as its key, and otherwise that of the silo.</remarks>
     public static ISiloBuilder AddRxRaftGrainStorage(this ISiloBuilder builder, string name)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         builder.Services.AddGrainStorage(name, (provider, _) => provider.GetService<OrleansGroup>() is null
             ? throw new InvalidOperationException($"The grain storage '{name}' has no Raft group: call UseRxRaftClustering, too")
-            : ActivatorUtilities.CreateInstance<RaftGrainStorage>(provider, name));
+            : ActivatorUtilities.CreateInstance<RaftGrainStorage>(provider, name,
+                provider.GetKeyedService<IGrainStorageSerializer>(name) ?? provider.GetRequiredService<IGrainStorageSerializer>()));
         return builder;
     }
 

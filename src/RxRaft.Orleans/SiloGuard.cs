@@ -16,11 +16,12 @@ namespace RxRaft.Orleans;
 /// </remarks>
 internal sealed class SiloGuard : IDisposable
 {
+    private readonly RaftGroup group;
     private readonly IFatalErrorHandler fatalErrors;
     private readonly ClusterMembershipOptions membership;
     private readonly ILogger logger;
     private readonly CancellationToken stopping;
-    private readonly CancellationTokenRegistration onStopping;
+    private readonly CancellationTokenRegistration onStopping, onStopped;
     private readonly IDisposable observation;
     private readonly Lock gate = new();
     private ulong identity, revision;
@@ -33,6 +34,8 @@ internal sealed class SiloGuard : IDisposable
     {
         (this.fatalErrors, this.membership, this.logger, stopping) = (fatalErrors, membership.Value, logger, lifetime.ApplicationStopping);
         onStopping = stopping.Register(() => LimitStatusUpdates(options.Value.RequestTimeout));
+        onStopped = lifetime.ApplicationStopped.Register(() => TryRefuse("The silo has stopped"));      // its process may keep running
+        this.group = group;
         group.Sender.CheckClusterIdentity = CheckIdentity;
 
         // Orleans may send nothing for half a minute. An observation gets an answer, with the identity, after each reconnection.
@@ -41,6 +44,10 @@ internal sealed class SiloGuard : IDisposable
 
     /// <summary>Why all requests fail from now on; null while they are sent.</summary>
     public string? Refusal => Volatile.Read(ref refusal);
+
+    /// <summary>Whether this process runs a node whose disk belongs to the group. Valid after the first answer.</summary>
+    public bool HasDiskOfVoter =>
+        group.NodeServices?.GetRequiredService<RaftNode>().State.Configuration.Metadata.Identity.Value == Volatile.Read(ref identity);
 
     /// <summary>Sends a request, and checks that its answer is not older than any that had arrived before.</summary>
     /// <exception cref="OrleansException">The silo does not use the group any more.</exception>
@@ -70,6 +77,7 @@ internal sealed class SiloGuard : IDisposable
     {
         observation.Dispose();
         onStopping.Dispose();
+        onStopped.Dispose();
     }
 
     /// <summary>

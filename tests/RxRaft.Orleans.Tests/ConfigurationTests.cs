@@ -51,6 +51,40 @@ public sealed class ConfigurationTests : IAsyncLifetime
         Assert.Equal(SiloStatus.Active, Assert.Single(table.Members).Item1.Status);
     }
 
+    [Fact]
+    public async Task Only_the_process_with_the_disk_of_a_voter_declares_silos_with_its_name_dead()
+    {
+        // As on another machine, while the voter does not answer: the check for a second process finds none.
+        var second = group.CreateSilo("voter", [$"Listen={FreePorts.GetEndPoint()}", $"DataDirectory={group.DataDirectory}.second"]);
+        foreach (var service in second.Services.GetServices<IHostedService>().OfType<IHostedLifecycleService>())
+            await service.StartingAsync(CancellationToken.None);
+        await (await group.StartSiloAsync("voter")).StopAsync();
+        var table = LocalGroup.CreateProvider<RaftMembershipTable>(await group.StartSiloAsync("voter"), "cluster");
+        var earlier = MembershipTableTests.CreateEntry(1);
+        earlier.SiloName = "voter";
+        Assert.True(await table.InsertRowAsync(earlier, (await table.ReadAllAsync()).Version.Next()));
+
+        await LocalGroup.CreateProvider<RaftMembershipTable>(second, "cluster").InitializeMembershipTableAsync(true);
+        Assert.Equal(SiloStatus.Active, (await table.ReadAllAsync()).Members.Single().Item1.Status);
+
+        await table.InitializeMembershipTableAsync(true);
+        Assert.Equal(SiloStatus.Dead, (await table.ReadAllAsync()).Members.Single().Item1.Status);
+    }
+
+    [Fact]
+    public async Task Storage_uses_the_serializer_that_is_registered_with_its_name()
+    {
+        var silo = await group.StartSiloAsync("voter", configure: builder => builder
+            .AddRxRaftGrainStorage("binary").Services.AddKeyedSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>("binary"));
+        var (storage, grain) = (silo.Services.GetRequiredKeyedService<IGrainStorage>("binary"), GrainId.Create("user", "ada"));
+
+        await storage.WriteStateAsync("number", grain, new GrainState<int>(7));
+
+        var row = await silo.Services.GetRequiredService<OrleansGroup>()
+            .ReadAsync(OrleansQueries.Grain, grain.ToKey("voter", "binary/number"), CancellationToken.None);
+        Assert.Equal(silo.Services.GetRequiredKeyedService<IGrainStorageSerializer>("binary").Serialize(7).ToArray(), row!.Data);
+    }
+
     [Theory]
     [InlineData("10.3.9", false), InlineData("10.4.0", true), InlineData("10.11.2", true), InlineData("11.4.0", false)]
     public void Only_Orleans_10_from_10_4_is_accepted(string version, bool isAccepted) => Assert.Equal(

@@ -87,6 +87,20 @@ public sealed class OutageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Silo_that_has_stopped_does_not_end_its_process_when_the_group_is_a_new_one()
+    {
+        var stopped = await group.StartSiloAsync("voter");
+        await stopped.StopAsync();
+        Directory.Delete(group.DataDirectory, recursive: true);
+        await group.StartSiloAsync("voter");
+
+        var failure = await Assert.ThrowsAsync<OrleansException>(
+            () => stopped.Services.GetRequiredService<IMembershipTable>().ReadAllAsync());
+
+        Assert.Equal(("The silo has stopped", false), (failure.Message, group.FatalError.IsCompleted));
+    }
+
+    [Fact]
     public async Task Silo_stops_when_the_voters_run_on_old_copies_of_their_files()
     {
         await (await group.StartSiloAsync("voter")).StopAsync();
