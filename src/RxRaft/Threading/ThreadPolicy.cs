@@ -21,6 +21,7 @@ namespace RxRaft;
 /// many clients after await       the continuation thread                   the other clients move to the thread pool
 /// timers; snapshots              a thread each
 /// the leader's work              the thread pool
+/// callbacks of its token         a new thread
 /// </code>
 /// The benchmark page shows what each of these rules gains.
 /// </remarks>
@@ -112,7 +113,7 @@ internal sealed class ThreadPolicy : INodeThreads, IAsyncDisposable
         if (!stateMachine.IsRunningOnCurrentThread || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
     }
 
-    public void CancelLeaderWork(CancellationTokenSource source) => _ = source.CancelAsync();
+    public void CancelLeaderWork(CancellationTokenSource source) => LostTokens.Cancel([source]);
 
     /// <summary>Runs the state machine, and then the code of a single client, on a reader that is no longer within a step.</summary>
     /// <returns>False if another thread has taken over its connection.</returns>

@@ -34,6 +34,19 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     public Task DisposeAsync() => policy.StopAsync().WaitAsync(Timeout);
 
     [Fact]
+    public async Task Cancellation_of_leader_work_needs_neither_the_thread_pool_nor_the_thread_of_the_node()
+    {
+        using var source = new CancellationTokenSource();
+        var callbackThread = new TaskCompletionSource<Thread>(TaskCreationOptions.RunContinuationsAsynchronously);
+        source.Token.Register(() => callbackThread.SetResult(Thread.CurrentThread));
+
+        policy.CancelLeaderWork(source);
+
+        Assert.True(source.IsCancellationRequested);
+        Assert.Equal("raft lost leases", (await callbackThread.Task.WaitAsync(Timeout)).Name);
+    }
+
+    [Fact]
     public void Request_of_a_single_client_is_a_step_on_its_own_thread()
     {
         Propose(1);

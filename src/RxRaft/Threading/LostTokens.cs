@@ -1,13 +1,16 @@
-namespace RxRaft.DistributedLock;
+using System.Threading;
 
-/// <summary>Cancels the tokens of lost handles, whose callbacks are code of the application.</summary>
+namespace RxRaft;
+
+/// <summary>Cancels the tokens of lost leases, whose callbacks are code of the application.</summary>
 /// <remarks>
 /// A blocked thread pool is a common cause of a loss. Callbacks, and so linked tokens, would then wait there while another process gets
-/// the lock. The thread of the timers cannot run them either, because one that blocks would delay the loss of other locks.
+/// the lease (.NET 10: findings/dotnet-cancelasync-delays-linked-tokens.sh). The thread of the timers cannot run them either, because
+/// one that blocks would delay other timers.
 /// </remarks>
 internal static class LostTokens
 {
-    /// <summary>Less than the margin of the shortest lease, with the default drift bound.</summary>
+    /// <summary>Less than the margin of the shortest lease of a lock, with the default drift bound.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Runs the callbacks on a new thread, and those that it does not reach in time on the thread pool.</summary>
@@ -16,12 +19,16 @@ internal static class LostTokens
     {
         if (sources is not [var first, ..]) return;
 
-        var thread = new Thread(() => Array.ForEach(sources, CancelAndIgnoreFailures)) { IsBackground = true, Name = "RxRaft lost locks" };
+        var thread = new Thread(() => System.Array.ForEach(sources, CancelAndIgnoreFailures))
+        {
+            IsBackground = true,
+            Name = "raft lost leases",
+        };
         thread.UnsafeStart();
 
         // A token is cancelled before its callbacks run, so this waits only for the start of the thread.
         first.Token.WaitHandle.WaitOne();
-        if (thread.Join(MaxWait)) return;
+        if (sources.Length == 1 || thread.Join(MaxWait)) return;
 
         foreach (var source in sources) _ = source.CancelAsync();
     }
