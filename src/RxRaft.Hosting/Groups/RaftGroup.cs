@@ -18,7 +18,7 @@ namespace RxRaft.Hosting;
 /// </remarks>
 internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
 {
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly RaftGroupOptions options;
     private readonly ResolvedGroupOptions resolved;
