@@ -47,7 +47,7 @@ internal sealed class RaftMetrics
         meter.CreateObservableGauge(
             "rxraft.certificate.time_left", MeasureCertificate, "s", "Time until the certificate of this node or its authority expires");
         meter.CreateObservableUpDownCounter(
-            "rxraft.client.connections", () => (long)transport.Clients.Count, "{connection}", "Remote clients that are connected");
+            "rxraft.client.connection.count", () => (long)transport.Clients.Count, "{connection}", "Remote clients that are connected");
         NodeGauges.Add(meter, getState);
         TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : transport.SendQueueSizes);
 
