@@ -4,7 +4,7 @@ using System.Threading;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The metrics of one node. src/OPERATIONS.md lists them. They follow the conventions of OpenTelemetry.</summary>
+/// <summary>The metrics of one node. src/operations/monitoring.md lists them. They follow the conventions of OpenTelemetry.</summary>
 /// <remarks>Gauges and totals are read only when they are collected, and cost nothing before.</remarks>
 internal sealed class RaftMetrics
 {

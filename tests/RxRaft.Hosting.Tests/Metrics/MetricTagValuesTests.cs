@@ -20,7 +20,7 @@ public sealed class MetricTagValuesTests
             MetricTagValues.ForOutcome(new InvalidOperationException()),
         ];
 
-        var row = Readme.Page.Split('\n').Single(line => line.StartsWith("| `rxraft.proposals` ", StringComparison.Ordinal));
+        var row = Readme.MonitoringPage.Split('\n').Single(line => line.StartsWith("| `rxraft.proposals` ", StringComparison.Ordinal));
         Assert.EndsWith(
             $"by `rxraft.proposal.outcome`: {string.Join(", ", tags.Select(tag => $"`{tag}`"))} |", row, StringComparison.Ordinal);
         Assert.Equal(tags, MetricTagValues.Outcomes);
