@@ -19,7 +19,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
       - run: .ci/run
       - name: Keep the recordings of failed simulations
         if: failure()

@@ -23,7 +23,9 @@ jobs:
           .ci/release-notes "$GITHUB_REF_NAME" > "$RUNNER_TEMP/release/notes.md"
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
       - run: .ci/run
       - run: .ci/pack "$RUNNER_TEMP/release/packages"
       - uses: actions/upload-artifact@v6
