@@ -50,8 +50,8 @@ public sealed class SourceTests
 
     [Fact]
     public void Sources_contain_nothing_forbidden() => Findings.None(AllFiles
-        // These files contain the stored names, and these rules.
-        .Where(file => Path.GetFileName(file.Path) is not ("NodeStateNames.cs" or "RoleNames.cs" or "SourceTests.cs"))
+        // This file contains the rules.
+        .Where(file => Path.GetFileName(file.Path) is not "SourceTests.cs")
         .SelectMany(file => FindUses(file, Forbidden)));
 
     [Fact]

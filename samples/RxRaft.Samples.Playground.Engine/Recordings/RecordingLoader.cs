@@ -15,7 +15,7 @@ public static class RecordingLoader
     private const int MaxTitleLength = 100;
     private const int MaxFailureLength = 400;
 
-    /// <summary>The most steps that a jump may have to replay. Older journals have no saved states, and are replayed at once.</summary>
+    /// <summary>The most steps that a jump may have to replay. Large states are saved seldom; such a journal is replayed at once.</summary>
     private const int MaxStepsPerJump = 5_000;
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(50);

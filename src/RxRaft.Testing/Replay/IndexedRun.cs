@@ -42,7 +42,7 @@ public sealed class IndexedRun
         firstState = verifiedState = knownStates[0] = checkpoint.State;
         (IsNodeStart, FirstStep, DroppedSteps) = (message.IsRunStart, message.Step, message.DroppedSteps);
         WrittenAt = DateTimeOffset.FromUnixTimeMilliseconds(message.UnixMilliseconds);
-        ClockStart = message.HasStartTime ? new(message.StartTime) : WrittenAt - DateTimeOffset.UnixEpoch - new TimeSpan(ticks);
+        ClockStart = new(message.StartTime);
     }
 
     /// <summary>The node.</summary>
@@ -60,9 +60,7 @@ public sealed class IndexedRun
     /// <summary>The time at which the file of a node was created.</summary>
     public DateTimeOffset WrittenAt { get; }
 
-    /// <summary>
-    /// The wall-clock time since 1970 at which the node's clock showed zero. For older journals it is an estimate, about 20 ms late.
-    /// </summary>
+    /// <summary>The wall-clock time since 1970 at which the node's clock showed zero.</summary>
     public TimeSpan ClockStart { get; }
 
     /// <summary>The number of positions: the steps and the checkpoint.</summary>

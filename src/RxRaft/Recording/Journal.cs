@@ -33,7 +33,7 @@ public sealed class Journal : IDisposable
     private long droppedStepCount;
     private long droppedSteps;              // since the last recorded step; used by one step at a time, like the next field
     private NodeState? stateAfterDropped;   // the state after the last dropped step
-    private long? startTime;                // see JournalItem.StartTime
+    private long startTime;                 // see JournalItem.StartTime
     private int disposed;
 
     private Journal(IFileSystem files, JournalOptions options, IDisposable directoryLock)
@@ -107,15 +107,14 @@ public sealed class Journal : IDisposable
     /// <summary>Starts to record a run of a node.</summary>
     /// <param name="initialState">The state with which the node starts.</param>
     /// <param name="step">The step function.</param>
-    /// <param name="onRecorded">Receives the state after each step that precedes the recorded end of the run.</param>
     /// <param name="getStartTime">Returns the <see cref="JournalItem.StartTime"/>, by which a viewer merges several journals.</param>
+    /// <param name="onRecorded">Receives the state after each step that precedes the recorded end of the run.</param>
     /// <returns>A step function that also records each step.</returns>
     internal Func<NodeState, Input, Transition> StartRecording(
-        NodeState initialState, Func<NodeState, Input, Transition> step, Action<NodeState>? onRecorded = null,
-        Func<long>? getStartTime = null)
+        NodeState initialState, Func<NodeState, Input, Transition> step, Func<long> getStartTime, Action<NodeState>? onRecorded = null)
     {
         var lastComparison = initialState.Now;
-        startTime = getStartTime?.Invoke();
+        startTime = getStartTime();
         (droppedSteps, stateAfterDropped, isRecording) = (0, null, true);
         Post(new(JournalItemKind.Begin, null, initialState, 0, 0));
         return (state, input) =>
@@ -128,7 +127,7 @@ public sealed class Journal : IDisposable
                     if (!isRecording) return transition;
 
                     if (input.At - lastComparison >= ClockComparisonInterval)
-                        (lastComparison, startTime) = (input.At, getStartTime?.Invoke());
+                        (lastComparison, startTime) = (input.At, getStartTime());
                     RecordStep(input, transition.State);
                     onRecorded?.Invoke(transition.State);
                 }

@@ -27,8 +27,8 @@ internal readonly record struct JournalItem(
 {
     private const int BytesPerWeightUnit = 256;             // for the data of snapshot chunks
 
-    /// <summary>The wall-clock time at which the node's clock showed zero, in ticks since 1970; null if it is not known.</summary>
-    public long? StartTime { get; init; }
+    /// <summary>The wall-clock time at which the node's clock showed zero, in ticks since 1970.</summary>
+    public long StartTime { get; init; }
 
     /// <summary>Returns how much an input counts while it is waiting: 1, and 1 more for each entry or request in it.</summary>
     public static int GetWeight(Input input) => input switch

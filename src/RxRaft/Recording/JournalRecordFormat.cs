@@ -9,7 +9,11 @@ internal static class JournalRecordFormat
 {
     private const string FileNamePrefix = "journal-";
 
-    /// <summary>The version of the file format.</summary>
+    /// <summary>The version of the file format. Files of another version are refused.</summary>
+    /// <remarks>
+    /// A journal has the names of the properties and cases of <see cref="NodeState"/>, and is replayed with today's algorithm. So a release
+    /// that changes one of these names, their order or a step needs a new version.
+    /// </remarks>
     public const uint Version = 1;
 
     /// <summary>The length of a record before its body, in bytes.</summary>

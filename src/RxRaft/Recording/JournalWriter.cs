@@ -24,7 +24,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     private long checkpointLength;
     private NodeState? state;                               // the state after the last step; null while nothing is recorded
     private StateSaver stateSaver = new(RaftLog.Empty);
-    private long? startTime;
+    private long startTime;
     private ulong stepNumber;
     private ulong bufferedSteps;
     private MonotonicTime lastDigestTime;
@@ -83,7 +83,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     {
         stepNumber++;
         bufferedSteps++;
-        var time  = (startTime ?? 0) + input.At.SinceStart.Ticks;
+        var time  = startTime + input.At.SinceStart.Ticks;
         var saved = stateAfter is null ? null : stateSaver.SaveIfDue(stateAfter, fileLength + buffer.Count, time);
         stepWriter.Write(input, stateAfter is null ? null : JournalStateEncoding.ComputeChecksum(stateAfter), buffer, saved);
         if (stateAfter is null) return;                     // the node has halted in the state before this step
@@ -129,7 +129,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
             DroppedSteps = (ulong)droppedSteps,
             UnixMilliseconds = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         };
-        if (startTime is { } time) checkpoint.StartTime = time;
+        checkpoint.StartTime = startTime;
         stateSaver = new(initialState.Log);
         JournalStateEncoding.WriteCheckpoint(checkpoint, initialState, buffer);
         if (buffer.Count > options.MaxBytes / 2)

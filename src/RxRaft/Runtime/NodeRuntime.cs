@@ -197,8 +197,8 @@ internal sealed class NodeRuntime : IDisposable
         var perform = options.InterceptEffects(interpreter.Perform);
 
         // A stop can keep the last step from being published. The node's last state must still be that of its journal.
-        var step = options.Journal?.StartRecording(bootTransition.State, options.Step, state => State = state,
-            () => (Threads.Node.Now - DateTimeOffset.UnixEpoch - now().SinceStart).Ticks) ?? options.Step;
+        var step = options.Journal?.StartRecording(bootTransition.State, options.Step,
+            () => (Threads.Node.Now - DateTimeOffset.UnixEpoch - now().SinceStart).Ticks, state => State = state) ?? options.Step;
 
         pipeline.Disposable = new CompositeDisposable(
             RaftPipeline.Run(bootTransition, inputSources, perform, inputQueue, Threads.Node, now, step)

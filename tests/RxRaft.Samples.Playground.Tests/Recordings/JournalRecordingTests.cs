@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.IO;
 using System.Threading.Tasks;
 using static RxRaft.Samples.Playground.Tests.RecordingSupport;
 
@@ -120,19 +119,6 @@ public sealed class JournalRecordingTests
         var recording = await OpenAsync(Rotated.Except([Rotated[^2]]));
 
         Assert.Matches(@"^S3 before step \d+: Steps are missing", Assert.Single(recording.Warnings));
-    }
-
-    [Fact]
-    public async Task Journal_of_the_first_version_opens()
-    {
-        var directory = Path.Combine(Repository, "tests", "RxRaft.Testing.Tests", "Replay", "RecordedByVersion1");
-        var recording = await OpenAsync(
-            Directory.GetFiles(directory, "journal-*").Select(path => new RecordingFile(path, File.ReadAllBytes(path))));
-
-        recording.PrepareAll();
-        Assert.Empty(recording.Warnings);
-        var replayed = JournalReplay.Run(directory).OfType<ReplayEvent.Stepped>().Last().Transition.State;
-        AssertSameState(replayed, recording.Timeline[recording.Timeline.Count - 1].Nodes[0].State);
     }
 
     [Fact]

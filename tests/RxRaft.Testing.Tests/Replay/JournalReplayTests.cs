@@ -56,21 +56,6 @@ public sealed class JournalReplayTests
         foreach (var transport in transports.Values) await transport.DisposeAsync();
     }
 
-    /// <summary>
-    /// The journal is from a simulation with the first version of the journal format. Its checksums cover every field of the state by
-    /// its stored name, for a follower, a candidate and a leader.
-    /// </summary>
-    [Fact]
-    public void Journal_of_version_1_is_replayed()
-    {
-        var events = JournalReplay.Run(TestFiles.GetDirectory("Replay/RecordedByVersion1")).ToArray();
-
-        Assert.Equal(2, events.Count(each => each is ReplayEvent.StateLoaded { IsNodeStart: true }));
-        Assert.Equal(2, events.Count(each => each is ReplayEvent.Stopped));
-        Assert.Equal(154, events.Count(each => each is ReplayEvent.Stepped));
-        Assert.Equal(158, events.Length);
-    }
-
     /// <summary>Starts nodes in real time, proposes 50 commands, stops the nodes and replays their journals.</summary>
     private static async Task RecordAndReplayAsync(
         TestJournals journals, ClusterConfiguration cluster, Func<NodeId, ITransport> getTransport)

@@ -87,6 +87,15 @@ public sealed class JournalReaderTests
     }
 
     [Fact]
+    public void Newer_format_is_refused()
+    {
+        var checkpoint = RecordBodies()[0];
+        checkpoint[JournalRecordFormat.MessageOffset + 1]++;        // the format is the first field, after a tag of one byte
+
+        Assert.Matches(@"^it has format 2, written by RxRaft \d.*; this program reads format 1", GetProblem(Seal(checkpoint)));
+    }
+
+    [Fact]
     public void Small_record_that_would_need_much_memory_is_rejected()
     {
         var checkpoint   = Seal(RecordBodies()[0]);

@@ -34,7 +34,7 @@ public sealed class JournalTests
         var reported = first;
         using (var journal = Journal.Open(files, JournalOptions.Default))
         {
-            var step = journal.StartRecording(first, Raft.Step, state => reported = state);
+            var step = journal.StartRecording(first, Raft.Step, () => 0, state => reported = state);
             var second = step(first, new Input.Tick { At = first.NextDeadline }).State;
             journal.StopRecording();
             step(second, new Input.Tick { At = second.NextDeadline });

@@ -20,7 +20,7 @@ internal sealed class SingleNode
     /// <summary>Records every later step in a journal.</summary>
     public SingleNode RecordTo(Journal journal)
     {
-        step = journal.StartRecording(State, Raft.Step);
+        step = journal.StartRecording(State, Raft.Step, () => 0);
         return this;
     }
 

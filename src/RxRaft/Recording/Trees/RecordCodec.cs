@@ -6,14 +6,25 @@ using Tree = RxRaft.Proto.Journals.Tree;
 
 namespace RxRaft.Recording;
 
-/// <summary>Writes and reads a record, field by field, under the names of <see cref="JournalNames"/>.</summary>
+/// <summary>Writes and reads a record, field by field, under the names of its properties. A field that is null is left out.</summary>
+/// <remarks>So these names and their order are part of the format: see <see cref="JournalRecordFormat.Version"/>.</remarks>
 internal sealed class RecordCodec : TreeCodec
 {
     private readonly ConstructorInfo constructor;
-    private readonly (string Name, PropertyInfo Property)[] fields;
+    private readonly PropertyInfo[] fields;
+    private readonly PropertyInfo[] constructorFields;
+    private readonly PropertyInfo[] otherFields;
+    private readonly PropertyInfo[] requiredFields;
 
-    private RecordCodec(ConstructorInfo constructor, (string Name, PropertyInfo Property)[] fields) =>
-        (this.constructor, this.fields) = (constructor, fields);
+    private RecordCodec(ConstructorInfo constructor, PropertyInfo[] fields)
+    {
+        var nullability = new NullabilityInfoContext();
+        this.constructor = constructor;
+        this.fields = fields;
+        constructorFields = [.. constructor.GetParameters().Select(FindField)];
+        otherFields = [.. fields.Except(constructorFields)];
+        requiredFields = [.. fields.Where(field => nullability.Create(field).ReadState == NullabilityState.NotNull)];
+    }
 
     /// <summary>Creates the codec of a record type. A record struct of one field, such as NodeId, is written as that field.</summary>
     /// <exception cref="NotSupportedException">The type cannot be part of a journal; the message says why.</exception>
@@ -21,53 +32,59 @@ internal sealed class RecordCodec : TreeCodec
     {
         var constructor = type.GetConstructors().MaxBy(candidate => candidate.GetParameters().Length)
             ?? throw new NotSupportedException($"{type} cannot be part of a journal: it has no public constructor");
-        var properties = type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Where(property => property.CanWrite).ToArray();
-        if (type.IsValueType && properties is [var onlyProperty]) return new SingleFieldCodec(constructor, onlyProperty);
-
-        var fields  = JournalNames.GetFields(type);
-        var missing = properties.Except(fields.Select(field => field.Property)).ToArray();
-        return missing is [var firstMissing, ..]
-            ? throw new NotSupportedException(
-                $"{type} cannot be part of a journal: {nameof(JournalNames)} has no row for {firstMissing.Name}")
+        var fields = GetFields(type);
+        return type.IsValueType && fields is [var onlyField]
+            ? new SingleFieldCodec(constructor, onlyField)
             : new RecordCodec(constructor, fields);
     }
 
     public override Tree Write(object? value)
     {
         var tree = new Tree();
-        foreach (var (name, property) in fields)
+        foreach (var field in fields)
         {
-            var field = property.GetValue(value);
-            if (JournalNames.IsOmitted(property, field)) continue;
-            tree.Names.Add(name);
-            tree.Items.Add(For(property.PropertyType).Write(field));
+            if (field.GetValue(value) is not { } fieldValue) continue;
+
+            tree.Names.Add(field.Name);
+            tree.Items.Add(For(field.PropertyType).Write(fieldValue));
         }
 
         return tree;
     }
 
-    /// <remarks>A field that an older version did not write keeps its default value.</remarks>
     public override object? Read(Tree tree)
     {
-        var parameters = constructor.GetParameters();
-        var value = constructor.Invoke([.. parameters.Select(parameter => ReadField(tree, parameter.Name!))]);
-        foreach (var (name, property) in fields)
-            if (parameters.All(parameter => parameter.Name != property.Name) && tree.Names.Contains(name))
-                property.SetValue(value, ReadField(tree, property.Name));
+        var value = constructor.Invoke([.. constructorFields.Select(field => ReadField(tree, field))]);
+        foreach (var field in otherFields) field.SetValue(value, ReadField(tree, field));
         return value;
     }
 
     public override IEnumerable<(string Name, Type Type, object? Value)> GetParts(object value) =>
-        fields.Select(field => (field.Property.Name, field.Property.PropertyType, field.Property.GetValue(value)));
+        fields.Select(field => (field.Name, field.PropertyType, field.GetValue(value)));
 
-    private object? ReadField(Tree tree, string propertyName)
+    /// <summary>Returns the properties that store a value, in the order of their declaration, and the inherited ones last.</summary>
+    /// <remarks>Reflection guarantees no order, but a digest must be the same in every process, also in a browser.</remarks>
+    private static PropertyInfo[] GetFields(Type type) =>
+    [
+        .. type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+            .Where(property => property.CanWrite)
+            .OrderBy(property => property.DeclaringType != type)
+            .ThenBy(property => property.MetadataToken),
+    ];
+
+    private PropertyInfo FindField(ParameterInfo parameter) =>
+        System.Array.Find(fields, field => field.Name == parameter.Name)
+        ?? throw new NotSupportedException(
+            $"{constructor.DeclaringType} cannot be part of a journal: it has no property for the parameter {parameter.Name}");
+
+    private object? ReadField(Tree tree, PropertyInfo field)
     {
-        var (name, property) = fields.First(field => field.Property.Name == propertyName);
-        var position = tree.Names.IndexOf(name);
-        return position >= 0 && position < tree.Items.Count
-            ? For(property.PropertyType).Read(tree.Items[position])
-            : throw new InvalidDataException($"a {JournalNames.GetName(constructor.DeclaringType!)} has no {name}");
+        var position = tree.Names.IndexOf(field.Name);
+        if (position >= 0 && position < tree.Items.Count) return For(field.PropertyType).Read(tree.Items[position]);
+
+        return requiredFields.Contains(field)
+            ? throw new InvalidDataException($"a {constructor.DeclaringType!.Name} has no {field.Name}")
+            : null;
     }
 }
 

@@ -10,12 +10,12 @@ internal sealed class UnionCodec(Type union) : TreeCodec
     public override Tree Write(object? value)
     {
         var tree = For(value!.GetType()).Write(value);
-        tree.Type = JournalNames.GetName(value.GetType());
+        tree.Type = value.GetType().Name;
         return tree;
     }
 
     public override object? Read(Tree tree) =>
-        System.Array.Find(union.GetNestedTypes(), type => JournalNames.GetName(type) == tree.Type) is { } caseType
+        System.Array.Find(union.GetNestedTypes(), type => type.Name == tree.Type) is { } caseType
             ? For(caseType).Read(tree)
             : throw new InvalidDataException($"'{tree.Type}' is not a known kind of {union.Name}");
 
