@@ -1,4 +1,4 @@
-using RxRaft.Testing.ModelChecking;
+using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Tests;
 

@@ -1,5 +1,5 @@
 using System.Collections.Generic;
-using RxRaft.Testing.ModelChecking;
+using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Tests;
 

@@ -1,11 +1,11 @@
 using System.Linq;
-using RxRaft.Testing.ModelChecking;
+using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Tests;
 
 public sealed class NodeRunnerTests
 {
-    private readonly Testing.ModelChecking.NodeRunner runner = new(new CheckOptions
+    private readonly Verification.ModelChecking.NodeRunner runner = new(new CheckOptions
     {
         Configuration = ClusterConfiguration.Of(1, 2),
         ModelPreVoteMessages = false,

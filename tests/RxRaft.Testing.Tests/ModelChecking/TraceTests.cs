@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using RxRaft.Testing.ModelChecking;
+using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Tests;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.IO;
 using System.Linq;
-using RxRaft.Testing.ModelChecking;
+using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Verification;
 

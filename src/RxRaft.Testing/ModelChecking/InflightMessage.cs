@@ -1,7 +1,0 @@
-namespace RxRaft.Testing.ModelChecking;
-
-/// <summary>A message with its sender and receiver.</summary>
-/// <param name="From">The sender.</param>
-/// <param name="To">The receiver.</param>
-/// <param name="Body">The message itself.</param>
-public sealed record InflightMessage(NodeId From, NodeId To, RaftMessage Body);

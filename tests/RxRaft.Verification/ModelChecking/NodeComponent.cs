@@ -1,0 +1,43 @@
+namespace RxRaft.Verification.ModelChecking;
+
+/// <summary>A node without time and randomness (see <see cref="ClockAbstraction"/>), with its persistent state.</summary>
+internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState state, PersistentState persistentState, int logId)
+    : StateComponent(id, fingerprints)
+{
+    public NodeState State => state;
+
+    public PersistentState PersistentState => persistentState;
+
+    /// <summary>Id of the node's log. Nodes with equal logs have the same id.</summary>
+    public int LogId => logId;
+
+    /// <summary>The persisted term. The node never returns to an earlier term, not even after a crash.</summary>
+    public int PersistedTerm { get; } = (int)persistentState.CurrentTerm.Value;
+
+    public bool IsLeader { get; } = state.Role is Role.Leader;
+
+    /// <summary>Whether the node accepts a new read: its leader is known, and it has no queued reads that the new one would join.</summary>
+    public bool AcceptsReads { get; } = state.LeaderId.IsSome && state.ForwardedRequests.QueuedReads.IsEmpty;
+
+    /// <summary>Whether the node has forwarded requests that it abandons when the leader's answer is late.</summary>
+    public bool HasExpirableRequests { get; } = !ReferenceEquals(state.ForwardedRequests, ForwardedRequests.Empty)
+        && (state.ForwardedRequests.ActiveReadRound.IsSome || !state.ForwardedRequests.Proposals.IsEmpty);
+
+    public int LogLength { get; } = (int)state.Log.LastIndex.Value;
+
+    /// <summary>The deadlines that can expire at the node.</summary>
+    public DeadlineKind[] Deadlines { get; } =
+        state.Role is Role.Leader && LeaseHandover.DelaysLease(state)
+            ? [.. GetDeadlines(state), DeadlineKind.OldLease]
+            : GetDeadlines(state);
+
+    private static DeadlineKind[] GetDeadlines(NodeState state) => state.Role switch
+    {
+        Role.Leader { Requests: { Change.IsNone: true, Transfer.IsNone: true } } => [DeadlineKind.Heartbeat, DeadlineKind.QuorumContact],
+        Role.Leader => [DeadlineKind.Heartbeat, DeadlineKind.HeartbeatAndRequestTimeout, DeadlineKind.QuorumContact],
+        Role.Candidate candidate when candidate.RetryDeadline < state.ElectionDeadline =>
+            [DeadlineKind.Election, DeadlineKind.VoteRequestRetry],
+        Role.Follower or Role.PreCandidate or Role.Candidate => [DeadlineKind.Election],
+        _ => throw Unreachable.Case(state.Role),
+    };
+}
