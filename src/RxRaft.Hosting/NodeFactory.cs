@@ -94,8 +94,7 @@ internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory log
                 RequestTimeout                = resolved.RequestTimeout,
                 Journal                       = journal,
                 AllowSynchronousContinuations = resolved.AllowSynchronousContinuations,
-                Telemetry                     = telemetry,
-                StopHosted                    = stopNode,
+                Host                          = new(telemetry, stopNode),
             });
             return new(node, transport, instrumentedStorage, closeStorage, journal, telemetry);
         }

@@ -12,20 +12,18 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     private readonly RaftClient<TState, TCommand, TResult> client;
     private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
 
-    internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine, SnapshotPolicy snapshots) : base(runtime)
+    internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
     {
-        client = new(runtime, StateMachine = stateMachine);
+        StateMachine = stateMachine;
+        client = new(runtime.View, runtime.Clients, stateMachine);
         var progress = new StateMachineProgress();
         states = new((LogIndex.Zero, stateMachine.InitialState), state => progress.OnStarted(StateMachineActivity.Publishing, state.Index));
         var monitor = new StateMachineMonitor(
             progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
-            runtime.Decorator?.Decorate(Id, stateMachine) ?? stateMachine,
-            runtime.Storage, runtime.Requests, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots)
-        {
-            MaxVerifiedBytes = snapshots.MaxVerifiedBytes,
-            Progress = progress,
-        };
+            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? stateMachine,
+            runtime.Options.Storage, runtime.Clients.Pending, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
+            runtime.Options.Settings.Snapshots, progress);
         runtime.Start(worker, monitor);
     }
 
@@ -42,7 +40,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// throws is unsubscribed, and reported as <see cref="Reason.ObserverFailed"/>.
     /// </para>
     /// </remarks>
-    public IObservable<(LogIndex Index, TState State)> AppliedStates => UnguardedAppliedStates.Guard(Runtime);
+    public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(UnguardedAppliedStates);
 
     internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
@@ -130,7 +128,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(read);
-        var sample = Runtime.Telemetry?.ReadLatency?.Start();
+        var sample = Telemetry?.ReadLatency?.Start();
         var result = client.Read(read, cancellationToken);
         sample?.StopAfter(result);
         return result;
@@ -146,20 +144,20 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// </remarks>
     public (LogIndex Index, TState State) ReadStale()
     {
-        Runtime.ThrowIfStopped(CancellationToken.None);
+        Runtime.View.ThrowIfStopped(CancellationToken.None);
         return states.Latest is { Index.Value: > 0 } latest
             ? latest
             : throw new RaftRequestException(new RequestOutcome.Rejected($"{Id} has applied nothing since its start; use another node"));
     }
 
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
-        Runtime.SubmitRead(static (TState _) => true, deadline, cancellationToken);
+        Runtime.Clients.Read(static (TState _) => true, deadline, cancellationToken);
 
     /// <summary>Runs one attempt of a proposal, of this process or of a remote client, and records it in the metrics.</summary>
     internal Task<RequestOutcome<TResult>> MeasureAttempt(Func<Task<RequestOutcome<TResult>>> attempt)
     {
-        var sample = Runtime.Telemetry?.ProposalLatency?.Start();
-        var outcome = Runtime.Telemetry is { MeasuresProposals: true } telemetry ? telemetry.MeasureProposalAttempt(attempt) : attempt();
+        var sample = Telemetry?.ProposalLatency?.Start();
+        var outcome = Telemetry is { MeasuresProposals: true } telemetry ? telemetry.MeasureProposalAttempt(attempt) : attempt();
         sample?.StopAfter(outcome);
         return outcome;
     }
@@ -167,8 +165,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
-        var sample = Runtime.Telemetry?.ProposalLatency?.Start();
-        var result = Runtime.Telemetry is { MeasuresProposals: true } telemetry
+        var sample = Telemetry?.ProposalLatency?.Start();
+        var result = Telemetry is { MeasuresProposals: true } telemetry
             ? ProposeWithTelemetry(telemetry, command, key, cancellationToken)
             : client.Propose(command, key, cancellationToken);
         sample?.StopAfter(result);

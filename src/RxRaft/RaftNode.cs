@@ -1,4 +1,5 @@
 using System.Reactive.Linq;
+using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -16,6 +17,9 @@ public class RaftNode : IAsyncDisposable
     private protected RaftNode(NodeRuntime runtime) => Runtime = runtime;
 
     internal NodeRuntime Runtime { get; }
+
+    /// <summary>Measures the node's requests; null without a host.</summary>
+    internal INodeTelemetry? Telemetry => Runtime.Options.Host?.Telemetry;
 
     /// <summary>Starts a node. On blank storage it bootstraps a cluster with the listed members, or joins theirs.</summary>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is required.</param>
@@ -57,7 +61,7 @@ public class RaftNode : IAsyncDisposable
     internal static RaftNode Run(RaftNodeOptions options)
     {
         var node = new RaftNode(new NodeRuntime(options));
-        node.Runtime.Start(new NullStateMachineWorker(options.Storage, node.Runtime.Requests));
+        node.Runtime.Start(new NullStateMachineWorker(options.Storage, node.Runtime.Clients.Pending));
         return node;
     }
 
@@ -68,57 +72,55 @@ public class RaftNode : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(stateMachine);
         stateMachine.RequireSerializableState();
         stateMachine.RequireValidFeatureLevels(options.Settings?.FeatureLevelLimit);
-        var runtime = new NodeRuntime(options with { MaxFeatureLevel = stateMachine.MaxFeatureLevel });
-        return new RaftNode<TState, TCommand, TResult>(runtime, stateMachine, runtime.State.Settings.Snapshots);
+        var runtime = new NodeRuntime(options, stateMachine.MaxFeatureLevel);
+        return new RaftNode<TState, TCommand, TResult>(runtime, stateMachine);
     }
 
     /// <summary>The node's own id.</summary>
     public NodeId Id => State.Self;
 
     /// <summary>The state after the node's latest step, also when the node has stopped. Can be read from any thread.</summary>
-    public NodeState State => Runtime.State;
+    public NodeState State => Runtime.View.State;
 
     /// <summary>
     /// The latest step and every later one. Completes when the node is disposed; fails with the reason when the node halts.
     /// </summary>
-    public IObservable<Transition> Transitions => Runtime.Transitions.Guard(Runtime);
+    public IObservable<Transition> Transitions => Runtime.Observers.Guard(UnguardedTransitions);
 
     /// <summary>The same steps for checks of the simulator: an observer that throws halts the node.</summary>
-    internal IObservable<Transition> UnguardedTransitions => Runtime.Transitions;
+    internal IObservable<Transition> UnguardedTransitions => Runtime.Observers.Transitions;
 
     /// <summary>
     /// The leader and term according to this node: the current value and every change. Completes when the node stops or halts.
     /// </summary>
-    public IObservable<Leadership> Leadership => Runtime.States
-        .Select(state => new Leadership(state.LeaderId, state.CurrentTerm)).DistinctUntilChanged().Guard(Runtime);
+    public IObservable<Leadership> Leadership => ObserveChanges(state => new Leadership(state.LeaderId, state.CurrentTerm));
 
     /// <summary>
     /// The node's role (follower, pre-candidate, candidate or leader): the current value and every change to another role. Completes when
     /// the node stops or halts. Changes within a role are in <see cref="Transitions"/>.
     /// </summary>
     public IObservable<Role> Role =>
-        Runtime.States.Select(state => state.Role).DistinctUntilChanged(role => role.GetType()).Guard(Runtime);
+        Runtime.Observers.Guard(Runtime.Observers.States.Select(state => state.Role).DistinctUntilChanged(role => role.GetType()));
 
     /// <summary>
     /// The cluster configuration that this node uses: the current value and every change. A new configuration is used before it is
     /// committed, and given up if it is never committed (§4.1). Completes when the node stops or halts.
     /// </summary>
-    public IObservable<ClusterConfiguration> Membership =>
-        Runtime.States.Select(state => state.Configuration).DistinctUntilChanged().Guard(Runtime);
+    public IObservable<ClusterConfiguration> Membership => ObserveChanges(state => state.Configuration);
 
     /// <summary>
     /// The problems that need an operator, oldest first: the current value and every change. Empty if there are none. Completes when the
     /// node stops or halts.
     /// </summary>
-    public IObservable<Seq<Alarm>> Alarms => Runtime.States.Select(state => state.Alarms).DistinctUntilChanged().Guard(Runtime);
+    public IObservable<Seq<Alarm>> Alarms => ObserveChanges(state => state.Alarms);
 
     /// <summary>Completes when the node has stopped; fails with the reason when the node has halted.</summary>
-    public Task Completion => Runtime.Completion;
+    public Task Completion => Runtime.View.Completion;
 
     /// <summary>
     /// Number of messages that were dropped because the transport does not know their sender, or because they carried this node's own id.
     /// </summary>
-    public long RejectedMessageCount => Runtime.RejectedMessageCount;
+    public long RejectedMessageCount => Runtime.Senders.RejectedCount;
 
     /// <summary>
     /// Creates a new, empty cluster without the listed members that do not answer. Any data on these members is given up: they are
@@ -133,7 +135,7 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>§4.4. This is a decision of an operator. Never call it at every start: lost disks would become an empty cluster.</remarks>
     public Task<RequestOutcome> BootstrapAsync(CancellationToken cancellationToken = default) =>
-        Runtime.SubmitOperatorRequest(request => new Input.Bootstrap(request), cancellationToken);
+        Runtime.Operators.Submit(request => new Input.Bootstrap(request), cancellationToken);
 
     /// <summary>
     /// Makes this node a voter again, after its storage was found to be restored or copied. <b>Acknowledged writes that the storage
@@ -146,7 +148,7 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still take effect.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     public Task<RequestOutcome> TrustStorageAsync(CancellationToken cancellationToken = default) =>
-        Runtime.SubmitOperatorRequest(request => new Input.TrustStorage(request), cancellationToken);
+        Runtime.Operators.Submit(request => new Input.TrustStorage(request), cancellationToken);
 
     /// <summary>Takes a snapshot at this node now, and shortens its log (§5.1). Needs no leader.</summary>
     /// <returns>
@@ -155,7 +157,7 @@ public class RaftNode : IAsyncDisposable
     /// </returns>
     /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
     public Task<RequestOutcome> TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
-        Runtime.SubmitOperatorRequest(request => new Input.TakeSnapshot(request), cancellationToken);
+        Runtime.Operators.Submit(request => new Input.TakeSnapshot(request), cancellationToken);
 
     /// <summary>
     /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on blank storage. Needed
@@ -187,7 +189,7 @@ public class RaftNode : IAsyncDisposable
     public Task<RequestOutcome> ChangeMembershipAsync(MembershipChange change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return Runtime.ChangeMembership(change, cancellationToken);
+        return Runtime.Operators.ChangeMembership(change, cancellationToken);
     }
 
     /// <summary>
@@ -203,7 +205,7 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>§3.10.</remarks>
     public Task<RequestOutcome> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
-        Runtime.SubmitOperatorRequest(request => new Input.TransferLeadership(request, target), cancellationToken);
+        Runtime.Operators.Submit(request => new Input.TransferLeadership(request, target), cancellationToken);
 
     /// <summary>
     /// Runs work while this node is the leader: again in each term, and one run at a time. Work that fails is never started again.
@@ -245,29 +247,32 @@ public class RaftNode : IAsyncDisposable
     /// </remarks>
     public async ValueTask DisposeAsync()
     {
-        await (Runtime.StopHosted is { } stopHosted ? stopHosted() : StopAsync()).ConfigureAwait(false);
+        await (Runtime.Options.Host?.Stop() ?? StopAsync()).ConfigureAwait(false);
         GC.SuppressFinalize(this);
     }
 
     /// <summary>Whether the calling code is part of the leader's work at this node. Stopping the node waits for that work.</summary>
     internal bool IsCalledByLeaderWork => Runtime.LeaderWork.IsCaller;
 
-    /// <inheritdoc cref="NodeRuntime.DescribeDelay"/>
-    internal string DescribeDelay() => Runtime.DescribeDelay();
+    /// <inheritdoc cref="LocalNodeView.DescribeDelay"/>
+    internal string DescribeDelay() => Runtime.View.DescribeDelay();
 
     /// <summary>Makes one attempt of a linearizable read, to see whether the node can serve.</summary>
     internal virtual Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
-        Runtime.SubmitRead(static (object? _) => true, deadline, cancellationToken);
+        Runtime.Clients.Read(static (object? _) => true, deadline, cancellationToken);
 
     /// <summary>Keeps the node from becoming the leader, until it is restarted.</summary>
     internal Task BeginShutdownAsync(CancellationToken cancellationToken) =>
-        Runtime.SubmitOperatorRequest(request => new Input.BeginShutdown(request), cancellationToken);
+        Runtime.Operators.Submit(request => new Input.BeginShutdown(request), cancellationToken);
 
     /// <summary>Stops the node as <see cref="DisposeAsync"/> does, but leaves a host's transport and storage open.</summary>
     internal Task StopAsync() => Runtime.StopAsync();
 
     /// <summary>Stops at once, like a process that is killed. Waits for nothing.</summary>
     internal void StopImmediately() => Runtime.Dispose();
+
+    private IObservable<T> ObserveChanges<T>(Func<NodeState, T> select, [CallerMemberName] string name = "") =>
+        Runtime.Observers.Guard(Runtime.Observers.States.Select(select).DistinctUntilChanged(), name);
 
     private static RaftNodeOptions RequireConfiguration(RaftNodeOptions options)
     {

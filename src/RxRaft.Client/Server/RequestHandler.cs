@@ -17,7 +17,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         (this.node, this.transport, this.queries) = (node, transport, queries);
 
         // Both subscriptions end with the node.
-        Runtime.States.DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
+        node.Runtime.Observers.States
+            .DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
             .Subscribe(_ => statusChanged.Raise());
         node.UnguardedAppliedStates.Subscribe(_ => stateChanged.Raise(), _ => { });
     }
@@ -28,7 +29,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public Task NextState => stateChanged.Next;
 
-    private NodeRuntime Runtime => node.Runtime;
+    private ClientRequests Requests => node.Runtime.Clients;
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
@@ -73,10 +74,10 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private async Task<DeferredReply> OpenSessionAsync(CancellationToken cancellationToken)
     {
-        var request = Runtime.RequestIds.Next();
-        var pending = Runtime.Requests.Add<SessionId>(request, Runtime.RequestTimeouts.CreateDeadline());
+        var request = Requests.Ids.Next();
+        var pending = Requests.Pending.Add<SessionId>(request, Requests.Timeouts.CreateDeadline());
         var payload = new Payload.OpenSession(request, node.State.Settings.Limits.MaxSessions);
-        var outcome = await Runtime.Propose(pending, payload, cancellationToken).ConfigureAwait(false);
+        var outcome = await Requests.Propose(pending, payload, cancellationToken).ConfigureAwait(false);
         return () => CreateReply(outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value } });
     }
 
@@ -103,11 +104,11 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
 
         var request = new RequestId(new(session.Id), command.Sequence);
-        var pending = new PendingRequest<TResult>(request, Runtime.RequestTimeouts.CreateDeadline(), Runtime.Requests);
-        if (!Runtime.Requests.TryAdd(pending)) return () => new() { Unknown = $"an earlier attempt is still pending at {node.Id}" };
+        var pending = new PendingRequest<TResult>(request, Requests.Timeouts.CreateDeadline(), Requests.Pending);
+        if (!Requests.Pending.TryAdd(pending)) return () => new() { Unknown = $"an earlier attempt is still pending at {node.Id}" };
 
         var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = prepared.Key };
-        var outcome = await node.MeasureAttempt(() => Runtime.Propose(pending, payload, cancellationToken)).ConfigureAwait(false);
+        var outcome = await node.MeasureAttempt(() => Requests.Propose(pending, payload, cancellationToken)).ConfigureAwait(false);
         return () => CreateReply(outcome, CreateResult);
     }
 
@@ -118,7 +119,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
             var key = command.IdempotencyKey.Length == 0 ? null : PreparedCommand.CreateKey(command.IdempotencyKey, node.State.Settings);
-            return PreparedCommand.Create(node.StateMachine, value, key, Runtime.RequestQueue);
+            return PreparedCommand.Create(node.StateMachine, value, key, Requests.Queue);
         }
         catch (Exception failure)
         {
@@ -141,7 +142,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private async Task<DeferredReply> ReadAsync(DeferredReply readLatest, CancellationToken cancellationToken)
     {
         // After a linearizable read, every later state of this node is recent enough, too.
-        var sample = Runtime.Telemetry?.ReadLatency?.Start();
+        var sample = node.Telemetry?.ReadLatency?.Start();
         var read = TryReadAsync(cancellationToken);
         sample?.StopAfter(read);
         var outcome = await read.ConfigureAwait(false);
@@ -149,7 +150,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     }
 
     private Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
-        node.TryReadAsync(cancellationToken, Runtime.RequestTimeouts.CreateDeadline());
+        node.TryReadAsync(cancellationToken, Requests.Timeouts.CreateDeadline());
 
     private DeferredReply Bind(Query query)
     {

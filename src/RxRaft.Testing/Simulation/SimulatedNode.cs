@@ -93,20 +93,24 @@ internal sealed class SimulatedNode
         State = CreateState(settings);
         applyScheduler.DiscardDeferredActions();
         var run = currentRun = new NodeRun();
+        var hooks = new SimulationHooks
+        {
+            StartId          = Deployment.IsAtLibraryLevel1 ? settings.Seed : Deployment.GetStartId(Storage.DurableState),
+            Threads          = requests => new VirtualThreads(clockScheduler, requests) { StateMachine = applyScheduler },
+            Step             = options.Step,
+            InterceptEffects = perform => effect => PerformEffect(run, perform, effect),
+        };
         Node = Deployment.StartNode(options.CustomizeNode(
             new()
             {
                 Id                   = id,
                 InitialConfiguration = Deployment.ListedMembers,
                 IsAtLibraryLevel1    = Deployment.IsAtLibraryLevel1,
-                StartId              = Deployment.IsAtLibraryLevel1 ? settings.Seed : Deployment.GetStartId(Storage.DurableState),
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
-                Threads              = requests => new VirtualThreads(clockScheduler, requests) { StateMachine = applyScheduler },
-                Step                 = options.Step,
                 Journal              = options.JournalFor(id),
-                InterceptEffects     = perform => effect => PerformEffect(run, perform, effect),
+                Simulation           = hooks,
             }));
         Node.UnguardedTransitions.Select((transition, index) => (Step: transition, IsFirst: index == 0))
             .Subscribe(transition => OnTransition(transition.Step, transition.IsFirst), OnHalted);

@@ -6,24 +6,25 @@ namespace RxRaft;
 
 /// <summary>Proposes commands and reads the state for callers in this process. Its session makes retries safe.</summary>
 /// <remarks>§6.3.</remarks>
-internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine)
+internal sealed class RaftClient<TState, TCommand, TResult>(
+    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine)
     : IRetryingClient<TResult>
 {
     private readonly Lock gate = new();
     private Task<RequestOutcome<ClientSession>>? sessionTask;
     private PendingRequest<SessionId>? sessionRequest;
 
-    public PendingRequests Requests => runtime.Requests;
+    public PendingRequests Requests => requests.Pending;
 
     /// <summary>Proposes a command once.</summary>
     public async Task<RequestOutcome<TResult>> TryPropose(TCommand command, CancellationToken cancellationToken)
     {
-        runtime.ThrowIfStopped(cancellationToken);
+        node.ThrowIfStopped(cancellationToken);
         var prepared = Prepare(command, key: null);
         var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
         if (sessionOutcome is not RequestOutcome<ClientSession>.Applied(var session))
-            return sessionOutcome is RequestOutcome<ClientSession>.Unknown && runtime.RequestTimeouts.HasPassed(prepared.Deadline)
-                ? RequestOutcome<TResult>.From(runtime.RequestTimeouts.CreateOutcome())
+            return sessionOutcome is RequestOutcome<ClientSession>.Unknown && requests.Timeouts.HasPassed(prepared.Deadline)
+                ? RequestOutcome<TResult>.From(requests.Timeouts.CreateOutcome())
                 : OutcomeWithoutSession(sessionOutcome);
 
         var sessionCommand = SessionCommand.Create(session, prepared);
@@ -41,7 +42,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
 
     /// <summary>Proposes a command, and retries until its outcome is final.</summary>
     public Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken) =>
-        key is null && !cancellationToken.CanBeCanceled && runtime.IsRunning && CurrentSession is { } session
+        key is null && !cancellationToken.CanBeCanceled && node.IsRunning && CurrentSession is { } session
             ? ProposeFirstAttempt(command, session)
             : ProposeWithRetries(command, key, cancellationToken);
 
@@ -51,11 +52,10 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
         try
         {
             var prepared = Prepare(command, key: null);
-            if (prepared.FindMissingLevel(runtime.State) is not null) return ProposeWithRetries(prepared, null, CancellationToken.None);
+            if (prepared.FindMissingLevel(node.State) is not null) return ProposeWithRetries(prepared, CancellationToken.None);
 
             var firstAttempt = new FirstAttempt<TResult>(session, prepared.Deadline, this);
-            runtime.RequestQueue.Add(firstAttempt, prepared.Bytes);
-            runtime.Threads.OnRequestQueued();
+            requests.Propose(firstAttempt, prepared.Bytes);
             return firstAttempt.Task;
         }
         catch (Exception failure)
@@ -68,108 +68,87 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     public async Task<TResult> Retry(SessionCommand command, RequestOutcome<TResult> outcome)
     {
         var lastOutcome = await ProposeInSession(command, outcome, retryEnd: null, CancellationToken.None).ConfigureAwait(false);
+        if (IsFinal(lastOutcome)) return GetResult(lastOutcome);
+
+        await WaitBeforeRetry(command.Deadline, CancellationToken.None).ContinueInline();
         var prepared = new PreparedCommand(command.Command.Bytes, FeatureLevel: 1, Key: null);    // its level has been checked
-        return await ProposeWithRetries(prepared with { Deadline = command.Deadline }, lastOutcome, CancellationToken.None)
-            .ContinueInline();
+        return await ProposeWithRetries(prepared with { Deadline = command.Deadline }, CancellationToken.None).ContinueInline();
     }
 
     private async Task<TResult> ProposeWithRetries(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
     {
-        runtime.ThrowIfStopped(cancellationToken);
-        return await ProposeWithRetries(Prepare(command, key), null, cancellationToken).ContinueInline();
+        node.ThrowIfStopped(cancellationToken);
+        return await ProposeWithRetries(Prepare(command, key), cancellationToken).ContinueInline();
     }
 
     /// <summary>Retries a command, in a new session only if no earlier attempt can have been applied.</summary>
-    /// <param name="prepared">The serialized command.</param>
-    /// <param name="lastOutcome">The outcome in the last session; null if there was none.</param>
-    /// <param name="cancellationToken">Ends the wait and the retries.</param>
-    private async Task<TResult> ProposeWithRetries(
-        PreparedCommand prepared, RequestOutcome<TResult>? lastOutcome, CancellationToken cancellationToken)
+    private async Task<TResult> ProposeWithRetries(PreparedCommand prepared, CancellationToken cancellationToken)
     {
-        for (; ; lastOutcome = null)
+        while (true)
         {
-            if (lastOutcome is null)
-            {
-                runtime.ThrowIfStopped(cancellationToken);
-                var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
-                lastOutcome = sessionOutcome is RequestOutcome<ClientSession>.Applied(var session)
-                    ? await ProposeInSession(SessionCommand.Create(session, prepared), null, prepared.RetryEnd, cancellationToken)
-                        .ConfigureAwait(false)
-                    : OutcomeWithoutSession(sessionOutcome);
-            }
+            node.ThrowIfStopped(cancellationToken);
+            var sessionOutcome = await GetSessionFor(prepared, cancellationToken).ContinueInline();
+            var outcome = sessionOutcome is RequestOutcome<ClientSession>.Applied(var session)
+                ? await ProposeInSession(SessionCommand.Create(session, prepared), null, prepared.RetryEnd, cancellationToken)
+                    .ConfigureAwait(false)
+                : OutcomeWithoutSession(sessionOutcome);
+            if (IsFinal(outcome)) return GetResult(outcome);
 
-            switch (lastOutcome)
-            {
-                case RequestOutcome<TResult>.Applied(var result): return result;
-                case RequestOutcome<TResult>.Failed failed:
-                    throw new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception);
-                case RequestOutcome<TResult>.Rejected(var reason):
-                    throw new RaftRequestException(new RequestOutcome.Rejected(reason));
-                case RequestOutcome<TResult>.Unknown:
-                    throw new RaftRequestException(new RequestOutcome.Unknown());
-                default:        // no session could be opened, or it expired before the command had any effect
-                    ThrowIfRemoved();
-                    await runtime.WaitBeforeRetry(prepared.Deadline, cancellationToken).ContinueInline();
-                    break;
-            }
+            await WaitBeforeRetry(prepared.Deadline, cancellationToken).ContinueInline();
         }
     }
+
+    /// <summary>False if no session could be opened, or it expired before the command had any effect.</summary>
+    private static bool IsFinal(RequestOutcome<TResult> outcome) =>
+        outcome is not (RequestOutcome<TResult>.NotLeader or RequestOutcome<TResult>.Busy or RequestOutcome<TResult>.SessionExpired);
+
+    private static TResult GetResult(RequestOutcome<TResult> outcome) => outcome switch
+    {
+        RequestOutcome<TResult>.Applied(var result) => result,
+        RequestOutcome<TResult>.Failed failed => throw new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
+        RequestOutcome<TResult>.Rejected(var reason) => throw new RaftRequestException(new RequestOutcome.Rejected(reason)),
+        RequestOutcome<TResult>.Unknown => throw new RaftRequestException(new RequestOutcome.Unknown()),
+        _ => throw Unreachable.Case(outcome),
+    };
 
     /// <summary>Reads the state, and retries until that succeeds: reading twice does no harm.</summary>
     public async Task<T> Read<T>(Func<TState, T> read, CancellationToken cancellationToken)
     {
-        var deadline = runtime.RequestTimeouts.CreateDeadline();
+        var deadline = requests.Timeouts.CreateDeadline();
         while (true)
         {
-            runtime.ThrowIfStopped(cancellationToken);
-            var outcome = await runtime.SubmitRead(read, deadline, cancellationToken).ContinueInline();
+            node.ThrowIfStopped(cancellationToken);
+            var outcome = await requests.Read(read, deadline, cancellationToken).ContinueInline();
             if (outcome is RequestOutcome<T>.Applied(var result)) return result;
             if (outcome is RequestOutcome<T>.Rejected(var reason)) throw new RaftRequestException(new RequestOutcome.Rejected(reason));
 
-            ThrowIfRemoved();
-            await runtime.WaitBeforeRetry(deadline, cancellationToken).ContinueInline();
+            await WaitBeforeRetry(deadline, cancellationToken).ContinueInline();
         }
     }
 
     /// <summary>Proposes a command, and repeats it with the same sequence number until its outcome in this session is final.</summary>
     /// <param name="command">The command.</param>
-    /// <param name="lastOutcome">The outcome of the last attempt; null if there was none.</param>
+    /// <param name="firstOutcome">The outcome of the first attempt; null if it has not been made yet.</param>
     /// <param name="retryEnd">See <see cref="PreparedCommand.RetryEnd"/>.</param>
     /// <param name="cancellationToken">Ends the wait and the retries.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]      // every command with a cancellable token runs this method
     private async ValueTask<RequestOutcome<TResult>> ProposeInSession(
-        SessionCommand command, RequestOutcome<TResult>? lastOutcome, MonotonicTime? retryEnd, CancellationToken cancellationToken)
+        SessionCommand command, RequestOutcome<TResult>? firstOutcome, MonotonicTime? retryEnd, CancellationToken cancellationToken)
     {
         try
         {
-            for (var mayBeApplied = false; ; lastOutcome = null)        // whether an earlier attempt may have applied the command
+            var outcome = firstOutcome ?? await SubmitIfInTime(command, retryEnd, cancellationToken).ContinueInline();
+            var mayBeApplied = false;           // by an earlier attempt
+            while (IsRetryable(outcome))
             {
-                if (lastOutcome is null)
-                {
-                    runtime.ThrowIfStopped(cancellationToken);
-                    if (retryEnd is { } end && runtime.Now > end) throw new RaftRequestException(runtime.RequestTimeouts.CreateOutcome());
-
-                    lastOutcome = await SubmitAttempt(command, cancellationToken).ContinueInline();
-                }
-
-                switch (lastOutcome)
-                {
-                    case RequestOutcome<TResult>.NotLeader or RequestOutcome<TResult>.Busy or RequestOutcome<TResult>.Unknown:
-                        mayBeApplied |= lastOutcome is RequestOutcome<TResult>.Unknown;
-                        ThrowIfRemoved(mayBeApplied);
-                        await runtime.WaitBeforeRetry(command.Deadline, cancellationToken).ContinueInline();
-                        break;
-                    case RequestOutcome<TResult>.SessionExpired:
-                        ForgetSession(command.Session);
-                        return mayBeApplied ? new RequestOutcome<TResult>.Unknown() : lastOutcome;
-                    case RequestOutcome<TResult>.Rejected(var reason) when mayBeApplied:
-                        // The node that rejected this attempt may not have received the earlier one.
-                        throw new RaftRequestException(
-                            new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {reason}");
-                    default:
-                        return lastOutcome;
-                }
+                mayBeApplied |= outcome is RequestOutcome<TResult>.Unknown;
+                ThrowIfRemoved(mayBeApplied);
+                await requests.WaitBeforeRetry(command.Deadline, cancellationToken).ContinueInline();
+                outcome = await SubmitIfInTime(command, retryEnd, cancellationToken).ContinueInline();
             }
+
+            if (outcome is RequestOutcome<TResult>.SessionExpired) ForgetSession(command.Session);
+            return mayBeApplied ? AfterUnknownAttempt(outcome) : outcome;
         }
         finally
         {
@@ -177,12 +156,42 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
         }
     }
 
+    /// <summary>Whether another attempt in the same session may have another outcome.</summary>
+    private static bool IsRetryable(RequestOutcome<TResult> outcome) =>
+        outcome is RequestOutcome<TResult>.NotLeader or RequestOutcome<TResult>.Busy or RequestOutcome<TResult>.Unknown;
+
+    /// <summary>Returns what the outcome of a retry means if an earlier attempt may have applied the command.</summary>
+    private static RequestOutcome<TResult> AfterUnknownAttempt(RequestOutcome<TResult> outcome) => outcome switch
+    {
+        RequestOutcome<TResult>.SessionExpired => new RequestOutcome<TResult>.Unknown(),
+
+        // The node that rejected this attempt may not have received the earlier one.
+        RequestOutcome<TResult>.Rejected(var reason) => throw new RaftRequestException(
+            new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {reason}"),
+        _ => outcome,
+    };
+
+    private Task<RequestOutcome<TResult>> SubmitIfInTime(
+        SessionCommand command, MonotonicTime? retryEnd, CancellationToken cancellationToken)
+    {
+        node.ThrowIfStopped(cancellationToken);
+        if (retryEnd is { } end && node.Now > end) throw new RaftRequestException(requests.Timeouts.CreateOutcome());
+
+        return SubmitAttempt(command, cancellationToken);
+    }
+
+    private Task WaitBeforeRetry(long deadline, CancellationToken cancellationToken)
+    {
+        ThrowIfRemoved();
+        return requests.WaitBeforeRetry(deadline, cancellationToken);
+    }
+
     /// <summary>Throws if this node is no longer a member of the cluster. Then no other node answers it.</summary>
     /// <param name="mayBeApplied">Whether an earlier attempt may have applied the command.</param>
     /// <exception cref="RaftRequestException">The node was removed.</exception>
     private void ThrowIfRemoved(bool mayBeApplied = false)
     {
-        var state = runtime.State;
+        var state = node.State;
         if (state.HasLeft)
             throw new RaftRequestException(mayBeApplied
                 ? new RequestOutcome.Unknown()
@@ -190,29 +199,29 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     }
 
     private PreparedCommand Prepare(TCommand command, IdempotencyKey? key) =>
-        PreparedCommand.Create(stateMachine, command, key, runtime.RequestQueue) with
+        PreparedCommand.Create(stateMachine, command, key, requests.Queue) with
         {
-            Deadline = runtime.RequestTimeouts.CreateDeadline(),
-            RetryEnd = key is null ? null : runtime.Now + key.Lifetime / 2,
+            Deadline = requests.Timeouts.CreateDeadline(),
+            RetryEnd = key is null ? null : node.Now + key.Lifetime / 2,
         };
 
     /// <summary>Returns the node's session, unless the command needs a level that is not active.</summary>
     private Task<RequestOutcome<ClientSession>> GetSessionFor(PreparedCommand command, CancellationToken cancellationToken) =>
-        command.FindMissingLevel(runtime.State) is null
+        command.FindMissingLevel(node.State) is null
             ? GetOrOpenSession(command.Deadline, cancellationToken)
             : RecheckLevel(command, cancellationToken);
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
     private async Task<RequestOutcome<ClientSession>> RecheckLevel(PreparedCommand command, CancellationToken cancellationToken)
     {
-        var read = await runtime.SubmitRead(static (TState _) => true, command.Deadline, cancellationToken).ContinueInline();
+        var read = await requests.Read(static (TState _) => true, command.Deadline, cancellationToken).ContinueInline();
         return read is not RequestOutcome<bool>.Applied ? read.Map<ClientSession>(_ => throw Unreachable.Case(read))
-            : command.FindMissingLevel(runtime.State) is { } reason ? new RequestOutcome<ClientSession>.Rejected(reason)
+            : command.FindMissingLevel(node.State) is { } reason ? new RequestOutcome<ClientSession>.Rejected(reason)
             : await GetOrOpenSession(command.Deadline, cancellationToken).ContinueInline();
     }
 
     private Task<RequestOutcome<TResult>> SubmitAttempt(SessionCommand command, CancellationToken cancellationToken) =>
-        runtime.Propose(runtime.Requests.Add<TResult>(command.Request, command.Deadline), command.Command, cancellationToken);
+        requests.Propose(requests.Pending.Add<TResult>(command.Request, command.Deadline), command.Command, cancellationToken);
 
     /// <summary>The node's session if it is open, or null.</summary>
     private ClientSession? CurrentSession =>
@@ -243,12 +252,12 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
 
     private async Task<RequestOutcome<ClientSession>> OpenSession()
     {
-        var request = runtime.RequestIds.Next();
-        var payload = new Payload.OpenSession(request, runtime.State.Settings.Limits.MaxSessions);
-        var pending = sessionRequest = runtime.Requests.Add<SessionId>(request);
+        var request = requests.Ids.Next();
+        var payload = new Payload.OpenSession(request, node.State.Settings.Limits.MaxSessions);
+        var pending = sessionRequest = requests.Pending.Add<SessionId>(request);
 
         // Not cancellable, because all current proposals of this node wait for the session.
-        var outcome = await runtime.Propose(pending, payload, CancellationToken.None).ContinueInline();
+        var outcome = await requests.Propose(pending, payload, CancellationToken.None).ContinueInline();
         return outcome.Map(id => new ClientSession(id));
     }
 
@@ -267,6 +276,6 @@ internal sealed class RaftClient<TState, TCommand, TResult>(NodeRuntime runtime,
     /// </summary>
     private RequestOutcome<TResult> OutcomeWithoutSession(RequestOutcome<ClientSession> sessionOutcome) =>
         sessionOutcome is RequestOutcome<ClientSession>.Unknown
-            ? new RequestOutcome<TResult>.NotLeader(runtime.State.LeaderId)
+            ? new RequestOutcome<TResult>.NotLeader(node.State.LeaderId)
             : sessionOutcome.Map<TResult>(_ => throw Unreachable.Case(sessionOutcome));
 }

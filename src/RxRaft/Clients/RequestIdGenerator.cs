@@ -3,7 +3,7 @@ namespace RxRaft;
 /// <summary>
 /// Generates ids for requests outside a session. They differ from those of other nodes, and from those of this node before a restart.
 /// </summary>
-/// <param name="startId">See <see cref="RaftNodeOptions.DrawStartId"/>.</param>
+/// <param name="startId">See <see cref="NodeBoot.DrawStartId"/>.</param>
 /// <remarks>Thread-safe. An id is 64 random bits.</remarks>
 internal sealed class RequestIdGenerator(ulong startId)
 {

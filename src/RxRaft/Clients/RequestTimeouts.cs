@@ -23,6 +23,12 @@ internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests request
     private readonly int ticksPerTimeout = (int)Math.Clamp(timeout.GetValueOrDefault() / MinTickInterval, 1, MaxTicksPerTimeout);
     private long tick;
 
+    /// <summary>Returns the error message for a timeout that is out of range.</summary>
+    public static Option<string> FindProblem(TimeSpan? requestTimeout) =>
+        requestTimeout <= TimeSpan.Zero || requestTimeout > TimeSpan.FromDays(1)
+            ? $"RequestTimeout is {requestTimeout}: it must be above 0 and at most one day, or null for no limit"
+            : None;
+
     /// <summary>Returns the deadline of a request that begins now. The current tick is partly over, so it does not count.</summary>
     public long CreateDeadline() => Volatile.Read(ref tick) + ticksPerTimeout + 1;
 

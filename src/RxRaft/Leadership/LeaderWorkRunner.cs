@@ -1,3 +1,4 @@
+using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -5,8 +6,9 @@ namespace RxRaft;
 
 /// <summary>Runs the work that a node does only while it is the leader.</summary>
 /// <param name="lease">The term in which the node holds its lease, or none: the current value and every change.</param>
-/// <param name="threads">The node's threads.</param>
-internal sealed class LeaderWorkRunner(IObservable<Option<Term>> lease, INodeThreads threads)
+/// <param name="scheduler">Starts the work.</param>
+/// <param name="cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
+internal sealed class LeaderWorkRunner(IObservable<Option<Term>> lease, IScheduler scheduler, Action<CancellationTokenSource> cancel)
 {
     private readonly Lock gate = new();
     private Seq<LeaderWorkItem> workItems = [];
@@ -14,7 +16,7 @@ internal sealed class LeaderWorkRunner(IObservable<Option<Term>> lease, INodeThr
     /// <summary>Runs work in every lease, until it fails, the node stops or the token is cancelled.</summary>
     public async Task Run(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
-        var workItem = new LeaderWorkItem(work, threads.LeaderWork, threads.CancelLeaderWork);
+        var workItem = new LeaderWorkItem(work, scheduler, cancel);
         lock (gate) workItems = workItems.Add(workItem);
         try
         {

@@ -51,7 +51,7 @@ public static class DataDirectory
         CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
-        if (node == default) throw new ArgumentException($"The node is {node}: {RaftNodeOptions.IdsStartAtOne}", nameof(node));
+        if (node == default) throw new ArgumentException($"The node is {node}: {NodeIdRules.StartAtOne}", nameof(node));
 
         using var file = BackupFile.Open(backup);
         var old   = BackupFile.Read(file, backup, bytes => Report(bytes / 2));

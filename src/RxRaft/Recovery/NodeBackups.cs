@@ -32,7 +32,7 @@ public static class NodeBackups
 
     private static async Task<Backup> CreateAsync(RaftNode node, ClusterId cluster, bool allowStale, CancellationToken cancellationToken)
     {
-        var deadline = node.Runtime.RequestTimeouts.CreateDeadline();
+        var deadline = node.Runtime.Clients.Timeouts.CreateDeadline();
         if (!allowStale) await ReadAsync(node, deadline, cancellationToken).ConfigureAwait(false);
 
         var state = node.State;
@@ -42,7 +42,7 @@ public static class NodeBackups
         // The log is immutable, and fits its own snapshot and every later one. So compaction never makes the backup start again.
         while (true)
         {
-            node.Runtime.ThrowIfStopped(cancellationToken);
+            node.Runtime.View.ThrowIfStopped(cancellationToken);
             var pinned = log.Snapshot.Size == 0
                 ? new PinnedSnapshot(log.Snapshot, bytes: default)
                 : await PinAsync(node, cancellationToken).ConfigureAwait(false);
@@ -54,7 +54,7 @@ public static class NodeBackups
             }
 
             pinned?.Dispose();              // the write that names the node's snapshot is not durable yet
-            await node.Runtime.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
+            await node.Runtime.Clients.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -62,19 +62,19 @@ public static class NodeBackups
     {
         while (true)
         {
-            node.Runtime.ThrowIfStopped(cancellationToken);
+            node.Runtime.View.ThrowIfStopped(cancellationToken);
             var outcome = await node.TryReadAsync(cancellationToken, deadline).ConfigureAwait(false);
             if (outcome is RequestOutcome<bool>.Applied) return;
             if (outcome is RequestOutcome<bool>.Rejected(var reason)) throw new RaftRequestException(new RequestOutcome.Rejected(reason));
             if (node.State.HasLeft) throw CreateRejection($"{node.Id} is no longer a member of the cluster");
 
-            await node.Runtime.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
+            await node.Runtime.Clients.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static async Task<PinnedSnapshot?> PinAsync(RaftNode node, CancellationToken cancellationToken)
     {
-        var (storage, snapshot) = (node.Runtime.Storage, node.State.Snapshot);
+        var (storage, snapshot) = (node.Runtime.Options.Storage, node.State.Snapshot);
         if ((storage as ISnapshotPinning)?.PinSnapshot() is { } pinned) return pinned;
 
         await Task.Yield();                 // the read may block, which a thread of the node must not

@@ -17,7 +17,7 @@ internal interface IInputQueue
     /// </param>
     IObservable<Input> ProcessInputs(InputSources inputSources, Func<MonotonicTime> now);
 
-    /// <summary>Runs an action while no input is processed: at once if the queue is idle, otherwise in its turn.</summary>
+    /// <summary>Runs an action while no input is processed: at once if the queue is idle, otherwise after the waiting inputs.</summary>
     void RunExclusively(Action action);
 
     /// <summary>Starts the processing. The first batch starts the effects that the node needs when it boots.</summary>
@@ -26,8 +26,8 @@ internal interface IInputQueue
 }
 
 /// <summary>The sources of a node's inputs.</summary>
-/// <param name="Internal">Inputs from the node's own storage, timer and state machine.</param>
+/// <param name="Local">Inputs from the node's own storage, timer and state machine, and the proposals and reads of its clients.</param>
 /// <param name="Messages">Messages from other nodes, in groups that arrived together.</param>
-/// <param name="ClientRequests">Requests of clients at this node.</param>
+/// <param name="OperatorRequests">Requests of operators at this node, such as a change of membership.</param>
 internal sealed record InputSources(
-    Seq<IObservable<Input>> Internal, IObservable<Seq<Input.Receive>> Messages, IObservable<Input> ClientRequests);
+    Seq<IObservable<Input>> Local, IObservable<Seq<Input.Receive>> Messages, IObservable<Input> OperatorRequests);

@@ -99,7 +99,6 @@ internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : II
                 ProcessItem(Dequeue());
             }
 
-
             var isTimeSliceOver = Volatile.Read(ref pendingCount) > count && now() - startedAt > timeSlice;
             if (isTimeSliceOver || Volatile.Read(ref pendingCount) == count) batchCompleted.OnNext(Unit.Default);
             return isTimeSliceOver;
@@ -161,7 +160,7 @@ internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : II
         public IDisposable Subscribe(IObserver<Input> observer)
         {
             queue.inputObserver = observer;
-            var subscriptions = inputSources.Internal.Add(inputSources.ClientRequests)
+            var subscriptions = inputSources.Local.Add(inputSources.OperatorRequests)
                 .Map(source => source.Subscribe(queue.Enqueue, queue.Fail)).Strict()
                 .Add(inputSources.Messages.Subscribe(queue.EnqueueMessages, queue.Fail));
             return new CompositeDisposable(subscriptions.ToArray());

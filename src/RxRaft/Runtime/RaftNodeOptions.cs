@@ -1,6 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Security.Cryptography;
-using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -47,102 +45,12 @@ public sealed record RaftNodeOptions
     /// </summary>
     public bool AllowSynchronousContinuations { get; init; }
 
-    /// <summary>The step function. Tests replace it with a variant that lacks a rule, to show what the rule prevents.</summary>
-    internal Func<NodeState, Input, Transition> Step { get; init; } = Raft.Step;
+    /// <summary>What a simulation or a test replaces in the node; by default nothing.</summary>
+    internal SimulationHooks Simulation { get; init; } = new();
 
-    /// <summary>Wraps the function that performs effects. Simulations use it to crash a node between two effects.</summary>
-    internal Func<Func<Effect, IObservable<Input>>, Func<Effect, IObservable<Input>>> InterceptEffects { get; init; } =
-        static perform => perform;
-
-    /// <summary>Wraps the state machine, if a simulation checks it.</summary>
-    internal IStateMachineDecorator? Decorator { get; init; }
+    /// <summary>What a host adds to the node; null without a host.</summary>
+    internal HostHooks? Host { get; init; }
 
     /// <summary>Whether the node behaves like the first version of RxRaft, for tests of clusters with both versions.</summary>
     internal bool IsAtLibraryLevel1 { get; init; }
-
-    /// <summary>The highest feature level of the node's state machine.</summary>
-    internal int MaxFeatureLevel { get; init; } = 1;
-
-    /// <summary>The random number of this start, if a simulation draws it.</summary>
-    internal ulong? StartId { get; init; }
-
-    /// <summary>Observes the node from its first step on, for metrics, traces and logs.</summary>
-    internal INodeTelemetry? Telemetry { get; init; }
-
-    /// <summary>
-    /// Stops a node that belongs to a host, together with the transport and storage that the host opened for it.
-    /// <see cref="RaftNode.DisposeAsync"/> then calls this.
-    /// </summary>
-    internal Func<Task>? StopHosted { get; init; }
-
-    /// <summary>Creates the node's threads. By default <see cref="Scheduler"/> decides.</summary>
-    internal Func<RequestQueue, INodeThreads>? Threads { get; init; }
-
-    /// <summary>Part of error messages for node id 0, which is the value of an id that was not set.</summary>
-    internal const string IdsStartAtOne = "node ids start at 1";
-
-    /// <summary>Creates the threads that these options describe.</summary>
-    /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
-    internal INodeThreads CreateThreads(RequestQueue requests) => Threads?.Invoke(requests) ?? Scheduler switch
-    {
-        // A browser cannot start a thread, and ObserveOn would block its only one with a long-running loop. The other optimizations
-        // stay: without its stopwatch, the node would use the wall clock, which can go back.
-        null or LocalScheduler when OperatingSystem.IsBrowser() =>
-            new VirtualThreads((Scheduler ?? TaskPoolScheduler.Default).DisableOptimizations(typeof(ISchedulerLongRunning)), requests),
-        null or LocalScheduler =>
-            new ThreadPolicy(Id, requests, Scheduler) { AllowSynchronousContinuations = AllowSynchronousContinuations },
-        _ => new VirtualThreads(Scheduler, requests),
-    };
-
-    /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
-    /// <remarks>
-    /// A fixed seed must not repeat it, not even on wiped storage. In virtual time, where runs must be repeatable, the time of the start
-    /// takes the place of fresh randomness.
-    /// </remarks>
-    internal ulong DrawStartId(PersistentState recovered) => StartId ?? (Scheduler is null or LocalScheduler
-        ? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))
-        : Randomness.Combine(
-            Randomness.For(Settings.Seed ?? 0, Id).State, (ulong)Scheduler.Now.UtcTicks, recovered.Metadata?.Info.StartId ?? 0));
-
-    /// <summary>Creates the node's first transition.</summary>
-    internal Transition Boot(PersistentState recovered, ulong startId) => IsAtLibraryLevel1
-        ? Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered)
-        : Raft.Boot(Id, InitialConfiguration ?? ClusterConfiguration.Empty, Settings, recovered, startId, MaxFeatureLevel,
-            Transport.Address);
-
-    /// <summary>Checks all options, and returns them with a random seed if none was given.</summary>
-    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    internal RaftNodeOptions Validate()
-    {
-        ArgumentNullException.ThrowIfNull(Transport);
-        ArgumentNullException.ThrowIfNull(Storage);
-        ArgumentNullException.ThrowIfNull(Settings);
-        ArgumentNullException.ThrowIfNull(Settings.Limits);
-        ArgumentNullException.ThrowIfNull(Settings.Snapshots);
-
-        var initial  = Optional(InitialConfiguration);
-        var problems = initial.Match(configuration => Settings.FindProblems(Id, configuration), Settings.FindProblems)
-            .Concat(initial.ToSeq().Bind(FindUnreachableMembers))
-            .Concat(Transport.NodeId == Id ? Seq<string>() : Seq1($"Id is {Id}, but the transport belongs to {Transport.NodeId}"))
-            .Concat(Id == default ? Seq1($"Id is {Id}: {IdsStartAtOne}") : [])
-            .Concat(initial.Filter(configuration => configuration.Members.Contains(default)).ToSeq()
-                .Map(configuration => $"The configuration ({configuration}) contains {default(NodeId)}: {IdsStartAtOne}"))
-            .Concat(Storage.Owner.Filter(owner => owner != Id).ToSeq()
-                .Map(owner => $"Id is {Id}, but the storage belongs to {owner}"))
-            .Concat(RequestTimeout <= TimeSpan.Zero || RequestTimeout > TimeSpan.FromDays(1)
-                ? Seq1($"RequestTimeout is {RequestTimeout}: it must be above 0 and at most one day, or null for no limit")
-                : [])
-            .Concat(MessageSizeBounds.FindProblems(Settings.Limits, Transport.MaxMessageBytes))
-            .Strict();
-        if (!problems.IsEmpty) throw new ArgumentException(string.Join("; ", problems));
-
-        return this with
-        {
-            Settings = Settings with { Seed = Settings.Seed ?? unchecked((ulong)Random.Shared.NextInt64()) },
-        };
-    }
-
-    private Seq<string> FindUnreachableMembers(ClusterConfiguration configuration) =>
-        toSeq(configuration.Members).Filter(member => member != Id && !Transport.IsKnownNode(member))
-            .Map(member => $"The configuration ({configuration}) contains {member}, which the transport does not know");
 }

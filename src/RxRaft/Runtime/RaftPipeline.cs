@@ -63,7 +63,7 @@ public static class RaftPipeline
         {
             var feedback = new Subject<Input>();        // ticks, and the results of effects
             var transitions = inputQueue
-                .ProcessInputs(inputSources with { Internal = inputSources.Internal.Add(feedback) }, now)
+                .ProcessInputs(inputSources with { Local = inputSources.Local.Add(feedback) }, now)
                 .Scan(boot, (last, input) => step(last.State, input))
                 .StartWith(boot)
                 .Publish();

@@ -16,9 +16,9 @@ internal sealed class SchedulerInputQueue(IScheduler scheduler) : IInputQueue
     public IObservable<Unit> BatchCompleted => batchCompleted;
 
     public IObservable<Input> ProcessInputs(InputSources inputSources, Func<MonotonicTime> now) => Observable.Create<Input>(observer =>
-        inputSources.Internal.AsEnumerable().Merge()
+        inputSources.Local.AsEnumerable().Merge()
             .Merge(inputSources.Messages.SelectMany(messages => messages))
-            .Merge(inputSources.ClientRequests)
+            .Merge(inputSources.OperatorRequests)
             .ObserveOn(scheduler)
             .Subscribe(
                 input => RunExclusively(() => observer.OnNext(input with { At = now() })), observer.OnError, observer.OnCompleted));

@@ -25,7 +25,7 @@ namespace RxRaft;
 /// </code>
 /// The benchmark page shows what each of these rules gains.
 /// </remarks>
-internal sealed class ThreadPolicy : INodeThreads, IAsyncDisposable
+internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDisposable
 {
     /// <summary>After this many clients, the node processes what they have requested, so that the other nodes have work, too.</summary>
     private const int MaxContinuationsPerTurn = 512;

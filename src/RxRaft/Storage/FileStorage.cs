@@ -79,7 +79,7 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
         if (cluster == default) throw new ArgumentException("The cluster has no name", nameof(cluster));
-        if (self == default) throw new ArgumentException($"Self is {self}: {RaftNodeOptions.IdsStartAtOne}", nameof(self));
+        if (self == default) throw new ArgumentException($"Self is {self}: {NodeIdRules.StartAtOne}", nameof(self));
 
         var validOptions = (options ?? FileStorageOptions.Default).Validate();
         return new(RealFileSystem.OpenOrCreate(directory), cluster, self, validOptions);

@@ -22,7 +22,7 @@ internal sealed class NodeClock : IStopwatch
     public TimeSpan Elapsed => GetTimeSinceBoot() - start;
 
     /// <summary>Starts a clock. In virtual time, and on systems without a better clock, it is the scheduler's stopwatch.</summary>
-    /// <remarks>Real schedulers are recognized as in <see cref="RaftNodeOptions.CreateThreads"/>.</remarks>
+    /// <remarks>Real schedulers are recognized as in <see cref="NodeThreads.Create"/>.</remarks>
     public static IStopwatch Start(IScheduler scheduler) =>
         scheduler is LocalScheduler && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && GetTime(ClockId, out _) == 0
             ? new NodeClock()

@@ -2,7 +2,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>A thread that reads a connection. Between two reads, the <see cref="ThreadPolicy"/> may borrow it for other work.</summary>
+/// <summary>A thread that reads a connection. Between two reads, a node may borrow it for other work.</summary>
 /// <param name="startReplacement">Starts a thread that reads the connection in place of this one.</param>
 internal sealed class ReaderThread(Action startReplacement)
 {
@@ -12,7 +12,7 @@ internal sealed class ReaderThread(Action startReplacement)
     [ThreadStatic]
     private static ReaderThread? current;
 
-    private ThreadPolicy? borrower;
+    private IReaderBorrower? borrower;
     private int queuedReads;
 
     /// <summary>The calling thread, if it is delivering the messages of a read; otherwise null.</summary>
@@ -41,11 +41,19 @@ internal sealed class ReaderThread(Action startReplacement)
     }
 
     /// <summary>Reserves this thread for the time after the current delivery. Fails if another node has done so.</summary>
-    public bool TryReserve(ThreadPolicy policy) => (borrower ??= policy) == policy;
+    public bool TryReserve(IReaderBorrower candidate) => (borrower ??= candidate) == candidate;
 
     /// <summary>Lets a new thread read the connection.</summary>
     public void Replace() => startReplacement();
 
     /// <summary>Counts reads whose messages enter (1) or leave (-1) the node's input queue. Can be called from any thread.</summary>
     public void AddQueuedReads(int count) => Interlocked.Add(ref queuedReads, count);
+}
+
+/// <summary>Has work for a <see cref="ReaderThread"/> that it has reserved.</summary>
+internal interface IReaderBorrower
+{
+    /// <summary>Runs that work on the calling thread, which is the reader, and is no longer within a step.</summary>
+    /// <returns>False if another thread has taken over its connection.</returns>
+    bool RunOnReader(ReaderThread reader);
 }

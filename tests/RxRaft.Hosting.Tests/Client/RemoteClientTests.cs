@@ -122,15 +122,15 @@ public sealed class RemoteClientTests
     public async Task Cancelled_attempt_does_not_remove_a_later_attempt_of_the_same_command()
     {
         await using var cluster = new ServingCluster(1).StartAll();
-        var (runtime, request) = (cluster[S1].Runtime, new RequestId(new(7), 1));
-        PendingRequest<int> CreateAttempt() => new(request, RequestTimeouts.Never, runtime.Requests);
-        Assert.True(runtime.Requests.TryAdd(CreateAttempt()));
+        var (requests, request) = (cluster[S1].Runtime.Clients, new RequestId(new(7), 1));
+        PendingRequest<int> CreateAttempt() => new(request, RequestTimeouts.Never, requests.Pending);
+        Assert.True(requests.Pending.TryAdd(CreateAttempt()));
 
         // An attempt that has been answered is no longer pending, but its task completes a moment later.
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => runtime.Propose(CreateAttempt(), new Payload.OpenSession(runtime.RequestIds.Next(), 1), new(canceled: true)));
+            () => requests.Propose(CreateAttempt(), new Payload.OpenSession(requests.Ids.Next(), 1), new(canceled: true)));
 
-        Assert.False(runtime.Requests.TryAdd(CreateAttempt()));
+        Assert.False(requests.Pending.TryAdd(CreateAttempt()));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class RequestIdGeneratorTests
     {
         var options = CreateOptions(1, seed: 7) with { Scheduler = null };
 
-        Assert.NotEqual(options.DrawStartId(PersistentState.Empty), options.DrawStartId(PersistentState.Empty));
+        Assert.NotEqual(NodeBoot.DrawStartId(options, PersistentState.Empty), NodeBoot.DrawStartId(options, PersistentState.Empty));
     }
 
     [Fact]
@@ -52,10 +52,10 @@ public sealed class RequestIdGeneratorTests
         [.. Enumerable.Range(0, count).Select(_ => generator.Next())];
 
     private static RequestIdGenerator CreateGenerator(ulong nodeId, ulong seed, PersistentState? recovered = null) =>
-        new(CreateOptions(nodeId, seed).DrawStartId(recovered ?? PersistentState.Empty));
+        new(NodeBoot.DrawStartId(CreateOptions(nodeId, seed), recovered ?? PersistentState.Empty));
 
     private static PersistentState Start(PersistentState storage, ulong startId) =>
-        storage with { Metadata = CreateOptions(1, seed: 7).Boot(storage, startId).State.Identity!.Stored };
+        storage with { Metadata = NodeBoot.Boot(CreateOptions(1, seed: 7), storage, startId, maxFeatureLevel: 1).State.Identity!.Stored };
 
     private static RaftNodeOptions CreateOptions(ulong nodeId, ulong seed) => new()
     {

@@ -11,7 +11,10 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
     public static bool IsNeeded(object stateMachine) => stateMachine is not KeyValueStateMachine;
 
     public SimulatedClusterOptions AddTo(SimulatedClusterOptions options) =>
-        options with { CustomizeNode = node => options.CustomizeNode(node with { Decorator = this }) };
+        options with
+        {
+            CustomizeNode = node => options.CustomizeNode(node with { Simulation = node.Simulation with { Decorator = this } }),
+        };
 
     public IStateMachine<TState, TCommand, TResult> Decorate<TState, TCommand, TResult>(
         NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine)

@@ -103,7 +103,7 @@ internal static class Handshake
             : hello.To != self.Value ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongTarget,
                 $"The connecting node wants to reach {new NodeId(hello.To)}, but this is {self}")
             : hello.From == 0 ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode,
-                $"The connecting node has id 0: {RaftNodeOptions.IdsStartAtOne}")
+                $"The connecting node has id 0: {NodeIdRules.StartAtOne}")
             : !isPeer(from) ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode, $"{from} is not a peer of {self}")
             : new HandshakeResult.Accepted(from, version, hello.Capabilities & Capabilities);
     }

@@ -139,7 +139,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
 
     /// <summary>Returns an error message if a node cannot be a peer at an address.</summary>
     internal Option<string> FindPeerProblem(NodeId peer, EndPoint address) =>
-        peer.Value == 0 ? $"{peer} is among the peers: {RaftNodeOptions.IdsStartAtOne}"
+        peer.Value == 0 ? $"{peer} is among the peers: {NodeIdRules.StartAtOne}"
         : address is not (IPEndPoint or DnsEndPoint)
             ? $"The address of {peer}, {address}, is neither an {nameof(IPEndPoint)} nor a {nameof(DnsEndPoint)}"
         : address is IPEndPoint { Port: 0 } or DnsEndPoint { Port: 0 }
@@ -150,7 +150,7 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     /// <summary>An error message for each invalid option, with its value.</summary>
     internal Seq<string> Problems =>
         Seq<(bool IsInvalid, string Message)>(
-            (NodeId.Value == 0, $"{nameof(NodeId)} is {NodeId}: {RaftNodeOptions.IdsStartAtOne}"),
+            (NodeId.Value == 0, $"{nameof(NodeId)} is {NodeId}: {NodeIdRules.StartAtOne}"),
             (MaxFrameBytes is < 4 << 10 or > 1 << 30,
                 TextFormat.Invariant($"{nameof(MaxFrameBytes)} is {MaxFrameBytes}: it must be 4096 to 1073741824")),
             (MaxQueuedBytes < MaxFrameBytes || MaxQueuedBytes > 1 << 30, TextFormat.Invariant(

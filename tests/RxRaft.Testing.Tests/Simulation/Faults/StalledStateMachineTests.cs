@@ -181,14 +181,17 @@ public sealed class StalledStateMachineTests : IDisposable
     /// <summary>Virtual time passes only between work items, so each entry becomes a work item of its own.</summary>
     private RaftNodeOptions SlowDown(RaftNodeOptions options) => options with
     {
-        InterceptEffects = perform => effect => effect is Effect.Apply(var entries)
-            ? toSeq(entries).Map(entry => perform(new Effect.Apply(Seq1(entry)))).Strict().Last
-            : perform(effect),
-        Threads = requests =>
+        Simulation = options.Simulation with
         {
-            var threads = options.Threads!(requests);
-            var delayed = new DelayingScheduler(threads.StateMachine, () => getMillisecondsPerEntry(options.Id));
-            return new VirtualThreads(threads.Node, requests) { StateMachine = delayed };
+            InterceptEffects = perform => effect => effect is Effect.Apply(var entries)
+                ? toSeq(entries).Map(entry => perform(new Effect.Apply(Seq1(entry)))).Strict().Last
+                : perform(effect),
+            Threads = requests =>
+            {
+                var threads = options.Simulation.Threads!(requests);
+                var delayed = new DelayingScheduler(threads.StateMachine, () => getMillisecondsPerEntry(options.Id));
+                return new VirtualThreads(threads.Node, requests) { StateMachine = delayed };
+            },
         },
     };
 

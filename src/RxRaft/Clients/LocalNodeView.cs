@@ -1,0 +1,56 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>A node as its callers see it, from any thread: its latest state, its clock, and whether it still runs.</summary>
+/// <param name="bootState">The state before the first step.</param>
+/// <param name="now">The clock of the node's steps and leases.</param>
+internal sealed class LocalNodeView(NodeState bootState, Func<MonotonicTime> now)
+{
+    private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private MonotonicTime lastStepAsLeader;
+
+    public NodeState State { get; private set; } = bootState;
+
+    public MonotonicTime Now => now();
+
+    /// <summary>Completes when the node has stopped; fails with the reason when it has halted.</summary>
+    public Task Completion => completion.Task;
+
+    public bool IsRunning => !completion.Task.IsCompleted;
+
+    /// <summary>Takes the state after a step. One call at a time.</summary>
+    public void OnStep(NodeState state)
+    {
+        State = state;
+        if (state.Role is Role.Leader) lastStepAsLeader = state.Now;
+    }
+
+    /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
+    public void OnStopped(Exception? reason)
+    {
+        if (reason is null) completion.TrySetResult();
+        else completion.TrySetException(reason);
+    }
+
+    /// <summary>Says why requests do not complete at the moment.</summary>
+    public string DescribeDelay()
+    {
+        var state = State;
+        return DelayCauses.Describe(state, now() - MonotonicTime.Max(state.LastLeaderContact, lastStepAsLeader));
+    }
+
+    /// <summary>Throws if a request would be useless, because the node has stopped or the caller no longer waits.</summary>
+    /// <exception cref="ObjectDisposedException">The node has stopped.</exception>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public void ThrowIfStopped(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (IsRunning) return;
+
+        var reason = completion.Task.Exception?.InnerException;
+        var status = reason is null ? "has stopped" : $"has halted: {reason.Message}";
+        throw new ObjectDisposedException($"Node {State.Self} {status}", reason);
+    }
+}

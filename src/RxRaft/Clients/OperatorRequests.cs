@@ -1,0 +1,44 @@
+using System.Reactive.Subjects;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Submits the requests of operators to a node, and waits for their outcomes. Thread-safe.</summary>
+/// <remarks>They are rare, so each one is an input of its own, without a queue, a timeout or retries.</remarks>
+internal sealed class OperatorRequests(
+    LocalNodeView node, PendingRequests requests, RequestIdGenerator ids, TransportMembership membership)
+{
+    private readonly Subject<Input> inputs = new();
+
+    /// <summary>Emits each request on the thread of its caller. The node's input queue serializes them.</summary>
+    public IObservable<Input> Inputs => inputs;
+
+    /// <summary>Submits a request, and waits for its outcome.</summary>
+    public async Task<RequestOutcome> Submit(Func<RequestId, Input> createInput, CancellationToken cancellationToken)
+    {
+        node.ThrowIfStopped(cancellationToken);
+        var request = ids.Next();
+        var pending = requests.AddOperatorRequest(request);
+        try
+        {
+            inputs.OnNext(createInput(request));
+            return await pending.Completion.WaitAsync(cancellationToken).ContinueInline();
+        }
+        finally
+        {
+            requests.Forget(request);
+        }
+    }
+
+    /// <summary>Submits a membership change. Rejects members that this node's transport does not know.</summary>
+    public async Task<RequestOutcome> ChangeMembership(MembershipChange change, CancellationToken cancellationToken)
+    {
+        node.ThrowIfStopped(cancellationToken);
+        if (change.NamedMembers.Exists(member => member == default))
+            return new RequestOutcome.Rejected($"{default(NodeId)} cannot be a member: {NodeIdRules.StartAtOne}");
+        if (membership.NormalizeOrReject(ref change) is { } problem) return new RequestOutcome.Rejected(problem);
+
+        return await Submit(request => new Input.ChangeMembership(request, change), cancellationToken).ContinueInline();
+    }
+}

@@ -1,0 +1,10 @@
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>What a host adds to a node that it starts.</summary>
+/// <param name="Telemetry">Observes the node from its first step on, for metrics, traces and logs.</param>
+/// <param name="Stop">
+/// Stops the node, together with the transport and storage that the host opened for it. <see cref="RaftNode.DisposeAsync"/> calls this.
+/// </param>
+internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop);

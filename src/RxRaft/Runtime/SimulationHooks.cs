@@ -1,0 +1,21 @@
+namespace RxRaft;
+
+/// <summary>The parts of a node that simulations and tests replace. The defaults are those of a real node.</summary>
+internal sealed record SimulationHooks
+{
+    /// <summary>The step function. Tests replace it with a variant that lacks a rule, to show what the rule prevents.</summary>
+    public Func<NodeState, Input, Transition> Step { get; init; } = Raft.Step;
+
+    /// <summary>Wraps the function that performs effects. Simulations use it to crash a node between two effects.</summary>
+    public Func<Func<Effect, IObservable<Input>>, Func<Effect, IObservable<Input>>> InterceptEffects { get; init; } =
+        static perform => perform;
+
+    /// <summary>Wraps the state machine, if a simulation checks it.</summary>
+    public IStateMachineDecorator? Decorator { get; init; }
+
+    /// <summary>The random number of this start, if a simulation draws it.</summary>
+    public ulong? StartId { get; init; }
+
+    /// <summary>Creates the node's threads. By default <see cref="RaftNodeOptions.Scheduler"/> decides.</summary>
+    public Func<RequestQueue, INodeThreads>? Threads { get; init; }
+}

@@ -1,0 +1,152 @@
+using System.Collections.Generic;
+using System.Reactive.Concurrency;
+
+namespace RxRaft;
+
+/// <summary>Keeps the state of a state machine, applies committed entries to it, and answers their clients. Not thread-safe.</summary>
+/// <param name="stateMachine">Applies commands to states.</param>
+/// <param name="requests">The clients that wait for results.</param>
+/// <param name="states">Publishes every state with the index of its entry.</param>
+/// <param name="progress">Tells other threads what the state machine is doing.</param>
+/// <param name="clock">Limits how often failed commands are reported.</param>
+internal sealed class EntryApplier<TState, TCommand, TResult>(
+    IStateMachine<TState, TCommand, TResult> stateMachine, PendingRequests requests,
+    LatestValueSubject<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock)
+{
+    /// <summary>
+    /// This many entries are applied before the first client is answered. Most state machines need only microseconds for that.
+    /// </summary>
+    private const int MaxBatchSize = 16;
+
+    private readonly List<(LogIndex Index, TState State)> appliedStates = new(MaxBatchSize);
+    private readonly List<CommandOutcome<TResult>> outcomes = new(MaxBatchSize);
+    private readonly ReportLimit failureLimit = new();
+    private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
+
+    /// <summary>The state at the last <see cref="Payload.CheckState"/> entry of the current work item.</summary>
+    private ReplicatedState<TState, TResult>? stateToCheck;
+
+    /// <summary>The commands of the current work item for which the state machine has thrown.</summary>
+    private Seq<Input> failedCommands = [];
+
+    /// <summary>Why nothing is applied any more; null while the state machine runs.</summary>
+    private Input.ApplyStopped? stopped;
+
+    /// <summary>Whether an entry or a snapshot could not be applied. Only <see cref="Restore"/> ends that.</summary>
+    public bool HasStopped => stopped is not null;
+
+    /// <summary>The state of the application.</summary>
+    public TState State => replicatedState.State;
+
+    /// <summary>Returns an immutable copy of all that a snapshot contains.</summary>
+    public ReplicatedState<TState, TResult> GetReplicatedState() => replicatedState.ReplicatedState;
+
+    /// <summary>Applies entries, up to the first one that cannot be applied.</summary>
+    /// <returns>
+    /// How far it came, as <see cref="Input.Applied"/> or <see cref="Input.ApplyStopped"/>; the commands for which the state machine has
+    /// thrown; and the state that the nodes must compare, if an entry asks for that.
+    /// </returns>
+    public (Input Progress, Seq<Input> FailedCommands, Option<ReplicatedState<TState, TResult>> StateToCheck) Apply(LogEntries entries)
+    {
+        for (var i = 0; i < entries.RunCount; i++)
+        {
+            var run = entries.GetRun(i);
+            for (var first = 0; first < run.Count && stopped is null; first += MaxBatchSize)
+                ApplyBatch(run, first, Math.Min(run.Count, first + MaxBatchSize));
+        }
+
+        var result = (stopped ?? (Input)new Input.Applied(replicatedState.LastApplied), failedCommands, Optional(stateToCheck));
+        failedCommands = [];
+        stateToCheck = null;
+        return result;
+    }
+
+    /// <summary>Replaces the state with that of a snapshot.</summary>
+    /// <returns><see cref="Input.Applied"/>, or <see cref="Input.ApplyStopped"/> if the snapshot cannot be read.</returns>
+    public Input Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            replicatedState = ReplicatedStateFormat.Read(stateMachine, bytes).ToBuilder();
+            stopped = null;
+        }
+        catch (Exception failure) when (failure is not InvariantViolationException)
+        {
+            stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
+            return stopped;
+        }
+
+        if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
+            throw new InvariantViolationException(
+                $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
+
+        states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
+        return new Input.Applied(replicatedState.LastApplied);
+    }
+
+    /// <summary>
+    /// Applies some entries, publishes their states, and then answers their clients. In this order, so that an answered client never sees
+    /// an older state.
+    /// </summary>
+    private void ApplyBatch(EntryRun run, int first, int end)
+    {
+        try
+        {
+            for (var i = first; i < end; i++)
+            {
+                progress.OnStarted(StateMachineActivity.Applying, run.First.Index + i);
+                outcomes.Add(ApplyEntry(run, i));
+                if (stopped is not null) break;
+                if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
+                appliedStates.Add((replicatedState.LastApplied, replicatedState.State));
+            }
+        }
+        finally
+        {
+            // Also for the entries before one that cannot be applied.
+            if (appliedStates.Count > 0) states.PublishBatch(appliedStates);
+            if (requests.Count > 0)         // followers usually have no waiting clients
+                for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(run, first + i, outcomes[i]);
+            appliedStates.Clear();
+            outcomes.Clear();
+        }
+    }
+
+    private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)
+    {
+        try
+        {
+            var outcome = offset == 0
+                ? stateMachine.ApplyEntry(replicatedState, run.First)
+                : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
+            if (outcome.Other is RequestOutcome<TResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
+            return outcome;
+        }
+        catch (Exception failure) when (failure is not InvariantViolationException)
+        {
+            stopped = ApplyReports.ForEntry(stateMachine.CommandSerializer, run[offset], failure);
+            return CommandOutcome<TResult>.None;
+        }
+    }
+
+    private void ReportFailure(LogEntry entry, Exception exception)
+    {
+        if (failureLimit.Count(clock.Now) is not { } omittedCount) return;
+        failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
+    }
+
+    private void AnswerRequest(EntryRun run, int offset, CommandOutcome<TResult> outcome)
+    {
+        var entry = run.First;
+        progress.OnStarted(StateMachineActivity.Answering, entry.Index + offset);
+        switch (entry.Payload)
+        {
+            case Payload.Command first when !outcome.IsNone:
+                requests.AnswerCommand(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), outcome);
+                break;
+            case Payload.OpenSession openSession:
+                requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(new SessionId(entry.Index.Value)));
+                break;
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Buffers;
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+
+namespace RxRaft;
+
+/// <summary>Writes the snapshots of a state machine, in the background.</summary>
+/// <param name="verifier">Serializes a state, and checks that it can be read back.</param>
+/// <param name="storage">Stores the snapshots.</param>
+/// <param name="scheduler">Writes snapshots while commands are being applied.</param>
+internal sealed class SnapshotWorker<TState, TCommand, TResult>(
+    SnapshotVerifier<TState, TCommand, TResult> verifier, IStorage storage, IScheduler scheduler)
+{
+    /// <summary>Writes a snapshot. The given state is immutable, so later entries can be applied meanwhile.</summary>
+    /// <returns>Emits <see cref="Input.SnapshotTaken"/> or <see cref="Input.SnapshotFailed"/>.</returns>
+    public IObservable<Input> Take(ReplicatedState<TState, TResult> state, LogPosition last, ClusterConfiguration configuration)
+    {
+        if (state.LastApplied != last.Index)
+            throw new InvariantViolationException($"the snapshot at {last} has the state at {state.LastApplied}");
+
+        return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => Write(state, last, writer)))
+            .StartOn(scheduler)
+            .Select(snapshot => RequireReadableSize(snapshot, last))
+            .ToInput();
+    }
+
+    private static Snapshot RequireReadableSize(Snapshot snapshot, LogPosition last) => snapshot.Size <= System.Array.MaxLength
+        ? snapshot
+        : throw new SerializationLossException($"the snapshot at {last} is too large to be read back: "
+            + TextFormat.Invariant($"it has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}"));
+
+    private void Write(ReplicatedState<TState, TResult> state, LogPosition last, IBufferWriter<byte> writer)
+    {
+        try
+        {
+            verifier.Write(state, writer);
+        }
+        catch (Exception failure) when (!SnapshotResults.IsRecoverable(failure))
+        {
+            // Every node comes to this state, so halting would stop the whole cluster. The log still has everything.
+            throw new SerializationLossException($"the state at {last} cannot be written: {failure.Message}", failure);
+        }
+    }
+}
