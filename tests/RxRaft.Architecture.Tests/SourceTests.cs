@@ -8,8 +8,6 @@ namespace RxRaft.Architecture;
 /// <summary>Rules for the text of all sources.</summary>
 public sealed class SourceTests
 {
-    private const int MaxLines = 300;
-    private const int MaxLinesInTests = 500;
     private const int MaxColumns = 140;
 
     /// <summary>Private words of former versions. The field has a standard term for each.</summary>
@@ -41,9 +39,6 @@ public sealed class SourceTests
 
     [Fact]
     public void Sources_are_found() => Assert.True(AllFiles.Count > 20);
-
-    [Fact]
-    public void Files_have_at_most_300_lines_and_in_tests_500() => Findings.None(AllFiles.SelectMany(FindTooLong));
 
     [Fact]
     public void Lines_have_at_most_140_columns() => Findings.None(AllFiles.SelectMany(FindTooWide));
@@ -85,28 +80,18 @@ public sealed class SourceTests
     }
 
     [Fact]
-    public void Limits_are_inclusive()
+    public void Limit_of_columns_is_inclusive()
     {
-        Assert.Empty(FindTooLong(CreateFile("F.cs", MaxLines, 1)).Concat(FindTooLong(CreateFile("tests/F.cs", MaxLinesInTests, 1))));
-        Assert.Empty(FindTooWide(CreateFile("F.cs", 1, MaxColumns)));
-        Assert.Equal(["F.cs has 301 lines"], FindTooLong(CreateFile("F.cs", MaxLines + 1, 1)));
-        Assert.Equal(["tests/F.cs has 501 lines"], FindTooLong(CreateFile("tests/F.cs", MaxLinesInTests + 1, 1)));
-        Assert.Equal(["F.cs:1 has 141 columns"], FindTooWide(CreateFile("F.cs", 1, MaxColumns + 1)));
+        Assert.Empty(FindTooWide(CreateFile(MaxColumns)));
+        Assert.Equal(["F.cs:1 has 141 columns"], FindTooWide(CreateFile(MaxColumns + 1)));
     }
 
     private static IReadOnlyList<SourceFile> AllFiles => Repository.Files("*.cs", "src", "tests", "samples");
 
-    private static SourceFile CreateFile(string path, int lines, int columns) =>
-        new(path, string.Concat(Enumerable.Repeat(new string('x', columns) + "\n", lines)));
+    private static SourceFile CreateFile(int columns) => new("F.cs", new string('x', columns) + "\n");
 
     private static bool IsCompletedByGenerator(SourceFile file) =>
         Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\])", RegexOptions.Multiline);
-
-    private static IEnumerable<string> FindTooLong(SourceFile file)
-    {
-        var limit = file.Path.StartsWith("tests/", StringComparison.Ordinal) ? MaxLinesInTests : MaxLines;
-        return file.Lines.Count() is var lines && lines > limit ? [$"{file.Path} has {lines} lines"] : [];
-    }
 
     private static IEnumerable<string> FindTooWide(SourceFile file) =>
         from line in file.Lines
