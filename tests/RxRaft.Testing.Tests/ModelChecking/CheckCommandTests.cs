@@ -18,7 +18,7 @@ public sealed class CheckCommandTests
 
     [Fact]
     public void Number_of_timeouts_is_the_number_of_terms_by_default() =>
-        Assert.Equal(2, CheckArguments.Parse(["--terms", "2"]).Match(options => options.Bounds.Timeouts, _ => 0));
+        Assert.Equal(2, CommandLine.Parse("check", "--terms", "2").Bind(CheckArguments.Read).Match(read => read.Bounds.Timeouts, _ => 0));
 
     [Fact]
     public void Help_describes_every_option()
@@ -26,12 +26,13 @@ public sealed class CheckCommandTests
         var (exitCode, output, _) = Run("--help");
 
         Assert.Equal((0, output), (exitCode, Run("--nodes", "3", "--help").Output));
-        foreach (var option in CheckArguments.OptionNames) Assert.Contains($"  {option} ", output, StringComparison.Ordinal);
+        foreach (var option in CheckArguments.Options) Assert.Contains($"  {option.Name} ", output, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("--term 3", "unknown option '--term': see --help")]
     [InlineData("--terms", "--terms needs a value")]
+    [InlineData("--terms 1 --terms 2", "--terms is given twice")]
     [InlineData("--terms three", "--terms is three: it must be a whole number, at most 2147483647")]
     [InlineData("--terms -1", "--terms is -1: it must be a whole number, at most 2147483647")]
     [InlineData("--terms 8", "--terms is 8: it must be from 1 to 7")]
@@ -47,7 +48,7 @@ public sealed class CheckCommandTests
     [InlineData("--in-flight 17", "--in-flight is 17: it must be from 1 to 16")]
     [InlineData("--in-flight 0", "--in-flight is 0: it must be from 1 to 16")]
     [InlineData("--states 0", "--states is 0: it must be at least 1")]
-    [InlineData("--nodes 6", "--nodes is 6: it must be from 1 to 5")]
+    [InlineData("--nodes 6", "--nodes is 6: it must be a whole number from 1 to 5")]
     [InlineData("--symmetry yes", "--symmetry is yes: it must be on or off")]
     [InlineData("--remove 4", "--remove contains S4, which is neither a member nor a new member")]
     [InlineData("--figure-8 on --nodes 2", "--figure-8 contains S3, which is neither a member nor a new member")]
@@ -65,7 +66,7 @@ public sealed class CheckCommandTests
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var errors = new StringWriter { NewLine = "\n" };
-        var exitCode = CheckCommand.Run(args, output, errors);
+        var exitCode = CommandLine.Run(["check", .. args], output, errors);
         return (exitCode, output.ToString(), errors.ToString());
     }
 }

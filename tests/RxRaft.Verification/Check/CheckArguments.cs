@@ -1,104 +1,65 @@
-using System.Collections.Generic;
-using System.Globalization;
 using System.Linq;
 using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Verification;
 
-/// <summary>Parses the arguments of the model checker.</summary>
+/// <summary>The options of the subcommand <c>check</c>.</summary>
 internal static class CheckArguments
 {
-    public const string HelpText = """
-        Explores every state that a cluster can reach within bounds, and reports the first violated property.
-
-          dotnet run -c Release --project tests/RxRaft.Verification -- check [options]
-
-          --nodes N        number of voters, from 1 to 5 (default 3)
-          --terms N        highest term in which a node can start an election (3)
-          --entries N      maximum length of a log, including the no-op entries of leaders (2)
-          --proposals N    commands that clients propose (1)
-          --reads N        reads that clients request (0)
-          --timeouts N     election timeouts that expire (as many as --terms)
-          --heartbeats N   periodic heartbeats, in addition to the messages that leaders send immediately (0)
-          --crashes N      crashes, between two steps or during a step (0)
-          --duplicates N   messages that are delivered twice or sent again (0)
-          --in-flight N    messages that can be in flight at the same time (4)
-          --transfers N    leadership transfers that clients request (0)
-          --remove N       a client requests at any moment to remove node N (none)
-          --depth N        maximum number of steps (unbounded)
-          --states N       stop at the end of a level after this many states (1000000000)
-          --figure-8 B     start as in Figure 8 of the Raft paper: S1 led term 2 and S3 term 3, each with an entry at index 2;
-                           on or off (off)
-          --heal N         check in one of N states that the cluster recovers (0: in none)
-          --pre-votes B    pre-vote messages can be delayed and lost like other messages: on or off (on)
-          --refusals B     leaders can refuse connections, each of which counts as one of --timeouts: on or off (off)
-          --idle B         also deliver the replies that Raft ignores: on or off (off)
-          --symmetry B     treat states that differ only in a permutation of the nodes as one: on or off (on)
-          --workers N      number of threads (one for each core)
-          --help           show this text
-
-        Prints the progress every ten seconds, and the shortest trace to a violation as a transcript and a Mermaid diagram.
-        Exit codes: 0 no violation, 1 a violation, 2 invalid arguments.
-        """;
-
-    private static readonly Dictionary<string, Func<CheckOptions, int, CheckOptions>> Setters = new()
-    {
-        ["--nodes"]      = (options, n) => options with { Configuration = CreateConfiguration(n) },
-        ["--terms"]      = Bound((bounds, n) => bounds with { Terms = n }),
-        ["--entries"]    = Bound((bounds, n) => bounds with { Entries = n }),
-        ["--proposals"]  = Bound((bounds, n) => bounds with { Proposals = n }),
-        ["--reads"]      = Bound((bounds, n) => bounds with { Reads = n }),
-        ["--timeouts"]   = Bound((bounds, n) => bounds with { Timeouts = n }),
-        ["--heartbeats"] = Bound((bounds, n) => bounds with { Heartbeats = n }),
-        ["--crashes"]    = Bound((bounds, n) => bounds with { Crashes = n }),
-        ["--duplicates"] = Bound((bounds, n) => bounds with { Duplicates = n }),
-        ["--in-flight"]  = Bound((bounds, n) => bounds with { InFlight = n }),
-        ["--transfers"]  = Bound((bounds, n) => bounds with { Transfers = n }),
-        ["--depth"]      = Bound((bounds, n) => bounds with { Depth = n }),
-        ["--states"]     = Bound((bounds, n) => bounds with { States = n }),
-        ["--remove"]     = (options, n) => options with
+    private static readonly Seq<Setting> Settings = Seq(
+        CreateSetting(
+            CommandOptions.CreateNumber("--nodes N", "Number of voters, from 1 to 5 (default 3).", 1, 5),
+            (options, n) => options with { Configuration = CreateConfiguration(n) }),
+        Bound("--terms", "Highest term in which a node can start an election (3).", (bounds, n) => bounds with { Terms = n }),
+        Bound("--entries", "Maximum length of a log, with the no-op entries of leaders (2).", (bounds, n) => bounds with { Entries = n }),
+        Bound("--proposals", "Commands that clients propose (1).", (bounds, n) => bounds with { Proposals = n }),
+        Bound("--reads", "Reads that clients request (0).", (bounds, n) => bounds with { Reads = n }),
+        Bound("--timeouts", "Election timeouts that expire (as many as --terms).", (bounds, n) => bounds with { Timeouts = n }),
+        Bound(
+            "--heartbeats", "Periodic heartbeats, in addition to the messages that leaders send immediately (0).",
+            (bounds, n) => bounds with { Heartbeats = n }),
+        Bound("--crashes", "Crashes, between two steps or during a step (0).", (bounds, n) => bounds with { Crashes = n }),
+        Bound("--duplicates", "Messages that are delivered twice or sent again (0).", (bounds, n) => bounds with { Duplicates = n }),
+        Bound("--in-flight", "Messages that can be in flight at the same time (4).", (bounds, n) => bounds with { InFlight = n }),
+        Bound("--transfers", "Leadership transfers that clients request (0).", (bounds, n) => bounds with { Transfers = n }),
+        Number("--remove", "A client requests at any moment to remove node N (none).", (options, n) => options with
         {
             MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Remove(new NodeId((ulong)n))),
             Bounds = options.Bounds with { MembershipChanges = 1 },
-        },
-        ["--heal"]       = (options, n) => options with { LivenessCheckInterval = n },
-        ["--workers"]    = (options, n) => options with { Workers = n },
-        ["--symmetry"]   = (options, n) => options with { UseSymmetryReduction = n == 1 },
-        ["--idle"]       = (options, n) => options with { DropIneffectiveReplies = n == 0 },
-        ["--figure-8"]   = (options, n) => n == 0 ? options : options with
-        {
-            InitialPersistentStates = CreateFigure8States(),
-            Settings = options.Settings with { Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1 } },     // one entry each
-        },
-        ["--pre-votes"]  = (options, n) => options with { ModelPreVoteMessages = n == 1 },
-        ["--refusals"]   = (options, n) => options with { ModelRefusedConnections = n == 1 },
-    };
+        }),
+        Bound("--depth", "Maximum number of steps (unbounded).", (bounds, n) => bounds with { Depth = n }),
+        Bound("--states", "Stop at the end of a level after this many states (1000000000).", (bounds, n) => bounds with { States = n }),
+        Switch(
+            "--figure-8", "Start as in Figure 8 of the Raft paper: S1 led term 2 and S3 term 3, each with an entry at index 2 (off).",
+            (options, isOn) => !isOn ? options : options with
+            {
+                InitialPersistentStates = CreateFigure8States(),
+                Settings = options.Settings with { Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1 } },     // one entry each
+            }),
+        Number(
+            "--heal", "Check in one of N states that the cluster recovers (0: in none).",
+            (options, n) => options with { LivenessCheckInterval = n }),
+        Switch(
+            "--pre-votes", "Pre-vote messages can be delayed and lost like other messages (on).",
+            (options, isOn) => options with { ModelPreVoteMessages = isOn }),
+        Switch(
+            "--refusals", "Leaders can refuse connections, each of which counts as one of --timeouts (off).",
+            (options, isOn) => options with { ModelRefusedConnections = isOn }),
+        Switch(
+            "--idle", "Also deliver the replies that Raft ignores (off).",
+            (options, isOn) => options with { DropIneffectiveReplies = !isOn }),
+        Switch(
+            "--symmetry", "Treat states that differ only in a permutation of the nodes as one (on).",
+            (options, isOn) => options with { UseSymmetryReduction = isOn }),
+        Number("--workers", "Number of threads (one for each core).", (options, n) => options with { Workers = n }));
 
-    /// <summary>The names of all options.</summary>
-    public static IEnumerable<string> OptionNames => Setters.Keys;
+    public static Seq<Cli.Option> Options => Settings.Map(setting => setting.Option);
 
     /// <returns>The options of the model checker, or a description of the errors.</returns>
-    public static Either<string, CheckOptions> Parse(IReadOnlyList<string> args)
+    public static Either<string, CheckOptions> Read(Cli.ParseResult input)
     {
-        var options = new CheckOptions { Bounds = new Bounds { Terms = 3, Timeouts = -1 } };
-        for (var i = 0; i < args.Count; i += 2)
-        {
-            var name = args[i];
-            if (!Setters.TryGetValue(name, out var set)) return $"unknown option '{name}': see --help";
-            if (i + 1 == args.Count) return $"{name} needs a value";
-
-            var text = args[i + 1];
-            if (name is "--symmetry" or "--pre-votes" or "--idle" or "--figure-8" or "--refusals")
-            {
-                if (text is not ("on" or "off")) return $"{name} is {text}: it must be on or off";
-                options = set(options, text == "on" ? 1 : 0);
-            }
-            else if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) || value > int.MaxValue)
-                return $"{name} is {text}: it must be a whole number, at most {int.MaxValue}";
-            else if (name == "--nodes" && value is < 1 or > 5) return $"--nodes is {value}: it must be from 1 to 5";
-            else options = set(options, (int)value);
-        }
-
+        var defaults = new CheckOptions { Bounds = new Bounds { Terms = 3, Timeouts = -1 } };
+        var options = Settings.Fold(defaults, (earlier, setting) => setting.Apply(earlier, input));
         var bounds = options.Bounds;
         var timeouts = bounds.Timeouts < 0 ? Math.Max(1, bounds.Terms) : bounds.Timeouts;
         var complete = options with { Bounds = bounds with { Timeouts = timeouts } };
@@ -114,8 +75,18 @@ internal static class CheckArguments
         _ => "-" + string.Concat(property.Select(letter => char.IsUpper(letter) ? $"-{char.ToLowerInvariant(letter)}" : $"{letter}")),
     };
 
-    private static Func<CheckOptions, int, CheckOptions> Bound(Func<Bounds, int, Bounds> set) =>
-        (options, n) => options with { Bounds = set(options.Bounds, n) };
+    private static Setting Bound(string name, string description, Func<Bounds, int, Bounds> set) =>
+        Number(name, description, (options, n) => options with { Bounds = set(options.Bounds, n) });
+
+    private static Setting Number(string name, string description, Func<CheckOptions, int, CheckOptions> set) => CreateSetting(
+        CommandOptions.Create($"{name} N", description, CommandOptions.ParseNumber<int>, $"a whole number, at most {int.MaxValue}"), set);
+
+    private static Setting Switch(string name, string description, Func<CheckOptions, bool, CheckOptions> set) => CreateSetting(
+        CommandOptions.Create($"{name} on|off", description, text => Some(text).Filter(value => value is "on" or "off"), "on or off"),
+        (options, value) => set(options, value == "on"));
+
+    private static Setting CreateSetting<T>(Cli.Option<T> option, Func<CheckOptions, T, CheckOptions> set) =>
+        new(option, (options, input) => input.Find(option).Fold(options, set));
 
     private static ClusterConfiguration CreateConfiguration(int nodes) =>
         ClusterConfiguration.OfNodes(toSeq(Range(1, nodes)).Map(id => new NodeId((ulong)id)));
@@ -132,4 +103,7 @@ internal static class CheckArguments
         return new(new Term(term), vote, toSeq(entryTerms).Fold(emptyLog, (log, entryTerm) =>
             log.Append(Seq1(new LogEntry(new(new Term(entryTerm), log.LastIndex.Next), Payload.Noop.Instance)))));
     }
+
+    /// <summary>An option of the command line, and how it changes the options of the model checker if it is given.</summary>
+    private sealed record Setting(Cli.Option Option, Func<CheckOptions, Cli.ParseResult, CheckOptions> Apply);
 }

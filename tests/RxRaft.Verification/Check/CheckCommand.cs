@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.IO;
-using System.Linq;
 using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Verification;
@@ -8,25 +7,15 @@ namespace RxRaft.Verification;
 /// <summary>Runs the model checker and prints its result.</summary>
 internal static class CheckCommand
 {
-    public static int Run(string[] args) => Run(args, Console.Out, Console.Error);
+    private const string Description = """
+        Explores every state that a cluster can reach within bounds (model checker), and reports the first violated property.
+        Prints the progress every ten seconds, and the shortest trace to a violation as a transcript and a Mermaid diagram.
+        Exit codes: 0 no violation, 1 a violation, 2 invalid arguments.
+        """;
 
-    /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static int Run(string[] args, TextWriter output, TextWriter errors)
-    {
-        if (args.Contains("--help") || args.Contains("-h"))
-        {
-            output.WriteLine(CheckArguments.HelpText);
-            return ExitCode.Success;
-        }
-
-        return CheckArguments.Parse(args).Match(
-            options => Check(options with { OnProgress = progress => output.WriteLine(progress) }, output),
-            error =>
-            {
-                errors.WriteLine(error);
-                return ExitCode.InvalidArguments;
-            });
-    }
+    public static Cli.Command Create() => new Cli.Command("check", Description).WithAction(
+        CheckArguments.Options, CheckArguments.Read,
+        (options, console) => Check(options with { OnProgress = progress => console.Output.WriteLine(progress) }, console.Output));
 
     private static int Check(CheckOptions options, TextWriter output)
     {

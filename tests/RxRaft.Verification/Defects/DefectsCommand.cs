@@ -5,39 +5,16 @@ namespace RxRaft.Verification;
 /// <summary>Plants the defects of <c>defects.txt</c> one at a time, and reports which tests and searches detect them.</summary>
 internal static class DefectsCommand
 {
-    private const string HelpText = """
+    private const string Description = """
         Plants defects in a copy of the sources, one at a time, and reports which detectors detect them.
-
-          dotnet run -c Release --project tests/RxRaft.Verification -- defects [options]
-
-          --only NUMBERS      plant only these defects, such as 28,51 or 1-6 (default: all)
-          --with DETECTORS    run only these detectors: core, simulation, runtime, swarm, checker (all)
-          --all               run all detectors for each defect; by default only until one detects it
-          --results FILE      save each result, and skip all runs with a saved result: an interrupted program can continue.
-                              A changed defect is run again; changes elsewhere in the sources are not detected
-          --markdown FILE     write a table of all saved results
-          --list              only print the titles of the defects
-          --help              show this text
-
         Exit codes: 0 all defects are detected, 1 a defect is not detected, 2 invalid arguments, or the sources do not build.
         """;
 
-    /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static int Run(string[] args)
-    {
-        if (args is ["--help" or "-h"])
-        {
-            Console.WriteLine(HelpText);
-            return ExitCode.Success;
-        }
+    public static Cli.Command Create() => new Cli.Command("defects", Description).WithAction(
+        DefectsArguments.Options, input => DefectsArguments.Read(input, ReadDefects()), (options, _) => Run(options, ReadDefects()));
 
-        var defects = Defect.ParseList(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Defects", "defects.txt")));
-        return DefectsOptions.Parse(args, defects).Match(options => Run(options, defects), error =>
-        {
-            Console.Error.WriteLine($"{error} (see --help)");
-            return ExitCode.InvalidArguments;
-        });
-    }
+    private static Seq<Defect> ReadDefects() =>
+        Defect.ParseList(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Defects", "defects.txt")));
 
     private static int Run(DefectsOptions options, Seq<Defect> defects)
     {

@@ -9,33 +9,27 @@ namespace RxRaft.Verification;
 internal static class DeployCommand
 {
     private const string ServiceName = "RxRaft.Verification.Service";
-    private const string Usage = """
-        deploy [--no-build]
-          Starts three processes of a web service, and replaces them one by one by version 2 under load. Then sends a command
-          that throws, freezes the leader's state machine, and silently blocks a connection. Fails if a write is lost or applied
-          twice, the nodes differ, an answer takes more than 10 s, or the logs do not name a problem. Takes about half a minute.
-          --no-build   uses the service as it was last built in the configuration Release
+    private const string Description = """
+        Starts three processes of a web service, and replaces them one by one by version 2 under load. Then sends a command
+        that throws, freezes the leader's state machine, and silently blocks a connection. Fails if a write is lost or applied
+        twice, the nodes differ, an answer takes more than 10 s, or the logs do not name a problem. Takes about half a minute.
         """;
 
     private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromSeconds(10);
 
-    public static int Run(string[] args)
+    public static Cli.Command Create()
     {
-        if (args is ["--help" or "-h"])
-        {
-            Console.WriteLine(Usage);
-            return ExitCode.Success;
-        }
+        var noBuild = CommandOptions.CreateFlag("--no-build", "Use the service as it was last built in the configuration Release.");
+        var command = new Cli.Command("deploy", Description) { noBuild };
+        command.SetAction(input => Run(build: !input.GetValue(noBuild)));
+        return command;
+    }
 
-        if (args is not ([] or ["--no-build"]))
-        {
-            Console.Error.WriteLine($"Unknown options '{string.Join(' ', args)}'\n{Usage}");
-            return ExitCode.InvalidArguments;
-        }
-
+    private static int Run(bool build)
+    {
         try
         {
-            return RunScenarioAsync(PrepareService(build: args is [])).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
+            return RunScenarioAsync(PrepareService(build)).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
         }
         catch (DeployException failure)
         {

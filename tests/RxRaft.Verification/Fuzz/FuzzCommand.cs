@@ -1,58 +1,30 @@
 using System.Diagnostics;
 using System.Globalization;
-using RxRaft.Samples;
 
 namespace RxRaft.Verification;
 
 /// <summary>Reads many damaged frames or log files and prints how many could be read.</summary>
 internal static class FuzzCommand
 {
-    private const string HelpText = """
+    private const string Description = """
         Reads damaged input and checks that reading always ends with a result or with the documented exception.
-
-          dotnet run -c Release --project tests/RxRaft.Verification -- fuzz transport|storage [options]
-
-          transport      frames of messages between nodes
-          storage        segments of the log
-          --cases N      number of inputs (default 1000000)
-          --seed N       determines all inputs (1)
-          --help         show this text
-
         Exit codes: 0 no failure, 1 a failure, with its seed and case, 2 invalid arguments.
         """;
 
-    /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static int Run(string[] args)
+    public static Cli.Command Create() => new("fuzz", Description)
     {
-        if (args is ["--help" or "-h"] or [_, "--help" or "-h"])
-        {
-            Console.WriteLine(HelpText);
-            return ExitCode.Success;
-        }
+        Create("transport", "Reads damaged frames of messages between nodes.", "frames", FuzzTransport),
+        Create("storage", "Reads damaged segments of the log.", "segments", FuzzStorage),
+    };
 
-        var run = args switch
-        {
-            ["transport", .. var options] => Parse(options).Map(given => Fuzz("frames", given.Cases, given.Seed, FuzzTransport)),
-            ["storage", .. var options]   => Parse(options).Map(given => Fuzz("segments", given.Cases, given.Seed, FuzzStorage)),
-            _ => "fuzz needs 'transport' or 'storage': see --help",
-        };
-        return run.IfLeft(error =>
-        {
-            Console.Error.WriteLine(error);
-            return ExitCode.InvalidArguments;
-        });
+    private static Cli.Command Create(string name, string description, string unit, Func<long, long, string> fuzz)
+    {
+        var cases = CommandOptions.CreateNumber<long>("--cases N", "Number of inputs (default 1000000).");
+        var seed = CommandOptions.CreateNumber<long>("--seed N", "Determines all inputs (1).");
+        var command = new Cli.Command(name, description) { cases, seed };
+        command.SetAction(input => Fuzz(unit, input.Find(cases).IfNone(1_000_000), input.Find(seed).IfNone(1), fuzz));
+        return command;
     }
-
-    private static Either<string, (long Cases, long Seed)> Parse(string[] options) =>
-        from given in Arguments.Read(toSeq(options), Seq("--cases", "--seed"), [])
-        from cases in given.Value("--cases", text => ParseNumber("--cases", text))
-        from seed in given.Value("--seed", text => ParseNumber("--seed", text))
-        select (cases.IfNone(1_000_000), seed.IfNone(1));
-
-    private static Either<string, long> ParseNumber(string name, string text) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? number
-            : $"{name} is {text}: it must be a whole number of at least 0";
 
     private static int Fuzz(string unit, long cases, long seed, Func<long, long, string> fuzz)
     {

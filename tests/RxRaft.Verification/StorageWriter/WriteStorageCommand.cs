@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Generic;
-using System.Globalization;
 using System.Linq;
 using System.Reactive.Linq;
 
@@ -12,33 +11,26 @@ namespace RxRaft.Verification;
 /// </summary>
 internal static class WriteStorageCommand
 {
-    private const string HelpText = """
-        Writes log entries to a directory until the process is killed, and prints each change when it is durable.
-
-          dotnet run -c Release --project tests/RxRaft.Verification -- write-storage DIRECTORY SEED
-
+    private const string Description = """
+        Writes log entries to a directory until the process is killed, for tests of the storage.
         Lines: 'found INDEX TERM.' once, for the storage at the start; 'durable INDEX TERM.' for each change; 'rejected REASON' if
         the storage cannot be opened or contains other entries. Exit codes: 1 rejected, 2 invalid arguments.
         """;
 
     private const int BatchSize = 4;
 
-    /// <returns>An <see cref="ExitCode"/>, if the storage cannot be used.</returns>
-    public static int Run(string[] args)
+    public static Cli.Command Create()
     {
-        if (args is ["--help" or "-h"])
-        {
-            Console.WriteLine(HelpText);
-            return ExitCode.Success;
-        }
+        var directory = new Cli.Argument<string>("directory") { Description = "The directory of the storage." };
+        var seed = new Cli.Argument<int>("seed") { Description = "Determines the changes." };
+        var command = new Cli.Command("write-storage", Description) { directory, seed };
+        command.SetAction(input => Run(input.GetRequiredValue(directory), input.GetValue(seed)));
+        return command;
+    }
 
-        if (args is not [var directory, var seedText]
-            || !int.TryParse(seedText, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var seed))
-        {
-            Console.Error.WriteLine("write-storage needs a directory and a seed: see --help");
-            return ExitCode.InvalidArguments;
-        }
-
+    /// <returns>An <see cref="ExitCode"/>, if the storage cannot be used.</returns>
+    private static int Run(string directory, int seed)
+    {
         try
         {
             using var storage = FileStorage.Open(

@@ -1,94 +1,70 @@
 using System.Globalization;
-using System.Linq;
+using static RxRaft.Verification.CommandOptions;
 
 namespace RxRaft.Verification;
 
-/// <summary>Parses the arguments of the swarm.</summary>
+/// <summary>The options of the subcommand <c>swarm</c>.</summary>
 internal static class SwarmArguments
 {
-    public const string HelpText =
-        """
-        Simulates whole clusters in virtual time, each with random faults, and reports violated properties.
+    private static readonly Cli.Option<SeedRange> Seeds = Create(
+        "--seeds A..B", "Seeds to run, both inclusive (default 1..1000).", SeedRange.Parse,
+        "a range such as 1..10000, the first seed not above the last");
 
-          dotnet run -c Release --project tests/RxRaft.Verification -- swarm --seeds 1..10000 --minutes 10
+    private static readonly Cli.Option<TimeSpan> Minutes =
+        Create("--minutes M", "Start no new run after M minutes.", ParseMinutes, "a number above 0");
 
-          --seeds A..B      seeds to run, both inclusive (default 1..1000)
-          --minutes M       start no new run after M minutes
-          --first           stop at the first failure
-          --part I/N        run only part I of N of the seeds; I starts at 0. For several computers
-          --workers W       number of runs at the same time (one for each core)
-          --seed N          run a single seed; the result is the same in every process
-          --transcript      with --seed: print every message, and every reason of every node
-          --shrink          with --seed: reduce a failure to a minimal schedule; print its transcript and diagram
-          --crash-points    no random faults: for each seed, crash a node at each point of a small run, one point in each run
-          --point E         with --crash-points and --seed: crash only before effect E; or E:lost, during the write E, which is
-                            lost; or E:made, after the write E, before it is reported
-          --help            show this text
+    private static readonly Cli.Option<bool> First = CreateFlag("--first", "Stop at the first failure.");
 
-        The first 10 failed runs with random faults are written to artifacts/swarm, as files that the playground opens.
-        Ctrl+C stops the swarm and prints the summary. Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
-        """;
+    private static readonly Cli.Option<(int, int)> Part = Create(
+        "--part I/N", "Run only part I of N of the seeds; I starts at 0. For several computers.", ParsePart,
+        "a part such as 0/4, its number from 0 and below the number of parts");
 
-    /// <returns>The options, or a description of the first error in one line.</returns>
-    public static Either<string, SwarmOptions> Parse(params string[] args)
+    private static readonly Cli.Option<int> Workers =
+        CreateNumber("--workers W", "Number of runs at the same time (one for each core).", 1, 1_024);
+
+    private static readonly Cli.Option<ulong> Seed =
+        CreateNumber<ulong>("--seed N", "Run a single seed; the result is the same in every process.");
+
+    private static readonly Cli.Option<bool> ShowTranscript =
+        CreateFlag("--transcript", "With --seed: print every message, and every reason of every node.");
+
+    private static readonly Cli.Option<bool> Shrink =
+        CreateFlag("--shrink", "With --seed: reduce a failure to a minimal schedule; print its transcript and diagram.");
+
+    private static readonly Cli.Option<bool> CrashPoints =
+        CreateFlag("--crash-points", "No random faults: for each seed, crash a node at each point of a small run, one point in each run.");
+
+    private static readonly Cli.Option<CrashPoint> Point = Create(
+        "--point E",
+        "With --crash-points and --seed: crash only before effect E; or E:lost, during the write E, which is lost; or E:made, after the "
+        + "write E, before it is reported.",
+        ParseCrashPoint, "a crash point such as 17, 17:lost or 17:made, from 1");
+
+    public static Seq<Cli.Option> Options =>
+        Seq<Cli.Option>(Seeds, Minutes, First, Part, Workers, Seed, ShowTranscript, Shrink, CrashPoints, Point);
+
+    /// <returns>The options, or one line that says which of them do not fit together.</returns>
+    public static Either<string, SwarmOptions> Read(Cli.ParseResult input)
     {
-        var options = new SwarmOptions();
-        for (var i = 0; i < args.Length; i++)
+        var defaults = new SwarmOptions();
+        var options = new SwarmOptions
         {
-            var name   = args[i];
-            var value  = i + 1 < args.Length ? args[i + 1] : "";
-            var result = SetFlag(options, name);
-            if (result.IsNone)
-            {
-                if (!HasValue(name)) return $"unknown option '{name}': see --help";
-                if (value.Length == 0 || value.StartsWith("--", StringComparison.Ordinal)) return $"{name} needs a value";
-
-                result = SetValue(options, name, value);
-                i++;
-            }
-
-            if (result.Case is not SwarmOptions changed) return $"{name} is {value}: it must be {DescribeValidValues(name)}";
-            options = changed;
-        }
-
-        return FindConflict(options, args).Match(conflict => conflict, () => Right<string, SwarmOptions>(options));
+            Seeds = input.Find(Seeds).IfNone(defaults.Seeds),
+            Part = input.Find(Part).IfNone(defaults.Part),
+            TimeLimit = input.Find(Minutes).IfNone(defaults.TimeLimit),
+            StopAtFirstFailure = input.GetValue(First),
+            Workers = input.Find(Workers).IfNone(defaults.Workers),
+            Seed = input.Find(Seed),
+            ShowTranscript = input.GetValue(ShowTranscript),
+            Shrink = input.GetValue(Shrink),
+            CrashPoints = input.GetValue(CrashPoints),
+            CrashPoint = input.Find(Point),
+        };
+        return FindConflict(options, input).Match(conflict => conflict, () => Right<string, SwarmOptions>(options));
     }
 
-    private static Option<SwarmOptions> SetFlag(SwarmOptions options, string name) => name switch
-    {
-        "--help" or "-h" => options with { ShowHelp = true },
-        "--transcript" => options with { ShowTranscript = true },
-        "--shrink" => options with { Shrink = true },
-        "--first" => options with { StopAtFirstFailure = true },
-        "--crash-points" => options with { CrashPoints = true },
-        _ => None,
-    };
-
-    private static bool HasValue(string name) =>
-        name is "--seeds" or "--minutes" or "--part" or "--workers" or "--seed" or "--point";
-
-    private static Option<SwarmOptions> SetValue(SwarmOptions options, string name, string value) => name switch
-    {
-        "--seeds" => SeedRange.Parse(value).Map(seeds => options with { Seeds = seeds }),
-        "--minutes" => ParseMinutes(value).Map(limit => options with { TimeLimit = limit }),
-        "--part" => ParsePart(value).Map(part => options with { Part = part }),
-        "--workers" => ParseNumber(value).Filter(count => count is > 0 and <= 1_024).Map(count => options with { Workers = count }),
-        "--point" => ParseCrashPoint(value).Map(point => options with { CrashPoint = point }),
-        _ => ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var seed) ? options with { Seed = seed } : None,
-    };
-
-    private static string DescribeValidValues(string name) => name switch
-    {
-        "--seeds" => "a range such as 1..10000, the first seed not above the last",
-        "--minutes" => "a number above 0",
-        "--part" => "a part such as 0/4, its number from 0 and below the number of parts",
-        "--point" => "a crash point such as 17, 17:lost or 17:made, from 1",
-        "--workers" => "a whole number from 1 to 1024",
-        _ => "a whole number of at least 0",
-    };
-
-    private static Option<string> FindConflict(SwarmOptions options, string[] args) =>
-        options.Seed.IsSome && args.Any(name => name is "--seeds" or "--part")
+    private static Option<string> FindConflict(SwarmOptions options, Cli.ParseResult input) =>
+        options.Seed.IsSome && (input.Find(Seeds).IsSome || input.Find(Part).IsSome)
             ? "--seed runs a single seed: it cannot be combined with --seeds or --part"
         : options.ShowTranscript && options.Seed.IsNone ? "--transcript needs --seed"
         : options.Shrink && options.Seed.IsNone ? "--shrink needs --seed"
@@ -105,7 +81,7 @@ internal static class SwarmArguments
 
     private static Option<(int, int)> ParsePart(string value) =>
         value.Split('/') is [var first, var second]
-        && ParseNumber(first).Case is int number && ParseNumber(second).Case is int count && number < count
+        && ParseNumber<int>(first).Case is int number && ParseNumber<int>(second).Case is int count && number < count
             ? (number, count)
             : None;
 
@@ -118,8 +94,5 @@ internal static class SwarmArguments
     };
 
     private static Option<CrashPoint> CreateCrashPoint(string effect, CrashMoment moment) =>
-        ParseNumber(effect).Filter(number => number > 0).Map(number => new CrashPoint(number, moment));
-
-    private static Option<int> ParseNumber(string value) =>
-        int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : None;
+        ParseNumber<int>(effect).Filter(number => number > 0).Map(number => new CrashPoint(number, moment));
 }

@@ -12,6 +12,12 @@ namespace RxRaft.Verification;
 /// <param name="cancellationToken">Stops the start of new runs. The summary is still printed.</param>
 internal sealed class SwarmCommand(TextWriter output, bool isTerminal, CancellationToken cancellationToken)
 {
+    private const string Description = """
+        Simulates whole clusters in virtual time, each with random faults, and reports violated properties.
+        The first 10 failed runs with random faults are written to artifacts/swarm, as files that the playground opens.
+        Ctrl+C stops the swarm and prints the summary. Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
+        """;
+
     private const int MaxFailureFiles = 10;                 // one defect can fail thousands of seeds
 
     private volatile int failureCount;
@@ -29,36 +35,26 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
             FailureDirectory = failureCount < MaxFailureFiles ? FailureDirectory : null,
         };
 
+    public static Cli.Command Create() =>
+        new Cli.Command("swarm", Description).WithAction(SwarmArguments.Options, SwarmArguments.Read, RunUntilSignal);
+
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static int Run(string[] args)
+    public int Run(SwarmOptions options) =>
+        options.CrashPoints ? new CrashPointCommand(output, isTerminal, AlgorithmFactory, cancellationToken).Run(options)
+        : options.Seed.Case is not ulong seed ? RunSeeds(options)
+        : options.Shrink ? Shrink(seed)
+        : RunSeed(options, seed);
+
+    private static int RunUntilSignal(SwarmOptions options, Cli.InvocationConfiguration console)
     {
         using var cancellation = new CancellationTokenSource();
         using var interrupt = CancelOn(PosixSignal.SIGINT, cancellation);
         using var terminate = CancelOn(PosixSignal.SIGTERM, cancellation);
-        var command = new SwarmCommand(Console.Out, !Console.IsOutputRedirected, cancellation.Token)
+        var command = new SwarmCommand(console.Output, !Console.IsOutputRedirected, cancellation.Token)
         {
             FailureDirectory = Path.Combine("artifacts", "swarm"),
         };
-        return SwarmArguments.Parse(args).Match(command.Run, error =>
-        {
-            Console.Error.WriteLine(error);
-            return ExitCode.InvalidArguments;
-        });
-    }
-
-    /// <returns>An <see cref="ExitCode"/>.</returns>
-    public int Run(SwarmOptions options)
-    {
-        if (options.ShowHelp)
-        {
-            output.WriteLine(SwarmArguments.HelpText);
-            return ExitCode.Success;
-        }
-
-        return options.CrashPoints ? new CrashPointCommand(output, isTerminal, AlgorithmFactory, cancellationToken).Run(options)
-            : options.Seed.Case is not ulong seed ? RunSeeds(options)
-            : options.Shrink ? Shrink(seed)
-            : RunSeed(options, seed);
+        return command.Run(options);
     }
 
     /// <summary>The first signal stops the swarm with its summary, the second one ends the process immediately.</summary>

@@ -27,6 +27,4 @@ internal sealed record SwarmOptions
 
     /// <summary>Injects the crash only at this point.</summary>
     public Option<CrashPoint> CrashPoint { get; init; }
-
-    public bool ShowHelp { get; init; }
 }

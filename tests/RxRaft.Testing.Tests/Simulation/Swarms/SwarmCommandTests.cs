@@ -167,18 +167,29 @@ public sealed class SwarmCommandTests
     [InlineData("--crash-points --part 0/2 --seed 3", "--seed runs a single seed: it cannot be combined with --seeds or --part")]
     [InlineData("--sedes 1", "unknown option '--sedes': see --help")]
     public void Invalid_arguments_are_reported_in_one_line(string arguments, string message) =>
-        Assert.Equal(message, SwarmArguments.Parse(arguments.Split(' ')).Match(_ => "", error => error));
+        Assert.Equal(message, Parse(arguments.Split(' ')).Match(_ => "", error => error));
 
     [Fact]
     public void Valid_arguments_are_parsed()
     {
-        var parsed = SwarmArguments.Parse("--seeds", "1..10000", "--minutes", "1.5", "--part", "2/4", "--workers", "3");
+        var parsed = Parse("--seeds", "1..10000", "--minutes", "1.5", "--part", "2/4", "--workers", "3");
 
         Assert.Equal(
             new SwarmOptions { Seeds = new(1, 10_000), TimeLimit = TimeSpan.FromSeconds(90), Part = (2, 4), Workers = 3 },
             parsed.IfLeft(new SwarmOptions()));
-        Assert.Equal(SwarmArguments.HelpText + "\n", Run(new SwarmOptions { ShowHelp = true }).Output);
     }
+
+    [Fact]
+    public void Help_describes_every_option()
+    {
+        using var output = new StringWriter();
+
+        Assert.Equal(0, CommandLine.Run(["swarm", "--help"], output, TextWriter.Null));
+        foreach (var option in SwarmArguments.Options) Assert.Contains($"  {option.Name} ", output.ToString(), StringComparison.Ordinal);
+    }
+
+    private static Either<string, SwarmOptions> Parse(params string[] args) =>
+        CommandLine.Parse(["swarm", .. args]).Bind(SwarmArguments.Read);
 
     private static (int ExitCode, string Output) Run(SwarmOptions options) => Run(options, Raft.Step);
 

@@ -13,11 +13,12 @@ public sealed class SwarmJobTests
     public void Pods_of_the_manifest_run_every_seed_once()
     {
         var manifest = File.ReadAllText(Path.Combine(TestFiles.GetDirectory("../RxRaft.Verification/Swarm"), "swarm-job.yaml"));
-        var arguments = Regex.Match(manifest, @"RxRaft\.Verification\.dll swarm (.+)\n").Groups[1].Value
+        var arguments = Regex.Match(manifest, @"RxRaft\.Verification\.dll (swarm .+)\n").Groups[1].Value
             .Replace("\"", "", StringComparison.Ordinal);
         var podCount = GetNumber(manifest, "completions");
-        var pods = Enumerable.Range(0, podCount).Select(pod => SwarmArguments
+        var pods = Enumerable.Range(0, podCount).Select(pod => CommandLine
             .Parse(arguments.Replace("$JOB_COMPLETION_INDEX", $"{pod}", StringComparison.Ordinal).Split(' '))
+            .Bind(SwarmArguments.Read)
             .Match(options => options, error => throw new InvalidOperationException(error))).ToList();
 
         Assert.Equal(podCount, GetNumber(manifest, "parallelism"));
