@@ -29,10 +29,10 @@ public sealed class NodeRunnerTests
         Assert.Equal(3, Seq(firstRead, secondRead, thirdRead).Map(GetReadRound).Distinct().Count());
     }
 
-    private NodeComponent Boot(ulong id)
+    private NodeComponent Boot(int id)
     {
-        var boot = runner.BootFirstTime(new NodeId(id));
-        return runner.GetComponent(boot.State, boot.PersistentState);
+        var boot = runner.InitialCluster.Nodes[id - 1];
+        return runner.GetComponent(boot.State, boot.Disks);
     }
 
     private (NodeComponent After, MessageComponent[] Sent) RunAction(NodeComponent node, ActionKind kind, int argument)

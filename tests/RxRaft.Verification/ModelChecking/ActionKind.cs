@@ -38,4 +38,10 @@ internal enum ActionKind
 
     /// <summary>The node's leader refuses a connection. The argument is the index of the leader.</summary>
     RefuseConnection,
+
+    /// <summary>The node's disk is removed, and the node restarts with a blank one. The argument is 0.</summary>
+    Wipe,
+
+    /// <summary>The node restarts with a disk that it had before. The argument is an index of <see cref="NodeDisks.Removed"/>.</summary>
+    ReturnDisk,
 }

@@ -30,6 +30,15 @@ internal sealed record Bounds
     /// <summary>Number of crashes, between two steps or during a step. Default 0.</summary>
     public int Crashes { get; init; }
 
+    /// <summary>Number of times that a node restarts with a blank disk. Default 0; less than the number of voters.</summary>
+    public int Wipes { get; init; }
+
+    /// <summary>Number of times that a node restarts with a disk that it had before a wipe. Default 0.</summary>
+    public int Returns { get; init; }
+
+    /// <summary>Number of times that a node without a place in a cluster asks the listed members again. Default 0.</summary>
+    public int Discoveries { get; init; }
+
     /// <summary>Number of messages that are delivered twice or sent again. Default 0.</summary>
     public int Duplicates { get; init; }
 
@@ -61,6 +70,7 @@ internal sealed record Bounds
             (nameof(Terms), Terms, 1, 7), (nameof(Entries), Entries, 1, 64), (nameof(Proposals), Proposals, 0, 255),
             (nameof(Reads), Reads, 0, 4), (nameof(Timeouts), Timeouts, 1, 255),
             (nameof(Heartbeats), Heartbeats, 0, 255), (nameof(Crashes), Crashes, 0, 255),
+            (nameof(Wipes), Wipes, 0, 255), (nameof(Returns), Returns, 0, 255), (nameof(Discoveries), Discoveries, 0, 255),
             (nameof(Duplicates), Duplicates, 0, 255), (nameof(MembershipChanges), MembershipChanges, 0, 255),
             (nameof(Transfers), Transfers, 0, 255), (nameof(InFlight), InFlight, 1, 16),
             (nameof(Depth), Depth, 0, int.MaxValue), (nameof(States), States, 1, long.MaxValue))

@@ -3,13 +3,21 @@ namespace RxRaft.Verification.ModelChecking;
 /// <summary>The cluster to check, the algorithm, the bounds and the settings of the search.</summary>
 internal sealed record CheckOptions
 {
-    /// <summary>Initial configuration of the cluster. By default three voters, S1 to S3.</summary>
+    /// <summary>The members with which the nodes are started, and found the cluster. By default three voters, S1 to S3.</summary>
     public ClusterConfiguration Configuration { get; init; } = ClusterConfiguration.Of(1, 2, 3);
 
     /// <summary>Nodes outside the initial configuration, which a membership change can add. None by default.</summary>
     public Set<NodeId> NewMembers { get; init; } = [];
 
-    /// <summary>Initial contents of the nodes' storage. Empty by default.</summary>
+    /// <summary>
+    /// Whether the search begins with blank disks, and includes the founding of the cluster. By default it begins after the founding.
+    /// </summary>
+    /// <remarks>The messages of the first start are lost, so the search needs <see cref="Bounds.Discoveries"/>.</remarks>
+    public bool StartsBlank { get; init; }
+
+    /// <summary>
+    /// Terms, votes and logs that replace those from the founding. The cluster's identity and disks are added to them.
+    /// </summary>
     public Map<NodeId, PersistentState> InitialPersistentStates { get; init; } = [];
 
     /// <summary>
@@ -97,6 +105,7 @@ internal sealed record CheckOptions
                 $"Bounds.{changes} is {Bounds.MembershipChanges}, but {changes} contains only {MembershipChanges.Count}"))
             .Concat(FindUnknownNodes(changes, MembershipChanges.Bind(GetAffectedNodes)))
             .Concat(FindUnknownNodes(getDisplayName(nameof(InitialPersistentStates)), toSeq(InitialPersistentStates.Keys)))
+            .Concat(FindDiskProblems(getDisplayName))
             .Concat(ProblemIf(Workers < 1, $"{getDisplayName(nameof(Workers))} is {Workers}: it must be at least 1"))
             .Concat(ProblemIf(LivenessCheckInterval < 0, $"{interval} is {LivenessCheckInterval}: it must be at least 0"))
             .Strict();
@@ -104,7 +113,25 @@ internal sealed record CheckOptions
 
     internal Seq<NodeId> Nodes => toSeq(Configuration.Members.Union(NewMembers));
 
+    /// <summary>Whether an order of the ids decides something: who founds the cluster, or who wins an early pre-vote.</summary>
+    internal bool DependsOnOrderOfIds => StartsBlank || ModelRefusedConnections;
+
     private ClusterConfiguration FullConfiguration => new ClusterConfiguration.Simple(Configuration.Members.Union(NewMembers), []);
+
+    private Seq<string> FindDiskProblems(Func<string, string> getDisplayName)
+    {
+        var blank = getDisplayName(nameof(StartsBlank));
+        var wipes = getDisplayName(nameof(Bounds.Wipes));
+        var voterCount = Configuration.Members.Filter(Configuration.IsVoter).Count;
+        return ProblemIf(Bounds.Wipes >= voterCount,
+                $"{wipes} is {Bounds.Wipes}: it must be below the number of voters, {voterCount}, or they found a new cluster")
+            .Concat(ProblemIf(Bounds.Returns > 0 && Bounds.Wipes == 0,
+                $"{getDisplayName(nameof(Bounds.Returns))} is {Bounds.Returns}, but {wipes} is 0: only a removed disk can return"))
+            .Concat(ProblemIf(StartsBlank && Bounds.Discoveries == 0,
+                $"{getDisplayName(nameof(Bounds.Discoveries))} is 0: with {blank} it must be at least 1, or no cluster is founded"))
+            .Concat(ProblemIf(StartsBlank && !InitialPersistentStates.IsEmpty,
+                $"{blank} and {getDisplayName(nameof(InitialPersistentStates))} exclude each other: choose one"));
+    }
 
     private static Seq<NodeId> GetAffectedNodes(MembershipChange change) =>
         change is MembershipChange.Remove(var node) ? Seq1(node) : change.NamedMembers;

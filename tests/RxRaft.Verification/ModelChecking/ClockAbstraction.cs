@@ -16,6 +16,9 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
     /// <summary>The time on every normalized clock. It is long after the start, so that no node counts as just started.</summary>
     public static readonly MonotonicTime ReferenceTime = new(TimeSpan.FromDays(1000));
 
+    /// <summary>Later than every input, so that only <see cref="DeadlineKind.Discovery"/> continues a search for the cluster.</summary>
+    private static readonly MonotonicTime DistantTime = ReferenceTime + TimeSpan.FromDays(1000);
+
     private readonly MonotonicTime oldLeaseDeadline = ReferenceTime + TimeSpan.FromTicks(1);
     private readonly MonotonicTime minElectionDeadline = ReferenceTime + settings.MinElectionTimeout;
     private readonly MonotonicTime electionDeadline = ReferenceTime + settings.MaxElectionTimeout;
@@ -38,27 +41,54 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
         DeadlineKind.VoteRequestRetry or DeadlineKind.Heartbeat => heartbeatDeadline,
         DeadlineKind.HeartbeatAndRequestTimeout => requestDeadline,
         DeadlineKind.OldLease => oldLeaseDeadline,
+        DeadlineKind.Discovery => ReferenceTime,
         _ => throw Unreachable.Case(deadline),
     };
+
+    /// <summary>Makes the search for the cluster due, if the node searches.</summary>
+    public static NodeState ExpireDiscoveryDeadline(NodeState state) => IsDiscovering(state)
+        ? state.WithDiscovery(state.Identity!.Discovery with { Deadline = ReferenceTime })
+        : state;
+
+    /// <summary>Returns whether the node searches for its place in a cluster.</summary>
+    public static bool IsDiscovering(NodeState state) => state.Identity!.Discovery.Deadline != MonotonicTime.Never;
 
     /// <summary>Returns the state at <see cref="ReferenceTime"/>, with fresh deadlines and without randomness.</summary>
     public NodeState Normalize(NodeState state) => state with
     {
         Now = ReferenceTime,
         LastLeaderContact = ReferenceTime,
+        LastCommandTime = ReferenceTime,
         LastLeaderTerm = hasTransfers || hasEarlyElections ? state.LastLeaderTerm : Term.Zero,
         LastLeaderRound = hasTransfers ? state.LastLeaderRound : Round.Zero,
         ElectionDeadline = electionDeadline,
         Randomness = default,
         Role = Normalize(state.Role, state.ElectionDeadline),
         ForwardedRequests = Normalize(state.ForwardedRequests),
-        Failover = hasEarlyElections ? NormalizeFailover(state) : null,
+        Failover = hasEarlyElections ? NormalizeFailover(state) : FailoverState.Initial,
+        Identity = NormalizeIdentity(state),
+        Alarms = [],                                            // those of the model are only for operators
+    };
+
+    /// <summary>Promises have ended, and the replies of other nodes never become too old. What is only reported is removed.</summary>
+    private static IdentityState NormalizeIdentity(NodeState state) => state.Identity! with
+    {
+        PromiseEnd = MonotonicTime.Zero,
+        TimeoutChange = default,
+        ReportedRejections = [],
+        AlarmEnd = MonotonicTime.Never,
+        Discovery = state.Identity.Discovery with
+        {
+            Deadline = IsDiscovering(state) ? DistantTime : MonotonicTime.Never,
+            Nodes = state.Identity.Discovery.Nodes.Map(node => node with { At = ReferenceTime }),
+            Problem = "",
+        },
     };
 
     /// <summary>The node may always vote early again, and a wait for an old lease may end at any time.</summary>
     private FailoverState NormalizeFailover(NodeState state) => FailoverState.Initial with
     {
-        LostLeader = state.Failover?.LostLeader ?? None,
+        LostLeader = state.Failover!.LostLeader,
         AwaitedLeases = state.Role is Role.Candidate or Role.Leader && LeaseHandover.DelaysLease(state)
             ? new(oldLeaseDeadline, oldLeaseDeadline)
             : default,

@@ -20,4 +20,7 @@ internal enum DeadlineKind
 
     /// <summary>A leader from an early election has waited long enough for the old lease.</summary>
     OldLease,
+
+    /// <summary>A node without a place in a cluster must ask the listed members again.</summary>
+    Discovery,
 }

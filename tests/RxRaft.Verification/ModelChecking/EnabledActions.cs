@@ -25,6 +25,7 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
         successors.SetPredecessor(row, nodes, visitor);
 
         var (faultCounters, requestCounters) = ((uint)row[encoding.FaultCountersOffset], (uint)row[encoding.RequestCountersOffset]);
+        var identityCounters = (uint)row[encoding.IdentityCountersOffset];
         var canDuplicate = faultCounters >> 24 < bounds.Duplicates;
         for (var i = 0; i < row[encoding.MessageCountOffset]; i++)
             if (i == 0 || row[encoding.MessagesOffset + i] != row[encoding.MessagesOffset + i - 1])
@@ -32,13 +33,23 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
 
         for (var i = 0; i < nodes.Length; i++)
         {
-            TryExpireDeadlines(i, faultCounters);
+            TryExpireDeadlines(i, faultCounters, identityCounters);
             if (!options.ModelPreVoteMessages && (faultCounters & 0xFF) < bounds.Timeouts && !nodes[i].IsLeader) TryRejectPreVote(i);
             if (options.ModelRefusedConnections && (faultCounters & 0xFF) < bounds.Timeouts) TryRefuseConnection(i);
             TryClientRequests(i, requestCounters);
             if ((faultCounters >> 16 & 0xFF) < bounds.Crashes)
                 successors.TryAction(new ModelAction(i, ActionKind.Crash, 0, false, -1), -1);
+            TryChangeDisk(i, identityCounters);
         }
+    }
+
+    private void TryChangeDisk(int node, uint identityCounters)
+    {
+        if ((identityCounters >> 8 & 0xFF) < bounds.Wipes) successors.TryAction(new ModelAction(node, ActionKind.Wipe, 0, false, -1), -1);
+        if ((identityCounters >> 16 & 0xFF) >= bounds.Returns) return;
+
+        for (var disk = 0; disk < nodes[node].Disks.Removed.Count; disk++)
+            successors.TryAction(new ModelAction(node, ActionKind.ReturnDisk, disk, false, -1), -1);
     }
 
     private void TryDeliver(int messageId, bool canDuplicate)
@@ -58,7 +69,7 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
         if (canDuplicate) successors.TryAction(new ModelAction(message.ReceiverIndex, kind, message.Id, IsDuplicated: true, -1), -1);
     }
 
-    private void TryExpireDeadlines(int node, uint faultCounters)
+    private void TryExpireDeadlines(int node, uint faultCounters, uint identityCounters)
     {
         foreach (var deadline in nodes[node].Deadlines)
         {
@@ -69,6 +80,7 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
                 DeadlineKind.VoteRequestRetry => faultCounters >> 24 < bounds.Duplicates,
                 DeadlineKind.QuorumContact => (faultCounters & 0xFF) < bounds.Timeouts,
                 DeadlineKind.OldLease => true,
+                DeadlineKind.Discovery => (identityCounters & 0xFF) < bounds.Discoveries,
                 _ => throw Unreachable.Case(deadline),
             };
             if (isWithinBounds) successors.TryAction(new ModelAction(node, ActionKind.ExpireDeadline, (int)deadline, false, -1), -1);
@@ -84,6 +96,8 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
     /// <summary>Tries the rejection of a pre-vote by each node with a newer term.</summary>
     private void TryRejectPreVote(int node)
     {
+        if (nodes[node].State.HasNeverJoined) return;
+
         for (var voter = 0; voter < nodes.Length; voter++)
             if (nodes[voter].PersistedTerm > nodes[node].PersistedTerm)
                 successors.TryAction(

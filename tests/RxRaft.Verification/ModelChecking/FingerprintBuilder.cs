@@ -31,6 +31,9 @@ internal sealed class FingerprintBuilder(Func<NodeId, NodeId> rename)
 
     public FingerprintBuilder AddNode(Option<NodeId> node) => node.Case is NodeId some ? AddNode(some) : AddWord(0UL);
 
+    /// <summary>Adds a start id, or a disk id. Those that name their node are renamed with it.</summary>
+    public FingerprintBuilder AddStartId(ulong startId) => AddWord(StartIds.Rename(startId, rename));
+
     public FingerprintBuilder AddPosition(LogPosition position) => AddWord(position.Term.Value).AddWord(position.Index.Value);
 
     public FingerprintBuilder AddRequestId(RequestId request) => AddWord(request.Session.Value).AddWord(request.Sequence);

@@ -3,13 +3,14 @@ using System.Collections.Generic;
 namespace RxRaft.Verification.ModelChecking;
 
 /// <summary>
-/// Checks liveness from one state: without further faults, the nodes must elect a leader, and a new command must be committed at
-/// every voter.
+/// Checks liveness from one state: without further faults, the nodes must found a cluster if they have none and elect a leader, and a
+/// new command must be committed at every voter that still has its disk.
 /// </summary>
 /// <remarks>
 /// §3.4, §9.6, §6.2. Simulates one deterministic run from the state. All clocks advance at the same rate, every message takes
 /// one millisecond, and every node has random timeouts of its own. Entries that were committed before prove nothing, so a
-/// client proposes a new command to each new leader.
+/// client proposes a new command to each new leader. If the nodes that have never had another disk are no quorum, the cluster may need
+/// an operator, and nothing is required.
 /// </remarks>
 internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options, StateEncoding encoding)
 {
@@ -20,13 +21,16 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
     /// <summary>Returns a violation if no new entry is committed at every voter within 1,000 inputs; otherwise null.</summary>
     public PropertyViolation? FindViolation(ReadOnlySpan<int> row)
     {
-        var nodes = new (NodeState State, PersistentState PersistentState)[encoding.NodeCount];
+        var nodes = new (NodeState State, NodeDisks Disks)[encoding.NodeCount];
         for (var i = 0; i < nodes.Length; i++)
         {
             var node = nodeRunner.GetNode(row[i]);
-            var state = node.State with { Randomness = Randomness.For((ulong)i, node.State.Self) };
-            nodes[i] = (state.ResetElectionDeadline(), node.PersistentState);
+            var randomness = Randomness.For((ulong)i, node.State.Self);
+            var state = ClockAbstraction.ExpireDiscoveryDeadline(node.State with { Randomness = randomness });
+            nodes[i] = (state.ResetElectionDeadline(), node.Disks);
         }
+
+        if (!HasQuorumOfFirstDisks(nodes)) return null;
 
         var messages = new PriorityQueue<InflightMessage, (MonotonicTime At, int Number)>();
         for (var i = 0; i < row[encoding.MessageCountOffset]; i++)
@@ -35,8 +39,16 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
         return RunUntilCommitted(nodes, messages);
     }
 
+    private bool HasQuorumOfFirstDisks((NodeState State, NodeDisks Disks)[] nodes)
+    {
+        return options.Configuration.GetQuorumValue(HasFirstDisk) && System.Array.TrueForAll(
+            nodes, node => node.State.HasNeverJoined || node.State.Configuration.GetQuorumValue(HasFirstDisk));
+
+        bool HasFirstDisk(NodeId voter) => nodes[nodeRunner.Symmetry.IndexOf(voter)].Disks.Removed.IsEmpty;
+    }
+
     private PropertyViolation? RunUntilCommitted(
-        (NodeState State, PersistentState PersistentState)[] nodes, PriorityQueue<InflightMessage, (MonotonicTime, int)> messages)
+        (NodeState State, NodeDisks Disks)[] nodes, PriorityQueue<InflightMessage, (MonotonicTime, int)> messages)
     {
         var proposed = Option<LogPosition>.None;
         for (var number = 0; number < MaxInputs; number++)
@@ -45,10 +57,10 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
 
             var leader = System.Array.FindIndex(nodes, node => IsNewLeader(node.State, proposed));
             var (index, input) = leader < 0 ? GetNextInput(nodes, messages) : (leader, CreateProposal(nodes[leader].State));
-            var stepRunner = new StepRunner(nodes[index].State, nodes[index].PersistentState, options.Step).ProcessInput(input);
+            var stepRunner = new StepRunner(nodes[index].State, nodes[index].Disks, options.Step).ProcessInput(input);
             if (stepRunner.Violation.Case is PropertyViolation violation) return violation;
 
-            nodes[index] = (stepRunner.State, stepRunner.PersistentState);
+            nodes[index] = (stepRunner.State, stepRunner.Disks);
             if (leader >= 0) proposed = stepRunner.State.LastLog;
             for (var i = 0; i < stepRunner.SentMessages.Count; i++)
                 if (nodeRunner.Symmetry.Contains(stepRunner.SentMessages[i].To))
@@ -71,15 +83,20 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
         };
 
     /// <summary>Returns whether all voters in the configuration of the entry's leader have committed the entry.</summary>
-    private static bool IsCommittedEverywhere(LogPosition entry, (NodeState State, PersistentState PersistentState)[] nodes) =>
+    private static bool IsCommittedEverywhere(LogPosition entry, (NodeState State, NodeDisks Disks)[] nodes) =>
         System.Array.Find(nodes, node => node.State.Role is Role.Leader && node.State.CurrentTerm == entry.Term)
             .State is { } leader
-        && System.Array.TrueForAll(nodes, node => !leader.Configuration.IsVoter(node.State.Self)
+        && System.Array.TrueForAll(nodes, node => !CanReplicate(leader, node.State)
             || (node.State.CommitIndex >= entry.Index && node.State.Log.Contains(entry)));
+
+    /// <summary>Returns whether a node is a voter with the right disk. It may be in another cluster if the founder was wiped.</summary>
+    private static bool CanReplicate(NodeState leader, NodeState node) =>
+        leader.Configuration.Metadata.Disks.Find(node.Self) == Some(node.Identity!.Info.Disk)
+        && (node.HasNeverJoined || node.Configuration.Metadata.Identity == leader.Configuration.Metadata.Identity);
 
     /// <summary>Returns the earliest deadline or message, with the index of its node.</summary>
     private (int Node, Input Input) GetNextInput(
-        (NodeState State, PersistentState PersistentState)[] nodes, PriorityQueue<InflightMessage, (MonotonicTime At, int)> messages)
+        (NodeState State, NodeDisks Disks)[] nodes, PriorityQueue<InflightMessage, (MonotonicTime At, int)> messages)
     {
         var first = 0;
         for (var i = 1; i < nodes.Length; i++)

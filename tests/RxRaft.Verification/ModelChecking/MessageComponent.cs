@@ -14,7 +14,8 @@ internal sealed class MessageComponent(int id, ulong[] fingerprints, InflightMes
     public bool DependsOnElectionTimeout { get; } = message.Body is RaftMessage.PreVote or RaftMessage.RequestVote;
 
     public bool IsReply { get; } = message.Body is RaftMessage.PreVoteReply or RaftMessage.RequestVoteReply
-        or RaftMessage.AppendEntriesReply or RaftMessage.InstallSnapshotReply or RaftMessage.ReadIndexReply;
+        or RaftMessage.AppendEntriesReply or RaftMessage.InstallSnapshotReply or RaftMessage.ReadIndexReply
+        or RaftMessage.DiscoverReply or RaftMessage.SenderRejected;
 
     public bool IsFromLeader { get; } = message.Body is RaftMessage.AppendEntries or RaftMessage.InstallSnapshot;
 }

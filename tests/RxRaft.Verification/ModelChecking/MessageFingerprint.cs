@@ -5,7 +5,7 @@ internal static class MessageFingerprint
 {
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, InflightMessage message)
     {
-        fingerprint.AddNode(message.From).AddNode(message.To).AddWord(message.Body.Term.Value);
+        fingerprint.AddNode(message.From).AddNode(message.To).AddWord(message.Body.Term.Value).Add(message.Body.Sender);
         return message.Body switch
         {
             RaftMessage.PreVote m => fingerprint.AddWord(m.IsEarly ? 14UL : 1UL).AddWord(m.Round.Value).AddPosition(m.LastLog),
@@ -26,8 +26,10 @@ internal static class MessageFingerprint
             RaftMessage.ReadIndex m => fingerprint.AddWord(10UL).AddWord(m.Round.Value),
             RaftMessage.ReadIndexReply m => fingerprint.AddWord(11UL).AddWord(m.Round.Value)
                 .AddWord(m.Index.Match(index => index.Value + 1, () => 0UL)),
-            RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected =>
-                throw Unreachable.Case(message.Body),           // the model has library level 1
+            RaftMessage.Discover m => fingerprint.AddWord(16UL).AddWord(m.IsBlank).Add(m.ListedMembers).Add(m.Reached),
+            RaftMessage.DiscoverReply m => fingerprint.AddWord(17UL).AddStartId(m.StartId).AddWord(m.IsBlank).Add(m.ListedMembers)
+                .Add(m.FirstConfiguration),
+            RaftMessage.SenderRejected m => fingerprint.AddWord(18UL).AddWord((long)m.Cause).Add(m.Subject),
             RaftMessage.Forward m => fingerprint.AddWord(12UL)
                 .AddOrdered(m.Proposals, static (builder, proposal) => builder.AddRequestId(proposal.Request)),
             RaftMessage.ForwardReply m => fingerprint.AddWord(13UL).AddRequestId(m.Request).AddWord(GetNumber(m.Outcome)),

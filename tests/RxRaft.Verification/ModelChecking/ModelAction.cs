@@ -9,10 +9,10 @@ namespace RxRaft.Verification.ModelChecking;
 internal readonly record struct ModelAction(int Node, ActionKind Kind, int Argument, bool IsDuplicated, int CrashBeforeWrite)
 {
     /// <summary>
-    /// Amounts by which the action increases the counters of the state, see <see cref="StateEncoding.FaultCountersOffset"/> and
-    /// <see cref="StateEncoding.RequestCountersOffset"/>.
+    /// Amounts by which the action increases the counters of the state, see <see cref="StateEncoding.FaultCountersOffset"/>,
+    /// <see cref="StateEncoding.RequestCountersOffset"/> and <see cref="StateEncoding.IdentityCountersOffset"/>.
     /// </summary>
-    public (uint FaultCounters, uint RequestCounters) Cost
+    public (uint FaultCounters, uint RequestCounters, uint IdentityCounters) Cost
     {
         get
         {
@@ -34,7 +34,15 @@ internal readonly record struct ModelAction(int Node, ActionKind Kind, int Argum
                 ActionKind.TransferLeadership => 1u << 24,
                 _ => 0u,
             };
-            return (faultCounters + (IsDuplicated ? 1u << 24 : 0) + (CrashBeforeWrite >= 0 ? 1u << 16 : 0), requestCounters);
+            var identityCounters = Kind switch
+            {
+                ActionKind.ExpireDeadline when (DeadlineKind)Argument == DeadlineKind.Discovery => 1u,
+                ActionKind.Wipe => 1u << 8,
+                ActionKind.ReturnDisk => 1u << 16,
+                _ => 0u,
+            };
+            var furtherFaults = (IsDuplicated ? 1u << 24 : 0) + (CrashBeforeWrite >= 0 ? 1u << 16 : 0);
+            return (faultCounters + furtherFaults, requestCounters, identityCounters);
         }
     }
 }

@@ -9,7 +9,7 @@ internal sealed record ModelActionResult(ActionOutcome[] Outcomes, PropertyViola
 /// <param name="CrashBeforeWrite">Number of the write, from 0, before which the node crashes; -1 if it does not crash.</param>
 /// <param name="NodeAfter">The node after the action; after a crash, the restarted node.</param>
 /// <param name="ReachedState">The state that the node reached; after a crash, its last state before the crash.</param>
-/// <param name="SentMessages">The messages that the node sent.</param>
+/// <param name="SentMessages">The messages that the node sent; after a crash, also those of its restart.</param>
 /// <param name="CompletedReads">
 /// The reads that the node served: the number of each, and the index through which the state machine had applied entries.
 /// </param>

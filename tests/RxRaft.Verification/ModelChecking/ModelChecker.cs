@@ -4,11 +4,12 @@ namespace RxRaft.Verification.ModelChecking;
 
 /// <summary>
 /// Explicit-state model checker: explores all states that a cluster can reach within bounds, for every order of messages, lost
-/// and duplicated messages, expired timeouts and crashes.
+/// and duplicated messages, expired timeouts, crashes and wiped disks.
 /// </summary>
 /// <remarks>
 /// <para>
-/// The search is breadth-first and runs <see cref="Raft.Step"/> itself. In every state it checks: the properties of Figure 3.2;
+/// The search is breadth-first and boots and steps its nodes as a real process does. In every state it checks: the properties of
+/// Figure 3.2; that there is only one cluster; that only the recorded disk of a voter counts;
 /// one vote per term, across crashes; that nodes send nothing that depends on data not yet durable; the invariants of the step
 /// function; that the quorums of successive configurations overlap; and that reads return everything that was committed when
 /// they were requested.
@@ -24,7 +25,8 @@ namespace RxRaft.Verification.ModelChecking;
 /// <para>
 /// The model abstracts from the following, which is therefore not checked: real time (leases, and whether timeouts are long
 /// enough: any timeout can expire at any time at any node); slow storage (a write is durable at once, unless the node crashes
-/// before it, and a node takes no steps during a write); slow state machines; snapshot contents; forwarded proposals. The
+/// before it, and a node takes no steps during a write); slow state machines; snapshot contents; forwarded proposals;
+/// addresses; nodes with different timeouts or levels; restored backups; an operator's bootstrap. The
 /// model allows more behaviours than a real cluster, so check whether a counterexample is realistic. But no rule of the
 /// algorithm itself depends on durations.
 /// </para>

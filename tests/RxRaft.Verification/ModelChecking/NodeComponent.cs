@@ -1,18 +1,23 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Verification.ModelChecking;
 
-/// <summary>A node without time and randomness (see <see cref="ClockAbstraction"/>), with its persistent state.</summary>
-internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState state, PersistentState persistentState, int logId)
+/// <summary>A node without time and randomness (see <see cref="ClockAbstraction"/>), with its disks.</summary>
+internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState state, NodeDisks disks, int logId)
     : StateComponent(id, fingerprints)
 {
     public NodeState State => state;
 
-    public PersistentState PersistentState => persistentState;
+    public NodeDisks Disks => disks;
+
+    /// <summary>The cluster whose configuration the node has stored, see <see cref="StateEncoding.EncodeCluster"/>.</summary>
+    public int Cluster { get; } = StateEncoding.EncodeCluster(disks.Current.Log.Configuration.Metadata.Identity);
 
     /// <summary>Id of the node's log. Nodes with equal logs have the same id.</summary>
     public int LogId => logId;
 
-    /// <summary>The persisted term. The node never returns to an earlier term, not even after a crash.</summary>
-    public int PersistedTerm { get; } = (int)persistentState.CurrentTerm.Value;
+    /// <summary>The persisted term. Only with another disk does the node return to an earlier term.</summary>
+    public int PersistedTerm { get; } = (int)disks.Current.CurrentTerm.Value;
 
     public bool IsLeader { get; } = state.Role is Role.Leader;
 
@@ -26,12 +31,17 @@ internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState stat
     public int LogLength { get; } = (int)state.Log.LastIndex.Value;
 
     /// <summary>The deadlines that can expire at the node.</summary>
-    public DeadlineKind[] Deadlines { get; } =
-        state.Role is Role.Leader && LeaseHandover.DelaysLease(state)
-            ? [.. GetDeadlines(state), DeadlineKind.OldLease]
-            : GetDeadlines(state);
+    public DeadlineKind[] Deadlines { get; } = GetDeadlines(state);
 
-    private static DeadlineKind[] GetDeadlines(NodeState state) => state.Role switch
+    private static DeadlineKind[] GetDeadlines(NodeState state)
+    {
+        var deadlines = new List<DeadlineKind>(GetRoleDeadlines(state));
+        if (state.Role is Role.Leader && LeaseHandover.DelaysLease(state)) deadlines.Add(DeadlineKind.OldLease);
+        if (ClockAbstraction.IsDiscovering(state)) deadlines.Add(DeadlineKind.Discovery);
+        return [.. deadlines];
+    }
+
+    private static DeadlineKind[] GetRoleDeadlines(NodeState state) => state.Role switch
     {
         Role.Leader { Requests: { Change.IsNone: true, Transfer.IsNone: true } } => [DeadlineKind.Heartbeat, DeadlineKind.QuorumContact],
         Role.Leader => [DeadlineKind.Heartbeat, DeadlineKind.HeartbeatAndRequestTimeout, DeadlineKind.QuorumContact],

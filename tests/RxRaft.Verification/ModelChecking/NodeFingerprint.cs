@@ -3,24 +3,20 @@ namespace RxRaft.Verification.ModelChecking;
 /// <summary>Adds the state of a node to a fingerprint: everything except its settings.</summary>
 internal static class NodeFingerprint
 {
-    /// <summary>Adds a node and its persistent state.</summary>
+    /// <summary>Adds a node and its disks.</summary>
     /// <param name="fingerprint">The fingerprint to add to.</param>
     /// <param name="state">A state from <see cref="ClockAbstraction.Normalize(NodeState)"/>.</param>
-    /// <param name="persistentState">What the node restarts with after a crash.</param>
-    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeState state, PersistentState persistentState)
-    {
-        fingerprint.AddNode(state.Self).AddWord(state.CurrentTerm.Value).AddNode(state.VotedFor).Add(state.Log)
-            .AddWord(state.CommitIndex.Value).AddWord(state.LastApplied.Value).AddWord(state.DurableIndex.Value)
-            .Add(state.Role)
-            .AddWord(state.LastLeaderTerm.Value).AddWord(state.LastLeaderRound.Value).AddWord(state.Round.Value)
-            .Add(state.Compaction).AddWord(state.AppliedSize - state.Compaction.SizeAtSnapshot).Add(state.ForwardedRequests);
-        if (state.Failover is { } failover)
-            fingerprint.AddNode(failover.LostLeader).AddWord(LeaseHandover.DelaysLease(state))
-                .AddWord(state.Role is Role.PreCandidate { IsEarly: true } or Role.Candidate { IsEarly: true });
-        var isPersisted = ReferenceEquals(persistentState.Log, state.Log)
-            && persistentState.CurrentTerm == state.CurrentTerm && persistentState.VotedFor.IsSameAs(state.VotedFor);
-        return isPersisted ? fingerprint.AddWord(1UL) : fingerprint.Add(persistentState, state);
-    }
+    /// <param name="disks">What the node can restart with.</param>
+    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeState state, NodeDisks disks) => fingerprint
+        .AddNode(state.Self).AddWord(state.CurrentTerm.Value).AddNode(state.VotedFor).Add(state.Log)
+        .AddWord(state.CommitIndex.Value).AddWord(state.LastApplied.Value).AddWord(state.DurableIndex.Value)
+        .Add(state.Role)
+        .AddWord(state.LastLeaderTerm.Value).AddWord(state.LastLeaderRound.Value).AddWord(state.Round.Value)
+        .Add(state.Compaction).AddWord(state.AppliedSize - state.Compaction.SizeAtSnapshot).Add(state.ForwardedRequests)
+        .AddNode(state.Failover!.LostLeader).AddWord(LeaseHandover.DelaysLease(state))
+        .AddWord(state.Role is Role.PreCandidate { IsEarly: true } or Role.Candidate { IsEarly: true })
+        .Add(state.Identity!)
+        .Add(disks.Current).AddOrdered(disks.Removed, static (builder, disk) => builder.Add(disk));
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, RaftLog log) => fingerprint
         .Add(log.Snapshot).AddPosition(log.Base)
@@ -29,12 +25,16 @@ internal static class NodeFingerprint
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, LogEntry entry) =>
         fingerprint.AddPosition(entry.Position).Add(entry.Payload);
 
-    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, ClusterConfiguration configuration) => configuration switch
+    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, ClusterConfiguration configuration)
     {
-        ClusterConfiguration.Simple simple => fingerprint.AddWord(1UL).Add(simple.Voters).Add(simple.Learners),
-        ClusterConfiguration.Joint joint => fingerprint.AddWord(2UL).Add(joint.OldVoters).Add(joint.NewVoters).Add(joint.Learners),
-        _ => throw Unreachable.Case(configuration),
-    };
+        fingerprint.Add(configuration.Metadata);
+        return configuration switch
+        {
+            ClusterConfiguration.Simple simple => fingerprint.AddWord(1UL).Add(simple.Voters).Add(simple.Learners),
+            ClusterConfiguration.Joint joint => fingerprint.AddWord(2UL).Add(joint.OldVoters).Add(joint.NewVoters).Add(joint.Learners),
+            _ => throw Unreachable.Case(configuration),
+        };
+    }
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Snapshot snapshot) =>
         fingerprint.AddPosition(snapshot.LastIncluded).Add(snapshot.Configuration).AddWord(snapshot.Size);
@@ -42,20 +42,15 @@ internal static class NodeFingerprint
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Set<NodeId> nodes) =>
         fingerprint.AddUnordered(nodes, static (builder, node) => builder.AddNode(node));
 
-    /// <summary>Adds the persistent state: only a marker if it equals the node's current state.</summary>
-    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, PersistentState persistentState, NodeState state) =>
-        persistentState.CurrentTerm == state.CurrentTerm && persistentState.VotedFor.IsSameAs(state.VotedFor)
-            && persistentState.Log.Equals(state.Log) && persistentState.Log.Snapshot.Equals(state.Log.Snapshot)
-            ? fingerprint.AddWord(1UL)
-            : fingerprint.AddWord(2UL)
-                .AddWord(persistentState.CurrentTerm.Value).AddNode(persistentState.VotedFor).Add(persistentState.Log);
+    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, PersistentState disk) =>
+        fingerprint.AddWord(disk.CurrentTerm.Value).AddNode(disk.VotedFor).Add(disk.Log).Add(disk.Metadata);
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Payload payload) => payload switch
     {
         Payload.Noop => fingerprint.AddWord(1UL),
         Payload.CheckState => fingerprint.AddWord(5UL),
         Payload.Command command => fingerprint.AddWord(2UL).AddRequestId(command.Request)
-            .AddWord(command.FirstUnanswered).AddBytes(command.Bytes),
+            .AddWord(command.FirstUnanswered).AddWord(command.TimeSincePrevious.Ticks).AddBytes(command.Bytes),
         Payload.OpenSession open => fingerprint.AddWord(3UL).AddRequestId(open.Request).AddWord((long)open.MaxSessions),
         Payload.Configure configure => fingerprint.AddWord(4UL).Add(configure.Configuration),
         _ => throw Unreachable.Case(payload),

@@ -36,6 +36,39 @@ internal static class NodeProperties
                 + $"{TextFormat.Node(before.VotedFor)} to {TextFormat.Node(after.VotedFor)}");
     }
 
+    /// <summary>Checks that no vote and no acknowledgement counts if it comes from another disk than that of the voter (§3.8).</summary>
+    public static Option<PropertyViolation> CheckCountedDisks(NodeState before, Input input, NodeState after)
+    {
+        if (after.CurrentTerm > before.CurrentTerm && after.VotedFor.Is(after.Self)
+            && HasOtherDisk(before, after.Self, before.Identity!.Info))
+            return new PropertyViolation("One disk per voter", $"{after.Self} campaigns with another disk than that of the voter");
+
+        return input is Input.Receive(var from, { Sender: { } sender }) && HasOtherDisk(before, from, sender) && Counts(before, after, from)
+            ? new PropertyViolation("One disk per voter", $"{after.Self} counts a reply of {from}, which has another disk than the voter")
+            : None;
+    }
+
+    /// <summary>Checks that a node without a configuration grants no vote: it may have lost its earlier votes and entries (§3.8).</summary>
+    public static Option<PropertyViolation> CheckMessage(NodeState sender, RaftMessage message) =>
+        sender.Configuration.IsEmpty && message is RaftMessage.RequestVoteReply { VoteGranted: true }
+            ? new PropertyViolation("One disk per voter", $"{sender.Self} votes in {message.Term} although it has never joined a cluster")
+            : None;
+
+    private static bool HasOtherDisk(NodeState observer, NodeId node, NodeInfo info) =>
+        observer.Configuration.Metadata.Disks.Find(node).Exists(disk => disk != info.Disk);
+
+    private static bool Counts(NodeState before, NodeState after, NodeId voter) => (before.Role, after.Role) switch
+    {
+        (Role.PreCandidate, Role.Candidate) or (Role.Candidate, Role.Leader) => true,
+        (Role.PreCandidate old, Role.PreCandidate now) => now.Votes.Count > old.Votes.Count,
+        (Role.Candidate old, Role.Candidate now) => now.Votes.Count > old.Votes.Count,
+        (Role.Leader old, Role.Leader now) => GetAnsweredRound(now, voter) > GetAnsweredRound(old, voter),
+        _ => false,
+    };
+
+    private static Round GetAnsweredRound(Role.Leader leader, NodeId follower) =>
+        leader.Followers.Find(follower).Match(progress => progress.LastAnsweredRound, () => Round.Zero);
+
     private static Option<PropertyViolation> CheckLogChange(NodeState before, NodeState after)
     {
         var wasLeader = before.Role is Role.Leader && after.CurrentTerm == before.CurrentTerm;

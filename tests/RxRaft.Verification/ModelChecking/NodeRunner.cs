@@ -20,12 +20,15 @@ internal sealed class NodeRunner
     {
         this.options = options;
         clockAbstraction = new ClockAbstraction(options.Settings, options.Bounds.Transfers > 0, options.ModelRefusedConnections);
-        Symmetry = new NodeSymmetry(options.Nodes, options.UseSymmetryReduction && !options.ModelRefusedConnections);
+        InitialCluster = InitialCluster.Create(options);
+        Symmetry = new NodeSymmetry(options.Nodes, options.UseSymmetryReduction && !options.DependsOnOrderOfIds);
         Symmetry.KeepPermutationsPreserving(FingerprintClusterDefinition);
         CommittedLogs = new CommittedLogProperties(
             Symmetry, options.InitialPersistentStates.Values.Fold(LogPosition.Zero, (latest, persistentState) =>
                 persistentState.Log.Snapshot.LastIncluded.Index > latest.Index ? persistentState.Log.Snapshot.LastIncluded : latest));
     }
+
+    public InitialCluster InitialCluster { get; }
 
     public NodeSymmetry Symmetry { get; }
 
@@ -38,16 +41,15 @@ internal sealed class NodeRunner
 
     public MessageComponent GetMessage(int id) => messages[id];
 
-    /// <summary>Starts a node for the first time, with its initial persistent state.</summary>
-    public StepRunner BootFirstTime(NodeId node) =>
-        Boot(node, options.InitialPersistentStates.Find(node).IfNone(PersistentState.Empty));
-
     /// <summary>Returns the component for a node with this state, after removing time and randomness.</summary>
-    public NodeComponent GetComponent(NodeState state, PersistentState persistentState)
+    public NodeComponent GetComponent(NodeState state, NodeDisks disks)
     {
         var normalized = clockAbstraction.Normalize(state);
-        var (key, fingerprints) = Symmetry.ComputeFingerprints(fingerprint => fingerprint.Add(normalized, persistentState));
-        return nodes.GetOrAdd(key, id => new NodeComponent(id, fingerprints, normalized, persistentState, GetLogId(normalized.Log)));
+        var (key, fingerprints) = Symmetry.ComputeFingerprints(fingerprint => fingerprint.Add(normalized, disks));
+        var component = nodes.GetOrAdd(key, id => new NodeComponent(id, fingerprints, normalized, disks, GetLogId(normalized.Log)));
+        RequireCompleteFingerprint(component.State.Identity, normalized.Identity);
+        RequireCompleteFingerprint(component.State.Failover, normalized.Failover);
+        return component;
     }
 
     /// <summary>Returns the result of an action at a node, from the cache if possible.</summary>
@@ -60,44 +62,57 @@ internal sealed class NodeRunner
     }
 
     /// <summary>Executes an action at a node without the cache, and returns all intermediate results.</summary>
-    public StepRunner ExecuteAction(NodeComponent node, ActionKind kind, int argument) =>
-        kind == ActionKind.Crash
-            ? Boot(node.State.Self, node.PersistentState)
-            : GrantPreVotes(new StepRunner(WithUniqueReadRound(node.State, kind, argument), node.PersistentState, options.Step)
-                .ProcessInput(CreateInput(kind, argument)));
+    public StepRunner ExecuteAction(NodeComponent node, ActionKind kind, int argument)
+    {
+        if (IsRestart(kind)) return Boot(node.State.Self, node.Disks.Change(kind, argument));
+
+        var state = kind == ActionKind.ExpireDeadline && (DeadlineKind)argument == DeadlineKind.Discovery
+            ? ClockAbstraction.ExpireDiscoveryDeadline(node.State)
+            : WithUniqueReadRound(node.State, kind, argument);
+        var input = kind == ActionKind.RejectPreVote ? CreatePreVoteRejection(state, argument) : CreateInput(kind, argument);
+        return GrantPreVotes(new StepRunner(state, node.Disks, options.Step).ProcessInput(input));
+    }
 
     /// <summary>Grants all pre-votes immediately if pre-vote messages are not modelled.</summary>
     private StepRunner GrantPreVotes(StepRunner stepRunner)
     {
-        foreach (var voter in options.ModelPreVoteMessages ? [] : Symmetry.Nodes)
-            if (stepRunner.State.Role is Role.PreCandidate { IsEarly: false } preCandidate
-                && voter != stepRunner.State.Self && stepRunner.Violation.IsNone)
-                stepRunner.ProcessInput(CreateReceive(
-                    voter, CreateGrantedPreVote(stepRunner.State.CurrentTerm, preCandidate.Round), stepRunner.State.Now));
+        foreach (var voter in options.ModelPreVoteMessages ? [] : stepRunner.State.GetOtherVoters())
+            if (stepRunner.State is { Role: Role.PreCandidate { IsEarly: false } preCandidate } state && stepRunner.Violation.IsNone)
+                stepRunner.ProcessInput(
+                    CreateReplyOf(voter, state, new RaftMessage.PreVoteReply(state.CurrentTerm, preCandidate.Round, VoteGranted: true)));
         return stepRunner;
+    }
+
+    private Input.Receive CreatePreVoteRejection(NodeState receiver, int argument)
+    {
+        var rejection = CreatePreVoteRejection(argument, receiver.Self);
+        return CreateReplyOf(rejection.From, receiver, rejection.Body);
+    }
+
+    /// <summary>Creates a reply that no node has sent. It passes the check of its sender, as that of the real voter would.</summary>
+    private Input.Receive CreateReplyOf(NodeId voter, NodeState receiver, RaftMessage reply)
+    {
+        var identity = receiver.Identity!;
+        var known = identity.Stored.Peers.Find(voter).IfNone(() => InitialCluster.GetInfo(voter));
+        var disk = receiver.Configuration.Metadata.Disks.Find(voter).IfNone(known.Disk);
+        var sender = disk == known.Disk ? known : InitialCluster.GetInfo(voter) with { Disk = disk };
+        return CreateReceive(voter, reply with { Sender = sender with { Cluster = identity.Info.Cluster } }, receiver.Now);
     }
 
     /// <summary>Creates the rejection of a pre-vote.</summary>
     /// <param name="argument">The argument of <see cref="ActionKind.RejectPreVote"/>.</param>
     /// <param name="to">The receiver.</param>
-    public InflightMessage CreatePreVoteRejection(int argument, NodeId to = default) => new(Symmetry.Nodes[argument & 0xF], to,
+    public InflightMessage CreatePreVoteRejection(int argument, NodeId to) => new(Symmetry.Nodes[argument & 0xF], to,
         new RaftMessage.PreVoteReply(new Term((ulong)(argument >> 4)), Round.Zero, VoteGranted: false));
 
-    /// <summary>Starts a node with a persistent state.</summary>
-    public StepRunner Boot(NodeId node, PersistentState persistentState)
-    {
-        var initialConfiguration = options.Configuration.Members.Contains(node) ? options.Configuration : ClusterConfiguration.Empty;
-        var settings = options.Settings with { Seed = 0, StateCheckInterval = TimeSpan.Zero };      // the model has no state machine
-        return StepRunner.Boot(node, initialConfiguration, settings, persistentState, options.Step);
-    }
+    /// <summary>Starts a node on its current disk.</summary>
+    public StepRunner Boot(NodeId node, NodeDisks disks) => StepRunner.Boot(node, disks, options);
 
-    /// <summary>Creates the input of the algorithm for any action except <see cref="ActionKind.Crash"/>.</summary>
+    /// <summary>Creates the input of the algorithm for an action that is neither a restart nor a rejected pre-vote.</summary>
     public Input CreateInput(ActionKind kind, int argument) => kind switch
     {
         ActionKind.Deliver or ActionKind.DeliverAfterMinElectionTimeout or ActionKind.DeliverAfterForwardingTimeout => CreateReceive(
             messages[argument].Message.From, messages[argument].Message.Body, clockAbstraction.GetTime((MessageDelay)kind)),
-        ActionKind.RejectPreVote => CreateReceive(
-            CreatePreVoteRejection(argument).From, CreatePreVoteRejection(argument).Body, ClockAbstraction.ReferenceTime),
         ActionKind.RefuseConnection => new Input.ConnectionRefused(Symmetry.Nodes[argument]) { At = ClockAbstraction.ReferenceTime },
         ActionKind.ExpireDeadline => new Input.Tick { At = clockAbstraction.GetTime((DeadlineKind)argument) },
         ActionKind.Propose => new Input.Propose(Seq1(CreateProposal(argument))) { At = ClockAbstraction.ReferenceTime },
@@ -114,8 +129,6 @@ internal sealed class NodeRunner
     };
 
     private static Input.Receive CreateReceive(NodeId from, RaftMessage message, MonotonicTime at) => new(from, message) { At = at };
-
-    private static RaftMessage.PreVoteReply CreateGrantedPreVote(Term term, Round round) => new(term, round, VoteGranted: true);
 
     private Proposal CreateProposal(int number) => new(new Payload.Command(CreateRequestId(number), 0, GetCommand(number)));
 
@@ -141,42 +154,42 @@ internal sealed class NodeRunner
         var stepRunner = ExecuteAction(node, kind, argument);
         if (stepRunner.Violation.Case is PropertyViolation violation) return new ModelActionResult([], violation);
 
-        var complete = CreateOutcome(
-            node, stepRunner, -1, stepRunner.State, stepRunner.PersistentState,
-            stepRunner.SentMessages.Count, stepRunner.CompletedReads.Count);
-        if (kind == ActionKind.Crash) return new ModelActionResult([complete], null);
+        var end = new StepRunner.PossibleCrash(
+            stepRunner.State, stepRunner.Disks, stepRunner.SentMessages.Count, stepRunner.CompletedReads.Count, int.MaxValue);
+        var complete = CreateOutcome(node, stepRunner, end, GetComponent(end.State, end.Disks));
+        if (IsRestart(kind)) return new ModelActionResult([complete], null);
 
         var outcomes = new List<ActionOutcome> { complete };
-        for (var write = 0; write < stepRunner.PossibleCrashes.Count; write++)
+        for (var write = 0; write < stepRunner.PossibleCrashes.Count && options.Bounds.Crashes > 0; write++)
         {
             var crash = stepRunner.PossibleCrashes[write];
-            if (crash.SentCount == 0 && crash.ReadCount == 0 && ReferenceEquals(crash.PersistentState, node.PersistentState))
+            if (crash.SentCount == 0 && crash.ReadCount == 0 && ReferenceEquals(crash.Disks, node.Disks))
                 continue;                                                       // equals a crash before the action
 
-            var restarted = Boot(node.State.Self, crash.PersistentState);
+            var restarted = Boot(node.State.Self, crash.Disks);
             if (restarted.Violation.Case is PropertyViolation bootViolation) return new ModelActionResult([], bootViolation);
-            outcomes.Add(CreateOutcome(
-                node, stepRunner, write, restarted.State, restarted.PersistentState, crash.SentCount, crash.ReadCount) with
+
+            var outcome = CreateOutcome(node, stepRunner, crash, GetComponent(restarted.State, restarted.Disks));
+            outcomes.Add(outcome with
             {
-                ReachedState = crash.State,
-                AdvancesCommitIndex = crash.State.CommitIndex > node.State.CommitIndex,
-                CompactedEntries = GetCompactedEntries(stepRunner, crash.CommittedCount, crash.State),
-                ElectedTerm = GetElectedTerm(node.State, crash.State),
+                CrashBeforeWrite = write,
+                SentMessages = [.. outcome.SentMessages, .. GetComponents(restarted.SentMessages)],
             });
         }
 
         return new ModelActionResult([.. outcomes], null);
     }
 
-    private ActionOutcome CreateOutcome(
-        NodeComponent before, StepRunner stepRunner, int crashBeforeWrite, NodeState state, PersistentState persistentState,
-        int sentCount, int readCount) => new(
-        crashBeforeWrite, GetComponent(state, persistentState), state,
-        [.. stepRunner.SentMessages.Take(sentCount).Where(IsDeliverable).Select(GetComponent)],
-        [.. stepRunner.CompletedReads.Take(readCount)
-            .Select(read => ((int)(read.Request.Sequence - FirstRequestNumber), read.AppliedThrough))],
-        state.CommitIndex > before.State.CommitIndex, crashBeforeWrite < 0 ? GetCompactedEntries(stepRunner, int.MaxValue, state) : [],
-        GetElectedTerm(before.State, state));
+    /// <summary>Creates the outcome of everything that an action has done up to a point.</summary>
+    private ActionOutcome CreateOutcome(NodeComponent before, StepRunner stepRunner, StepRunner.PossibleCrash end, NodeComponent after) =>
+        new(CrashBeforeWrite: -1, after, end.State,
+            [.. GetComponents(stepRunner.SentMessages.Take(end.SentCount))],
+            [.. stepRunner.CompletedReads.Take(end.ReadCount)
+                .Select(read => ((int)(read.Request.Sequence - FirstRequestNumber), read.AppliedThrough))],
+            end.State.CommitIndex > before.State.CommitIndex, GetCompactedEntries(stepRunner, end.CommittedCount, end.State),
+            GetElectedTerm(before.State, end.State));
+
+    private static bool IsRestart(ActionKind kind) => kind is ActionKind.Crash or ActionKind.Wipe or ActionKind.ReturnDisk;
 
     private static LogEntry[] GetCompactedEntries(StepRunner stepRunner, int committedCount, NodeState state) =>
         [.. stepRunner.CommittedEntries.Take(committedCount).Where(entry => entry.Index <= state.Log.Base.Index)];
@@ -189,11 +202,27 @@ internal sealed class NodeRunner
             ? (int)after.CurrentTerm.Value
             : 0;
 
+    private IEnumerable<MessageComponent> GetComponents(IEnumerable<InflightMessage> sent) =>
+        sent.Where(IsDeliverable).Select(RemoveApplyProgress).Select(GetComponent);
+
+    /// <summary>The leader uses the progress of a state machine only if its own is slow, or to raise a level. Neither happens.</summary>
+    private static InflightMessage RemoveApplyProgress(InflightMessage message) =>
+        message.Body is RaftMessage.AppendEntriesReply reply ? message with { Body = reply with { Applied = default } } : message;
+
     private MessageComponent GetComponent(InflightMessage message)
     {
         var (key, fingerprints) = Symmetry.ComputeFingerprints(fingerprint => fingerprint.Add(message));
-        return messages.GetOrAdd(key, id =>
+        var component = messages.GetOrAdd(key, id =>
             new MessageComponent(id, fingerprints, message, Symmetry.IndexOf(message.From), Symmetry.IndexOf(message.To)));
+        RequireCompleteFingerprint(component.Message, message);
+        return component;
+    }
+
+    /// <summary>Detects a field that the algorithm has got, and the fingerprint has not. The search would silently skip states.</summary>
+    private static void RequireCompleteFingerprint<T>(T known, T found)
+    {
+        if (!EqualityComparer<T>.Default.Equals(known, found))
+            throw new InvalidOperationException($"Two values have the same fingerprint; add the field that differs: {known} and {found}");
     }
 
     private int GetLogId(RaftLog log)
@@ -202,11 +231,10 @@ internal sealed class NodeRunner
         lock (logIds) return logIds.GetOrAdd(fingerprint, logIds.Count);
     }
 
-    /// <summary>Computes a fingerprint of everything in the options that refers to specific nodes.</summary>
+    /// <summary>Computes a fingerprint of everything in the options and the initial cluster that refers to specific nodes.</summary>
     private UInt128 FingerprintClusterDefinition(FingerprintBuilder fingerprint) => fingerprint
         .Add(options.Configuration).Add(options.NewMembers)
-        .AddUnordered(options.InitialPersistentStates.AsEnumerable(), static (builder, initial) =>
-            builder.AddNode(initial.Key).AddWord(initial.Value.CurrentTerm.Value).AddNode(initial.Value.VotedFor).Add(initial.Value.Log))
+        .AddUnordered(InitialCluster.Nodes, (builder, node) => builder.Add(clockAbstraction.Normalize(node.State), node.Disks))
         .AddOrdered(
             options.MembershipChanges.Map(change => change.ApplyTo(EmptyConfiguration)),
             static (builder, configuration) => builder.Add(configuration))

@@ -4,8 +4,8 @@ namespace RxRaft.Verification.ModelChecking;
 
 /// <summary>Checks the properties of the whole cluster after each action, and updates the history that they need.</summary>
 /// <remarks>
-/// The history is part of the state: the elected leaders, the committed log and the pending reads. The class caches the results
-/// of comparisons. It is not thread-safe: each thread has its own instance.
+/// The history is part of the state: the cluster, the elected leaders, the committed log and the pending reads. The class caches
+/// the results of comparisons. It is not thread-safe: each thread has its own instance.
 /// </remarks>
 internal sealed class PropertyCheck(NodeRunner nodeRunner, CheckOptions options, StateEncoding encoding)
 {
@@ -28,13 +28,11 @@ internal sealed class PropertyCheck(NodeRunner nodeRunner, CheckOptions options,
     }
 
     /// <summary>Returns whether the receiver ignores the message now and later, see <see cref="IneffectiveMessages"/>.</summary>
-    public bool IsIneffective(MessageComponent message, NodeComponent receiver, bool canCrash)
+    public bool IsIneffective(MessageComponent message, NodeComponent receiver, bool canCrash, bool hasFixedDisks)
     {
-        if (!message.IsReply || message.Message.Body.Term.Value > (ulong)receiver.PersistedTerm) return false;
-
-        var key = ((ulong)receiver.Id << 32) | ((ulong)message.Id << 1) | (canCrash ? 1u : 0u);
+        var key = ((ulong)receiver.Id << 32) | ((ulong)message.Id << 2) | (canCrash ? 1u : 0u) | (hasFixedDisks ? 2u : 0u);
         if (!ineffectiveMessages.TryGetValue(key, out var result))
-            ineffectiveMessages.Add(key, result = IneffectiveMessages.Contains(message.Message, receiver, canCrash));
+            ineffectiveMessages.Add(key, result = IneffectiveMessages.Contains(message.Message, receiver, canCrash, hasFixedDisks));
         return result;
     }
 
@@ -46,6 +44,7 @@ internal sealed class PropertyCheck(NodeRunner nodeRunner, CheckOptions options,
     /// <param name="sums">Sums of the fingerprints of the successor state's components.</param>
     public PropertyViolation? CheckOutcome(NodeComponent[] before, int index, ActionOutcome outcome, int[] row, ulong[] sums)
     {
+        if (CheckSingleCluster(outcome, row) is { } clusterViolation) return clusterViolation;
         if (outcome.ElectedTerm > 0 && CheckElectionSafety(outcome, index, row, sums) is { } electionViolation)
             return electionViolation;
         if (outcome.AdvancesCommitIndex && CheckCommittedEntries(outcome, row, sums) is { } commitViolation)
@@ -71,6 +70,23 @@ internal sealed class PropertyCheck(NodeRunner nodeRunner, CheckOptions options,
                 NodeSymmetry.AddFingerprints(sums, GetLeaderFingerprint(term, leader - 1));
     }
 
+    /// <summary>Checks that the nodes found at most one cluster. All other properties rely on that.</summary>
+    /// <remarks>
+    /// A founder whose disk is wiped before the others have stored the first configuration cannot know of it, and founds another
+    /// cluster. So where that is possible, a cluster counts only when it has elected a leader.
+    /// </remarks>
+    private PropertyViolation? CheckSingleCluster(ActionOutcome outcome, int[] row)
+    {
+        var (node, known) = (outcome.NodeAfter, row[encoding.ClusterOffset]);
+        var needsLeader = options.StartsBlank && options.Bounds.Wipes > 0;
+        if (node.Cluster == known || node.Cluster == 0 || (needsLeader && outcome.ElectedTerm == 0)) return null;
+
+        row[encoding.ClusterOffset] = node.Cluster;
+        return known == 0 ? null : new PropertyViolation("One cluster", needsLeader
+            ? $"{node.State.Self} leads a second cluster"
+            : $"{node.State.Self} has stored the configuration of a second cluster");
+    }
+
     /// <summary>Checks Election Safety: at most one leader can be elected in a given term (§3.4).</summary>
     private PropertyViolation? CheckElectionSafety(ActionOutcome outcome, int index, int[] row, ulong[] sums)
     {
@@ -79,7 +95,7 @@ internal sealed class PropertyCheck(NodeRunner nodeRunner, CheckOptions options,
         var shift = 4 * (outcome.ElectedTerm - 1);
         var other = (row[encoding.LeadersOffset] >> shift & 0xF) - 1;
         if (other >= 0)
-            return other == index ? null : new PropertyViolation("Election Safety",
+            return new PropertyViolation("Election Safety",
                 $"{nodeRunner.Symmetry.Nodes[other]} and {nodeRunner.Symmetry.Nodes[index]} were both elected in T{outcome.ElectedTerm}");
 
         row[encoding.LeadersOffset] |= (index + 1) << shift;
@@ -168,6 +184,8 @@ internal sealed class PropertyCheck(NodeRunner nodeRunner, CheckOptions options,
     /// <summary>Removes the leaders and commit terms of terms in which no node can be elected any more.</summary>
     private void ForgetPastTerms(int[] row, ulong[] sums)
     {
+        if (options.Bounds.Wipes > 0) return;                                   // another disk takes a node back to an earlier term
+
         var minimumTerm = int.MaxValue;
         for (var i = 0; i < encoding.NodeCount; i++) minimumTerm = Math.Min(minimumTerm, nodeRunner.GetNode(row[i]).PersistedTerm);
         for (var term = 0; term < minimumTerm - 1 && row[encoding.LeadersOffset] >> (4 * term) != 0; term++)

@@ -23,12 +23,21 @@ internal readonly record struct StateEncoding(int NodeCount, int MaxInflightMess
     /// </summary>
     public int ReadsOffset => NodeCount + 4;
 
+    /// <summary>Offset of three 8-bit counters, from the lowest byte: discoveries, wipes, returns of disks.</summary>
+    public int IdentityCountersOffset => NodeCount + 5;
+
+    /// <summary>Offset of 31 bits of the identity of the cluster that is known to exist; 0 if there is none yet.</summary>
+    public int ClusterOffset => NodeCount + 6;
+
     /// <summary>Offset of the number of in-flight messages.</summary>
-    public int MessageCountOffset => NodeCount + 5;
+    public int MessageCountOffset => NodeCount + 7;
 
     /// <summary>Offset of the component ids of the in-flight messages, in ascending order.</summary>
-    public int MessagesOffset => NodeCount + 6;
+    public int MessagesOffset => NodeCount + 8;
 
     /// <summary>Number of integers in a row.</summary>
-    public int RowLength => NodeCount + 6 + MaxInflightMessages;
+    public int RowLength => MessagesOffset + MaxInflightMessages;
+
+    /// <summary>Returns the value for <see cref="ClusterOffset"/>.</summary>
+    public static int EncodeCluster(ClusterIdentity cluster) => cluster == ClusterIdentity.None ? 0 : unchecked((int)cluster.Value) | 1;
 }

@@ -7,7 +7,7 @@ namespace RxRaft.Verification.ModelChecking;
 /// Effects are executed in order. Writes are durable at once, and the state machine applies entries at once; their completions
 /// are processed after all earlier inputs. Checks the properties that concern a single node, and stops at the first violation.
 /// </remarks>
-internal sealed class StepRunner(NodeState state, PersistentState persistentState, Func<NodeState, Input, Transition> step)
+internal sealed class StepRunner(NodeState state, NodeDisks disks, Func<NodeState, Input, Transition> step)
 {
     private readonly Queue<Input> followUpInputs = new();
     private readonly List<PossibleCrash> possibleCrashes = [];
@@ -16,7 +16,7 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
 
     public NodeState State { get; private set; } = state;
 
-    public PersistentState PersistentState { get; private set; } = persistentState;
+    public NodeDisks Disks { get; private set; } = disks;
 
     public List<InflightMessage> SentMessages { get; } = [];
 
@@ -36,31 +36,30 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
 
     /// <summary>The node just before a write, where it can crash.</summary>
     /// <param name="State">The volatile state, which the crash would destroy.</param>
-    /// <param name="PersistentState">The state that the node would restart with.</param>
+    /// <param name="Disks">What the node would restart with.</param>
     /// <param name="SentCount">Number of messages sent so far.</param>
     /// <param name="ReadCount">Number of reads served so far.</param>
     /// <param name="CommittedCount">Number of entries newly committed so far.</param>
-    public readonly record struct PossibleCrash(
-        NodeState State, PersistentState PersistentState, int SentCount, int ReadCount, int CommittedCount);
+    public readonly record struct PossibleCrash(NodeState State, NodeDisks Disks, int SentCount, int ReadCount, int CommittedCount);
 
-    /// <summary>Starts a node with a persistent state.</summary>
-    public static StepRunner Boot(
-        NodeId self, ClusterConfiguration initialConfiguration, ProtocolSettings settings, PersistentState persistentState,
-        Func<NodeState, Input, Transition> step)
+    /// <summary>Starts a node on its current disk, as a real process does.</summary>
+    public static StepRunner Boot(NodeId self, NodeDisks disks, CheckOptions options)
     {
-        var stepRunner = new StepRunner(NodeState.Boot(self, initialConfiguration, settings, persistentState), persistentState, step)
-        {
-            appliedThrough = LogIndex.Zero,
-        };
-        stepRunner.RunToCompletion(() => stepRunner.ProcessTransition(
-            Raft.Boot(self, initialConfiguration, settings, persistentState), isBoot: true));
+        var listedMembers = options.Configuration.Members.Contains(self) ? options.Configuration : ClusterConfiguration.Empty;
+        var settings = options.Settings with { Seed = 0, StateCheckInterval = TimeSpan.Zero };      // the model has no state machine
+        var startId = StartIds.Create(self, disks.StartCount + 1);
+
+        // The state of a blank node stands in if the node refuses to start.
+        var blank = Raft.Boot(self, ClusterConfiguration.Empty, settings, PersistentState.Empty, startId).State;
+        var stepRunner = new StepRunner(blank, disks, options.Step);
+        stepRunner.RunToCompletion(() => stepRunner.ProcessTransition(Raft.Boot(self, listedMembers, settings, disks.Current, startId)));
         return stepRunner;
     }
 
     /// <summary>Processes an input and all follow-up inputs. Returns this instance.</summary>
     public StepRunner ProcessInput(Input input)
     {
-        RunToCompletion(() => ProcessTransition(step(State, input), isBoot: false));
+        RunToCompletion(() => Step(input));
         return this;
     }
 
@@ -70,8 +69,7 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
         try
         {
             action();
-            while (Violation.IsNone && followUpInputs.TryDequeue(out var input))
-                ProcessTransition(step(State, input with { At = State.Now }), isBoot: false);
+            while (Violation.IsNone && followUpInputs.TryDequeue(out var input)) Step(input with { At = State.Now });
         }
         catch (Exception exception)
         {
@@ -79,16 +77,21 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
         }
     }
 
-    private void ProcessTransition(Transition transition, bool isBoot)
+    private void Step(Input input)
     {
         var before = State;
+        var transition = step(before, input);
+        Violation = NodeProperties.CheckStep(before, transition.State) || NodeProperties.CheckCountedDisks(before, input, transition.State);
+        if (Violation.IsNone)
+            committedEntries.AddRange(transition.State.Log.EntriesBetween(
+                LogIndex.Max(before.CommitIndex, transition.State.Log.Base.Index), transition.State.CommitIndex));
+        ProcessTransition(transition);
+    }
+
+    private void ProcessTransition(Transition transition)
+    {
         State = transition.State;
         Reasons.AddRange(transition.Reasons);
-        if (!isBoot) Violation = NodeProperties.CheckStep(before, State);
-        if (Violation.IsSome) return;
-
-        committedEntries.AddRange(State.Log.EntriesBetween(
-            LogIndex.Max(before.CommitIndex, State.Log.Base.Index), State.CommitIndex));
         for (var i = 0; i < transition.Effects.Count && Violation.IsNone; i++) ExecuteEffect(transition.Effects[i]);
         if (Violation.IsNone && appliedThrough != State.CommitIndex)
             Violation = new PropertyViolation("Committed and applied", $"{State.Self} has committed entries through {State.CommitIndex}, "
@@ -100,19 +103,18 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
         switch (effect)
         {
             case Effect.Persist write:
-                possibleCrashes.Add(new(State, PersistentState, SentMessages.Count, CompletedReads.Count, committedEntries.Count));
-                var written = PersistentState.Apply(write);
-                Violation = NodeProperties.CheckWrite(State.Self, PersistentState, written);
-                PersistentState = written;
+                possibleCrashes.Add(new(State, Disks, SentMessages.Count, CompletedReads.Count, committedEntries.Count));
+                var written = Disks.Current.Apply(write);
+                Violation = NodeProperties.CheckWrite(State.Self, Disks.Current, written);
+                Disks = Disks with { Current = written };
                 followUpInputs.Enqueue(new Input.Persisted(write.CurrentTerm, write.VotedFor, write.LastLog));
                 break;
             case Effect.Send send:
                 SendMessage(new InflightMessage(State.Self, send.To, send.Message));
                 break;
-            case Effect.SendSnapshotChunk chunk when PersistentState.Log.Snapshot.LastIncluded == chunk.Snapshot.LastIncluded:
+            case Effect.SendSnapshotChunk chunk when Disks.Current.Log.Snapshot.LastIncluded == chunk.Snapshot.LastIncluded:
                 var data = ReadOnlyMemory<byte>.Empty;                      // snapshots have no contents in the model
-                SendMessage(new InflightMessage(State.Self, chunk.To, new RaftMessage.InstallSnapshot(
-                    chunk.Term, chunk.Round, chunk.Snapshot, chunk.Offset, data)));
+                SendMessage(new InflightMessage(State.Self, chunk.To, chunk.ToMessage(data)));
                 break;
             case Effect.Apply apply:
                 appliedThrough = apply.Entries[0].Index == appliedThrough.Next ? apply.Entries[^1].Index : LogIndex.Zero;
@@ -137,7 +139,8 @@ internal sealed class StepRunner(NodeState state, PersistentState persistentStat
 
     private void SendMessage(InflightMessage message)
     {
-        if (Violation.IsNone && !DurabilityCheck.CanSend(State, message.To, message.Body, PersistentState))
+        Violation = Violation || NodeProperties.CheckMessage(State, message.Body);
+        if (Violation.IsNone && !DurabilityCheck.CanSend(State, message.To, message.Body, Disks.Current))
             Violation = new PropertyViolation("Durable before sent",
                 $"{message.From} sent {message.To} a {Transcript.Describe(message.Body)} that a crash would undo");
         SentMessages.Add(message);

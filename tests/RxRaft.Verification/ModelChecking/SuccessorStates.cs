@@ -23,11 +23,14 @@ internal sealed class SuccessorStates(NodeRunner nodeRunner, CheckOptions option
     public (int[] Row, ulong Fingerprint, PropertyViolation? Violation) CreateInitialState()
     {
         var row = new int[encoding.RowLength];
+        var cluster = nodeRunner.InitialCluster;
+        if (cluster.Violation.Case is PropertyViolation violation) return (row, 1, violation);
+
         for (var i = 0; i < encoding.NodeCount; i++)
         {
-            var stepRunner = nodeRunner.BootFirstTime(symmetry.Nodes[i]);
-            if (stepRunner.Violation.Case is PropertyViolation violation) return (row, 1, violation);
-            row[i] = nodeRunner.GetComponent(stepRunner.State, stepRunner.PersistentState).Id;
+            var node = nodeRunner.GetComponent(cluster.Nodes[i].State, cluster.Nodes[i].Disks);
+            row[i] = node.Id;
+            if (node.Cluster != 0) row[encoding.ClusterOffset] = node.Cluster;
         }
 
         row[encoding.CommittedLogOffset] = nodeRunner.CommittedLogs.Empty.Id;
@@ -74,9 +77,10 @@ internal sealed class SuccessorStates(NodeRunner nodeRunner, CheckOptions option
     {
         predecessor.CopyTo(successor, 0);
         predecessorSums.CopyTo(successorSums, 0);
-        var (faultCounters, requestCounters) = action.Cost;
+        var (faultCounters, requestCounters, identityCounters) = action.Cost;
         successor[encoding.FaultCountersOffset] += (int)faultCounters;
         successor[encoding.RequestCountersOffset] += (int)requestCounters;
+        successor[encoding.IdentityCountersOffset] += (int)identityCounters;
         if (action.Kind == ActionKind.Read)
             successor[encoding.ReadsOffset] +=
                 (nodeRunner.CommittedLogs[predecessor[encoding.CommittedLogOffset]].Entries.Count + 1) << (8 * action.Argument);
@@ -119,9 +123,18 @@ internal sealed class SuccessorStates(NodeRunner nodeRunner, CheckOptions option
         return count;
     }
 
-    private bool IsIneffective(MessageComponent message) =>
-        options.DropIneffectiveReplies
-        && propertyCheck.IsIneffective(message, nodeRunner.GetNode(successor[message.ReceiverIndex]), CanCrash(successor));
+    private bool IsIneffective(MessageComponent message)
+    {
+        if (!options.DropIneffectiveReplies || !message.IsReply) return false;
+
+        var hasFixedDisks = HasFixedDisk(message.SenderIndex) && HasFixedDisk(message.ReceiverIndex);
+        var receiver = nodeRunner.GetNode(successor[message.ReceiverIndex]);
+        return propertyCheck.IsIneffective(message, receiver, CanCrash(successor), hasFixedDisks);
+    }
+
+    /// <summary>Returns whether a node of the successor state has never had another disk, and cannot get one any more.</summary>
+    private bool HasFixedDisk(int node) => (successor[encoding.IdentityCountersOffset] >> 8 & 0xFF) == options.Bounds.Wipes
+        && nodeRunner.GetNode(successor[node]).Disks.Removed.IsEmpty;
 
     private bool CanCrash(int[] row) => (row[encoding.FaultCountersOffset] >> 16 & 0xFF) < options.Bounds.Crashes;
 
@@ -167,7 +180,8 @@ internal sealed class SuccessorStates(NodeRunner nodeRunner, CheckOptions option
 
     private ulong HashCounters(ReadOnlySpan<int> row) => unchecked(
         FingerprintBuilder.Mix(((ulong)(uint)row[encoding.FaultCountersOffset] << 32 | (uint)row[encoding.RequestCountersOffset]) + 1)
-        + FingerprintBuilder.Mix((ulong)(uint)row[encoding.ReadsOffset] + 0x5EAD));
+        + FingerprintBuilder.Mix((ulong)(uint)row[encoding.ReadsOffset] + 0x5EAD)
+        + FingerprintBuilder.Mix(~((ulong)(uint)row[encoding.ClusterOffset] << 32 | (uint)row[encoding.IdentityCountersOffset])));
 
     private void ComputeFingerprintSums(ReadOnlySpan<int> row)
     {

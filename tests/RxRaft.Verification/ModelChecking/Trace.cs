@@ -48,6 +48,8 @@ internal sealed class Trace
 
     private PropertyViolation? ReplaySteps(TraceReplay replay)
     {
+        if (replay.InitialViolation is { } initial) return initial;
+
         foreach (var step in Steps)
             if (replay.ReplayStep(step) is { } violation) return violation;
         return options.LivenessCheckInterval > 0 ? replay.CheckLiveness() : null;

@@ -78,6 +78,8 @@ internal sealed class TraceReconstruction : ISuccessorVisitor
             ActionKind.ExpireDeadline => new TraceStep.DeadlineExpiry(node, (DeadlineKind)action.Argument),
             ActionKind.RefuseConnection => new TraceStep.ConnectionRefusal(node, nodeRunner.Symmetry.Nodes[action.Argument]),
             ActionKind.Crash => new TraceStep.Crash(node),
+            ActionKind.Wipe => new TraceStep.Wipe(node),
+            ActionKind.ReturnDisk => new TraceStep.DiskReturn(node, action.Argument),
             ActionKind.Propose or ActionKind.Read or ActionKind.ChangeMembership or ActionKind.TransferLeadership =>
                 new TraceStep.ClientRequest(node, nodeRunner.CreateInput(action.Kind, action.Argument)),
             _ => throw Unreachable.Case(action),

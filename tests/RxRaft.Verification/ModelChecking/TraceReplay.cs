@@ -19,8 +19,11 @@ internal sealed class TraceReplay
         encoding = new StateEncoding(nodeRunner.Symmetry.Nodes.Length, options.Bounds.InFlight);
         enabledActions = new EnabledActions(nodeRunner, options, encoding);
         livenessCheck = new LivenessCheck(nodeRunner, options, encoding);
-        state = enabledActions.CreateInitialState().Row;
+        (state, _, InitialViolation) = enabledActions.CreateInitialState();
     }
+
+    /// <summary>The property that the nodes violate before the first step, or null. No step can be replayed then.</summary>
+    public PropertyViolation? InitialViolation { get; }
 
     /// <summary>Receives the lines of the transcript, if set.</summary>
     public Action<string>? WriteLine { get; init; }
@@ -54,11 +57,20 @@ internal sealed class TraceReplay
         WriteTranscriptLine($"{step.Node}  {Describe(step)}");
         if (action.CrashBeforeWrite < 0)
             foreach (var reason in stepRunner.Reasons) WriteTranscriptLine($"{step.Node}  {reason}");
-        foreach (var message in GetSentMessages(action, stepRunner))
-            WriteTranscriptLine($"{message.From} -> {message.To}  {Transcript.Describe(message.Body)}");
-        if (action.CrashBeforeWrite >= 0) WriteTranscriptLine($"{step.Node}  {CrashDuringStep}");
+        WriteMessages(GetSentMessages(action, stepRunner));
+        if (action.CrashBeforeWrite >= 0)
+        {
+            WriteTranscriptLine($"{step.Node}  {CrashDuringStep}");
+            WriteMessages(nodeRunner.Boot(step.Node, stepRunner.PossibleCrashes[action.CrashBeforeWrite].Disks).SentMessages);
+        }
+
         foreach (var message in step.LostMessages)
             WriteTranscriptLine($"{message.From} -x {message.To}  {Transcript.Describe(message.Body)} lost");
+    }
+
+    private void WriteMessages(List<InflightMessage> messages)
+    {
+        foreach (var message in messages) WriteTranscriptLine($"{message.From} -> {message.To}  {Transcript.Describe(message.Body)}");
     }
 
     private void WriteTranscriptLine(string text) => WriteLine!($"{TextFormat.Invariant($"step {stepNumber}"),14}  {text}");
@@ -76,7 +88,8 @@ internal sealed class TraceReplay
     private static string? FindRoleOrCommitChange(StepRunner stepRunner)
     {
         foreach (var reason in stepRunner.Reasons)
-            if (reason is Reason.ElectionWon or Reason.CommitAdvanced or Reason.VoteGranted or Reason.SteppedDown)
+            if (reason is Reason.ElectionWon or Reason.CommitAdvanced or Reason.VoteGranted or Reason.SteppedDown
+                or Reason.ClusterBootstrapped)
                 return reason.ToString();
         return null;
     }
@@ -98,6 +111,7 @@ internal sealed class TraceReplay
             DeadlineKind.HeartbeatAndRequestTimeout => "its heartbeats are due, and its pending change or transfer times out",
             DeadlineKind.QuorumContact => "no quorum has replied to it in time",
             DeadlineKind.OldLease => "the lease of the old leader expires",
+            DeadlineKind.Discovery => "it asks the listed members for their cluster",
             _ => throw Unreachable.Case(expiry.Deadline),
         },
         TraceStep.ClientRequest request => request.Input switch
@@ -110,6 +124,8 @@ internal sealed class TraceReplay
         },
         TraceStep.ConnectionRefusal refusal => $"its connection to {refusal.Leader} is refused",
         TraceStep.Crash => "crashes and restarts",
+        TraceStep.Wipe => "restarts with a blank disk",
+        TraceStep.DiskReturn => "restarts with a disk that it had before",
         _ => throw Unreachable.Case(step),
     };
 

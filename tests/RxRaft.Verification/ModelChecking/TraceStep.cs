@@ -34,4 +34,12 @@ internal abstract record TraceStep(NodeId Node)
     /// <summary>The node crashes between two steps, and restarts with its persistent state.</summary>
     /// <remarks>The duration of the outage does not matter: a node that is down equals a node that takes no steps.</remarks>
     public sealed record Crash(NodeId Node) : TraceStep(Node);
+
+    /// <summary>The node's disk is removed between two steps, and the node restarts with a blank one.</summary>
+    public sealed record Wipe(NodeId Node) : TraceStep(Node);
+
+    /// <summary>The node restarts with a disk that it had before.</summary>
+    /// <param name="Node">The node.</param>
+    /// <param name="Disk">An index of <see cref="NodeDisks.Removed"/>.</param>
+    public sealed record DiskReturn(NodeId Node, int Disk) : TraceStep(Node);
 }
