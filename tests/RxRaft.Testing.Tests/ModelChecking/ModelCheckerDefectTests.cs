@@ -9,6 +9,7 @@ namespace RxRaft.Tests;
 public sealed class ModelCheckerDefectTests
 {
     private static readonly Bounds SmallBounds = new() { Terms = 2, Timeouts = 2, Entries = 2, Proposals = 0, InFlight = 3 };
+    private static readonly Bounds OneTerm = SmallBounds with { Terms = 1, Timeouts = 1, InFlight = 2 };
 
     [Fact]
     public void Second_vote_in_a_term_is_detected() =>
@@ -169,6 +170,58 @@ public sealed class ModelCheckerDefectTests
         Assert.True(counterexample.Trace.Steps.Exists(step => step.CrashBeforeWrite.IsSome));
         Assert.Contains("crashes before its write completes", counterexample.Trace.ToTranscript(), StringComparison.Ordinal);
         Assert.Equal((counterexample.Property, counterexample.Detail), counterexample.Trace.Replay());
+    }
+
+    [Fact]
+    public void Founder_that_forgets_an_announced_cluster_founds_a_second_one() => AssertDetected(
+        ModelCheckerDefects.AnnounceClusterBeforeStoringIt, "One cluster",
+        CreateOptions(OneTerm with { Discoveries = 1, Crashes = 1 }) with
+        {
+            Configuration = ClusterConfiguration.Of(1, 2),
+            StartsBlank = true,
+        });
+
+    [Fact]
+    public void Cluster_that_only_its_founder_stores_is_never_founded() => AssertDetected(
+        ModelCheckerDefects.IgnoreFirstConfiguration, "Liveness",
+        CreateOptions(OneTerm with { Discoveries = 1 }) with { StartsBlank = true, LivenessCheckInterval = 1 });
+
+    /// <summary>With symmetry, the wiped node that stands for all would not always be the one with the lowest id.</summary>
+    [Fact]
+    public void Wiped_node_that_ignores_the_cluster_founds_a_second_one() => AssertDetected(
+        ModelCheckerDefects.IgnoreExistingCluster, "One cluster",
+        CreateOptions(OneTerm with { Wipes = 1 }) with { UseSymmetryReduction = false });
+
+    [Fact]
+    public void Acknowledgement_of_a_wiped_node_that_counts_is_detected() =>
+        AssertDetected(ModelCheckerDefects.CountAnyDisk, "One disk per voter", CreateOptions(OneTerm with { Wipes = 1 }));
+
+    [Fact]
+    public void Vote_of_a_wiped_node_is_detected() =>
+        AssertDetected(ModelCheckerDefects.VoteWhileBlank, "One disk per voter", CreateOptions(OneTerm with { Wipes = 1 }));
+
+    [Fact]
+    public void Wiped_node_with_its_former_disk_id_elects_two_leaders() => AssertDetected(
+        ModelCheckerDefects.TakeFormerDiskId, "Election Safety", CreateOptions(OneTerm with { Wipes = 1, Timeouts = 2 }));
+
+    [Fact]
+    public void Wiped_node_with_its_former_disk_id_loses_committed_entries() => AssertDetected(
+        ModelCheckerDefects.TakeFormerDiskIdInNextTerm, "Leader Completeness",
+        CreateOptions(OneTerm with { Wipes = 1, Terms = 2, Timeouts = 2 }));
+
+    [Fact]
+    public void Removed_disk_can_return()
+    {
+        var options = CreateOptions(OneTerm with { Wipes = 1, Returns = 1 }) with { Step = ModelCheckerDefects.HaltWhenDiskReturns };
+
+        var trace = Assert.Single(ModelChecker.Run(options).Counterexample).Trace;
+
+        Assert.Collection(trace.Steps,
+            step => Assert.IsType<TraceStep.Wipe>(step),
+            step => Assert.IsType<TraceStep.DiskReturn>(step),
+            step => Assert.IsType<TraceStep.MessageDelivery>(step));
+        Assert.Contains("restarts with a disk that it had before", trace.ToTranscript(), StringComparison.Ordinal);
+        Assert.True(ModelChecker.Run(options with { Bounds = options.Bounds with { Returns = 0 } }).IsExhaustive);
     }
 
     [Fact]

@@ -144,6 +144,69 @@ internal static class ModelCheckerDefects
             ? throw new InvariantViolationException("there is only one term")
             : step;
 
+    /// <summary>§3.8: the founder sends the first configuration before it has stored it.</summary>
+    public static Transition AnnounceClusterBeforeStoringIt(NodeState state, Input input) =>
+        Raft.Step(state, input) is var step && state.IsBlank && step.Effects.HeadOrNone().Case is Effect.Persist write
+            ? step with { Effects = step.Effects.Tail.Add(write) }
+            : step;
+
+    /// <summary>§4.4: a blank node takes every node that replies for blank.</summary>
+    public static Transition IgnoreExistingCluster(NodeState state, Input input) =>
+        input is Input.Receive(_, RaftMessage.DiscoverReply reply) receive
+            ? Raft.Step(state, receive with { Message = reply with { IsBlank = true } })
+            : Raft.Step(state, input);
+
+    /// <summary>§4.4: only the founder stores the first configuration.</summary>
+    public static Transition IgnoreFirstConfiguration(NodeState state, Input input) =>
+        input is Input.Receive(_, RaftMessage.DiscoverReply reply) receive
+            ? Raft.Step(state, receive with { Message = reply with { FirstConfiguration = ClusterConfiguration.Empty } })
+            : Raft.Step(state, input);
+
+    /// <summary>§3.8: a leader counts the acknowledgements of a voter, whatever its disk is.</summary>
+    public static Transition CountAnyDisk(NodeState state, Input input) =>
+        input is Input.Receive(var from, RaftMessage.AppendEntriesReply { Sender: { } sender } reply) receive
+        && state.Configuration.Metadata.Disks.Find(from).Case is DiskId disk && disk != sender.Disk
+            ? Raft.Step(state, receive with { Message = reply with { Sender = sender with { Disk = disk, StartCount = 100 } } })
+            : Raft.Step(state, input);
+
+    /// <summary>§3.8: a node that has never joined a cluster grants its vote.</summary>
+    public static Transition VoteWhileBlank(NodeState state, Input input)
+    {
+        var step = Raft.Step(state, input);
+        if (!state.HasNeverJoined || input is not Input.Receive(var from, RaftMessage.RequestVote request)) return step;
+        if (step.State.CurrentTerm != request.Term || step.State.VotedFor.IsSome) return step;
+
+        var voter = step.State with { VotedFor = from };
+        return ReplaceState(state, voter, voter.Send(from, new RaftMessage.RequestVoteReply(request.Term, VoteGranted: true)));
+    }
+
+    /// <summary>§3.8: a wiped node takes the disk id of its former self from the first configuration.</summary>
+    public static Transition TakeFormerDiskId(NodeState state, Input input)
+    {
+        if (!state.IsBlank || input is not Input.Receive(_, RaftMessage.DiscoverReply reply)) return Raft.Step(state, input);
+        if (reply.FirstConfiguration.Metadata.Disks.Find(state.Self).Case is not DiskId disk) return Raft.Step(state, input);
+
+        return Raft.Step(state.WithInfo(state.Identity!.Info with { Disk = disk, StartCount = 100 }), input);
+    }
+
+    /// <summary>Like <see cref="TakeFormerDiskId"/>, but the node does not vote again in the term of the node that replies.</summary>
+    public static Transition TakeFormerDiskIdInNextTerm(NodeState state, Input input)
+    {
+        if (!state.IsBlank || input is not Input.Receive(var from, RaftMessage.DiscoverReply reply) || reply.Term <= state.CurrentTerm)
+            return Raft.Step(state, input);
+
+        var step = TakeFormerDiskId(state, input);
+        return ReplaceState(state, step.State with { CurrentTerm = reply.Term, VotedFor = from }, step);
+    }
+
+    /// <summary>A node halts when a voter starts again with its right disk. Without crashes, that is a disk that returns.</summary>
+    public static Transition HaltWhenDiskReturns(NodeState state, Input input) =>
+        input is Input.Receive(var from, RaftMessage.Discover { Sender: { } sender })
+        && !state.Configuration.Metadata.HasOtherDisk(from, sender.Disk) && state.Identity!.Stored.Peers.Find(from).Exists(known =>
+            known.Disk == sender.Disk && known.StartCount < sender.StartCount)
+            ? throw new InvariantViolationException("a disk has returned")
+            : Raft.Step(state, input);
+
     private static Transition RemoveEffects(Transition step, Func<Effect, bool> isRemoved) =>
         step with { Effects = step.Effects.Filter(effect => !isRemoved(effect)).Strict() };
 

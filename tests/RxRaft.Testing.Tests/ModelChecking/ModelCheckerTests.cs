@@ -91,6 +91,43 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
+    public void Blank_nodes_found_one_cluster_from_every_state() => AssertExhaustive(0, 0, new()
+    {
+        StartsBlank = true,
+        Bounds = OneElection with { Discoveries = 1, InFlight = 2 },
+        LivenessCheckInterval = 1,
+    });
+
+    [Fact]
+    public void Founding_with_a_crash_has_no_violation() => AssertExhaustive(0, 0, new()
+    {
+        StartsBlank = true,
+        Bounds = OneElection with { Discoveries = 1, Crashes = 1, InFlight = 2 },
+        ModelPreVoteMessages = false,
+    });
+
+    [Fact]
+    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(0, 0, new()
+    {
+        StartsBlank = true,
+        Bounds = OneElection with { Discoveries = 1, Wipes = 1, InFlight = 2 },
+        ModelPreVoteMessages = false,
+        LivenessCheckInterval = 50,
+    });
+
+    [Fact]
+    public void Two_terms_with_a_wiped_disk_have_no_violation() => AssertExhaustive(0, 0, new()
+    {
+        Bounds = TwoTerms with { Wipes = 1, Proposals = 0, InFlight = 2 },
+        ModelPreVoteMessages = false,
+        LivenessCheckInterval = 50,
+    });
+
+    [Fact]
+    public void Wiped_disk_that_returns_has_no_violation() =>
+        AssertExhaustive(0, 0, new() { Bounds = OneElection with { Wipes = 1, Returns = 1, InFlight = 2 } });
+
+    [Fact]
     public void Liveness_check_covers_every_state_but_the_initial_one()
     {
         var result = AssertExhaustive(11_046, 19, new()
@@ -107,6 +144,21 @@ public sealed class ModelCheckerTests
     public void Symmetry_reduction_leaves_about_a_sixth_of_the_states()
     {
         var options = new CheckOptions { Bounds = TwoTerms with { InFlight = 2 } };
+        var (reduced, full) = (ModelChecker.Run(options), ModelChecker.Run(options with { UseSymmetryReduction = false }));
+
+        Assert.True(reduced.IsExhaustive && full.IsExhaustive);
+        Assert.Equal(reduced.Depth, full.Depth);
+        Assert.InRange(full.DistinctStates, reduced.DistinctStates * 5, reduced.DistinctStates * 6);
+    }
+
+    [Fact]
+    public void Symmetry_reduction_renames_disks_and_starts_with_their_nodes()
+    {
+        var options = new CheckOptions
+        {
+            Bounds = OneElection with { Crashes = 1, Wipes = 1, InFlight = 1 },
+            ModelPreVoteMessages = false,
+        };
         var (reduced, full) = (ModelChecker.Run(options), ModelChecker.Run(options with { UseSymmetryReduction = false }));
 
         Assert.True(reduced.IsExhaustive && full.IsExhaustive);
