@@ -173,9 +173,9 @@ public sealed class ModelCheckerDefectTests
     }
 
     [Fact]
-    public void Founder_that_forgets_an_announced_cluster_founds_a_second_one() => AssertDetected(
-        ModelCheckerDefects.AnnounceClusterBeforeStoringIt, "One cluster",
-        CreateOptions(OneTerm with { Discoveries = 1, Crashes = 1 }) with
+    public void Second_founder_is_detected() => AssertDetected(
+        ModelCheckerDefects.FoundWithAnyId, "One cluster",
+        CreateOptions(OneTerm with { Discoveries = 2 }) with
         {
             Configuration = ClusterConfiguration.Of(1, 2),
             StartsBlank = true,
@@ -204,10 +204,15 @@ public sealed class ModelCheckerDefectTests
     public void Wiped_node_with_its_former_disk_id_elects_two_leaders() => AssertDetected(
         ModelCheckerDefects.TakeFormerDiskId, "Election Safety", CreateOptions(OneTerm with { Wipes = 1, Timeouts = 2 }));
 
+    /// <summary>S1 and S2 have committed an entry that S3 lacks.</summary>
     [Fact]
     public void Wiped_node_with_its_former_disk_id_loses_committed_entries() => AssertDetected(
-        ModelCheckerDefects.TakeFormerDiskIdInNextTerm, "Leader Completeness",
-        CreateOptions(OneTerm with { Wipes = 1, Terms = 2, Timeouts = 2 }));
+        ModelCheckerDefects.TakeFormerDiskId, "Leader Completeness",
+        CreateOptions(OneTerm with { Wipes = 1, Terms = 2 }) with
+        {
+            InitialPersistentStates = Map(
+                (new NodeId(1), CompactedState), (new NodeId(2), CompactedState), (new NodeId(3), PersistentStates.Create(1, None))),
+        });
 
     [Fact]
     public void Removed_disk_can_return()

@@ -144,11 +144,18 @@ internal static class ModelCheckerDefects
             ? throw new InvariantViolationException("there is only one term")
             : step;
 
-    /// <summary>§3.8: the founder sends the first configuration before it has stored it.</summary>
-    public static Transition AnnounceClusterBeforeStoringIt(NodeState state, Input input) =>
-        Raft.Step(state, input) is var step && state.IsBlank && step.Effects.HeadOrNone().Case is Effect.Persist write
-            ? step with { Effects = step.Effects.Tail.Add(write) }
-            : step;
+    /// <summary>§4.4: in a cluster of two, the node with the higher id also founds the cluster when the other one is blank.</summary>
+    public static Transition FoundWithAnyId(NodeState state, Input input)
+    {
+        if (input is not Input.Receive(var from, RaftMessage.DiscoverReply { IsBlank: true, Sender: { } sender } reply) receive)
+            return Raft.Step(state, input);
+
+        var own = state.Identity!.Info;
+        var first = Bootstrap.CreateFirstConfiguration(reply.ListedMembers, Map((state.Self, own), (from, sender)), own.StartId + 1);
+        return from.Value < state.Self.Value
+            ? Raft.Step(state, receive with { Message = reply with { FirstConfiguration = first } })
+            : Raft.Step(state, input);
+    }
 
     /// <summary>§4.4: a blank node takes every node that replies for blank.</summary>
     public static Transition IgnoreExistingCluster(NodeState state, Input input) =>
@@ -187,16 +194,6 @@ internal static class ModelCheckerDefects
         if (reply.FirstConfiguration.Metadata.Disks.Find(state.Self).Case is not DiskId disk) return Raft.Step(state, input);
 
         return Raft.Step(state.WithInfo(state.Identity!.Info with { Disk = disk, StartCount = 100 }), input);
-    }
-
-    /// <summary>Like <see cref="TakeFormerDiskId"/>, but the node does not vote again in the term of the node that replies.</summary>
-    public static Transition TakeFormerDiskIdInNextTerm(NodeState state, Input input)
-    {
-        if (!state.IsBlank || input is not Input.Receive(var from, RaftMessage.DiscoverReply reply) || reply.Term <= state.CurrentTerm)
-            return Raft.Step(state, input);
-
-        var step = TakeFormerDiskId(state, input);
-        return ReplaceState(state, step.State with { CurrentTerm = reply.Term, VotedFor = from }, step);
     }
 
     /// <summary>A node halts when a voter starts again with its right disk. Without crashes, that is a disk that returns.</summary>

@@ -35,7 +35,7 @@ public sealed class ModelCheckerTests
 
     [Fact]
     public void Two_terms_with_a_crash_have_no_violation() =>
-        AssertExhaustive(66_453, 20, new() { Bounds = TwoTerms with { Crashes = 1 }, ModelPreVoteMessages = false });
+        AssertExhaustive(589_354, 22, new() { Bounds = TwoTerms with { Crashes = 1 }, ModelPreVoteMessages = false });
 
     [Fact]
     public void Two_terms_with_a_duplicated_message_have_no_violation() =>
@@ -70,10 +70,10 @@ public sealed class ModelCheckerTests
 
     [Fact]
     public void Read_has_no_violation() =>
-        AssertExhaustive(1_581, 16, new() { Bounds = OneElection with { Reads = 1, InFlight = 3 }, ModelPreVoteMessages = false });
+        AssertExhaustive(1_549, 16, new() { Bounds = OneElection with { Reads = 1, InFlight = 3 }, ModelPreVoteMessages = false });
 
     [Fact]
-    public void Removal_of_a_node_has_no_violation() => AssertExhaustive(762, 20, new()
+    public void Removal_of_a_node_has_no_violation() => AssertExhaustive(1_077, 20, new()
     {
         Bounds = TwoTerms with { MembershipChanges = 1, Timeouts = 1, Entries = 4, Proposals = 0, InFlight = 4 },
         MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Remove(new NodeId(3))),
@@ -81,7 +81,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Addition_of_a_node_has_no_violation() => AssertExhaustive(118, 22, new()
+    public void Addition_of_a_node_has_no_violation() => AssertExhaustive(112, 26, new()
     {
         Configuration = ClusterConfiguration.Of(1, 2),
         NewMembers = Set(new NodeId(3)),
@@ -91,7 +91,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Blank_nodes_found_one_cluster_from_every_state() => AssertExhaustive(0, 0, new()
+    public void Blank_nodes_found_one_cluster_from_every_state() => AssertExhaustive(1_245, 17, new()
     {
         StartsBlank = true,
         Bounds = OneElection with { Discoveries = 1, InFlight = 2 },
@@ -99,7 +99,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Founding_with_a_crash_has_no_violation() => AssertExhaustive(0, 0, new()
+    public void Founding_with_a_crash_has_no_violation() => AssertExhaustive(55_169, 19, new()
     {
         StartsBlank = true,
         Bounds = OneElection with { Discoveries = 1, Crashes = 1, InFlight = 2 },
@@ -107,7 +107,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(0, 0, new()
+    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(61_767, 20, new()
     {
         StartsBlank = true,
         Bounds = OneElection with { Discoveries = 1, Wipes = 1, InFlight = 2 },
@@ -116,7 +116,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Two_terms_with_a_wiped_disk_have_no_violation() => AssertExhaustive(0, 0, new()
+    public void Two_terms_with_a_wiped_disk_have_no_violation() => AssertExhaustive(57_422, 23, new()
     {
         Bounds = TwoTerms with { Wipes = 1, Proposals = 0, InFlight = 2 },
         ModelPreVoteMessages = false,
@@ -125,7 +125,7 @@ public sealed class ModelCheckerTests
 
     [Fact]
     public void Wiped_disk_that_returns_has_no_violation() =>
-        AssertExhaustive(0, 0, new() { Bounds = OneElection with { Wipes = 1, Returns = 1, InFlight = 2 } });
+        AssertExhaustive(19_825, 18, new() { Bounds = OneElection with { Wipes = 1, Returns = 1, InFlight = 2 } });
 
     [Fact]
     public void Liveness_check_covers_every_state_but_the_initial_one()
@@ -183,7 +183,7 @@ public sealed class ModelCheckerTests
             Workers = workers,
         });
 
-        Assert.Equal((94_090L, 286_993L, 21, true), (result.DistinctStates, result.Transitions, result.Depth, result.IsExhaustive));
+        Assert.Equal((557_650L, 1_795_909L, 23, true), (result.DistinctStates, result.Transitions, result.Depth, result.IsExhaustive));
     }
 
     [Fact]
