@@ -52,6 +52,10 @@ public sealed class CheckCommandTests
     [InlineData("--symmetry yes", "--symmetry is yes: it must be on or off")]
     [InlineData("--remove 4", "--remove contains S4, which is neither a member nor a new member")]
     [InlineData("--figure-8 on --nodes 2", "--figure-8 contains S3, which is neither a member nor a new member")]
+    [InlineData("--wipes 3", "--wipes is 3: it must be below the number of voters, 3, or they found a new cluster")]
+    [InlineData("--returns 1", "--returns is 1, but --wipes is 0: only a removed disk can return")]
+    [InlineData("--blank on --discoveries 0", "--discoveries is 0: with --blank it must be at least 1, or no cluster is founded")]
+    [InlineData("--blank on --figure-8 on", "--blank and --figure-8 exclude each other: choose one")]
     [InlineData("--workers 0", "--workers is 0: it must be at least 1")]
     [InlineData("--terms 8 --in-flight 17", "--terms is 8: it must be from 1 to 7; --in-flight is 17: it must be from 1 to 16")]
     public void Invalid_arguments_are_reported_with_their_values(string arguments, string message)

@@ -22,11 +22,20 @@ internal static class CheckArguments
         Bound("--duplicates", "Messages that are delivered twice or sent again (0).", (bounds, n) => bounds with { Duplicates = n }),
         Bound("--in-flight", "Messages that can be in flight at the same time (4).", (bounds, n) => bounds with { InFlight = n }),
         Bound("--transfers", "Leadership transfers that clients request (0).", (bounds, n) => bounds with { Transfers = n }),
-        Number("--remove", "A client requests at any moment to remove node N (none).", (options, n) => options with
-        {
-            MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Remove(new NodeId((ulong)n))),
-            Bounds = options.Bounds with { MembershipChanges = 1 },
-        }),
+        Number(
+            "--remove", "A client requests at any moment to remove node N (none).",
+            (options, n) => AddChange(options, new MembershipChange.Remove(new NodeId((ulong)n)))),
+        Number(
+            "--add", "A client requests to add node N as a voter, after the request of --remove (none).",
+            (options, n) => AddVoter(options, new NodeId((ulong)n))),
+        Switch(
+            "--blank", "Start with blank disks, so that the nodes have to found the cluster (off).",
+            (options, isOn) => !isOn ? options : options with { StartsBlank = true, Bounds = options.Bounds with { Discoveries = 1 } }),
+        Bound(
+            "--discoveries", "Times that a node without a place in the cluster asks the others again (0; with --blank, 1).",
+            (bounds, n) => bounds with { Discoveries = n }),
+        Bound("--wipes", "Times that a node restarts with a blank disk (0).", (bounds, n) => bounds with { Wipes = n }),
+        Bound("--returns", "Times that a node restarts with a disk from before a wipe (0).", (bounds, n) => bounds with { Returns = n }),
         Bound("--depth", "Maximum number of steps (unbounded).", (bounds, n) => bounds with { Depth = n }),
         Bound("--states", "Stop at the end of a level after this many states (1000000000).", (bounds, n) => bounds with { States = n }),
         Switch(
@@ -71,6 +80,7 @@ internal static class CheckArguments
     {
         nameof(CheckOptions.MembershipChanges) => "--remove",
         nameof(CheckOptions.InitialPersistentStates) => "--figure-8",
+        nameof(CheckOptions.StartsBlank) => "--blank",
         nameof(CheckOptions.LivenessCheckInterval) => "--heal",
         _ => "-" + string.Concat(property.Select(letter => char.IsUpper(letter) ? $"-{char.ToLowerInvariant(letter)}" : $"{letter}")),
     };
@@ -87,6 +97,15 @@ internal static class CheckArguments
 
     private static Setting CreateSetting<T>(Cli.Option<T> option, Func<CheckOptions, T, CheckOptions> set) =>
         new(option, (options, input) => input.Find(option).Fold(options, set));
+
+    private static CheckOptions AddVoter(CheckOptions options, NodeId node) =>
+        AddChange(options with { NewMembers = Set(node).Except(options.Configuration.Members) }, new MembershipChange.Add(node));
+
+    private static CheckOptions AddChange(CheckOptions options, MembershipChange change) => options with
+    {
+        MembershipChanges = options.MembershipChanges.Add(change),
+        Bounds = options.Bounds with { MembershipChanges = options.Bounds.MembershipChanges + 1 },
+    };
 
     private static ClusterConfiguration CreateConfiguration(int nodes) =>
         ClusterConfiguration.OfNodes(toSeq(Range(1, nodes)).Map(id => new NodeId((ulong)id)));

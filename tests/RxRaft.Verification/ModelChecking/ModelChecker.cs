@@ -9,10 +9,9 @@ namespace RxRaft.Verification.ModelChecking;
 /// <remarks>
 /// <para>
 /// The search is breadth-first and boots and steps its nodes as a real process does. In every state it checks: the properties of
-/// Figure 3.2; that there is only one cluster; that only the recorded disk of a voter counts;
-/// one vote per term, across crashes; that nodes send nothing that depends on data not yet durable; the invariants of the step
-/// function; that the quorums of successive configurations overlap; and that reads return everything that was committed when
-/// they were requested.
+/// Figure 3.2; that there is only one cluster; that only the recorded disk of a voter counts; one vote per term, across crashes;
+/// that nodes send nothing that depends on data not yet durable; the invariants of the step function; that the quorums of
+/// successive configurations overlap; and that reads return everything that was committed when they were requested.
 /// </para>
 /// <para>
 /// Three techniques make the search fast. First, a state is a combination of components (a node with its persistent state, a
@@ -26,9 +25,9 @@ namespace RxRaft.Verification.ModelChecking;
 /// The model abstracts from the following, which is therefore not checked: real time (leases, and whether timeouts are long
 /// enough: any timeout can expire at any time at any node); slow storage (a write is durable at once, unless the node crashes
 /// before it, and a node takes no steps during a write); slow state machines; snapshot contents; forwarded proposals;
-/// addresses; nodes with different timeouts or levels; restored backups; an operator's bootstrap. The
-/// model allows more behaviours than a real cluster, so check whether a counterexample is realistic. But no rule of the
-/// algorithm itself depends on durations.
+/// addresses; nodes with different timeouts or levels; restored backups; an operator's bootstrap. The model allows more
+/// behaviours than a real cluster, so check whether a counterexample is realistic. But no rule of the algorithm itself depends on
+/// durations.
 /// </para>
 /// </remarks>
 internal static class ModelChecker
