@@ -47,7 +47,7 @@ internal sealed class SiloGuard : IDisposable
 
     /// <summary>Whether this process runs a node whose disk belongs to the group. Valid after the first answer.</summary>
     public bool HasDiskOfVoter =>
-        group.NodeServices?.GetRequiredService<RaftNode>().State.Configuration.Metadata.Identity.Value == Volatile.Read(ref identity);
+        group.NodeServices?.GetRequiredService<RaftNode>().Status.ClusterIdentity == Volatile.Read(ref identity);
 
     /// <summary>Sends a request, and checks that its answer is not older than any that had arrived before.</summary>
     /// <exception cref="OrleansException">The silo does not use the group any more.</exception>

@@ -37,7 +37,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <para>
     /// Observers run one at a time on the thread that applies commands, before the client of the command gets its result. A slow observer
     /// delays all clients of this node, and counts as a slow state machine: see <see cref="AlarmKind.StateMachineStalled"/>. One that
-    /// throws is unsubscribed, and reported as <see cref="Reason.ObserverFailed"/>.
+    /// throws is unsubscribed, and a host logs its exception.
     /// </para>
     /// </remarks>
     public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(UnguardedAppliedStates);

@@ -5,12 +5,12 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>A running node of a Raft cluster: publishes its state as observables, and runs work while it is the leader.</summary>
+/// <summary>A running node of a Raft cluster: publishes its status as observables, and runs work while it is the leader.</summary>
 /// <remarks>
 /// Observers run inside the node's step, one at a time, before the effects of that step start. They run on the thread that delivered the
 /// input: a thread of a connection, the storage, a timer or a caller. So an observer must be quick and must not wait for the node. One that
-/// throws is unsubscribed, and reported as <see cref="Reason.ObserverFailed"/>, which a host logs; the node and its other observers
-/// continue. A new subscriber gets the latest value at once.
+/// throws is unsubscribed, and a host logs its exception; the node and its other observers continue. A new subscriber gets the
+/// latest value at once.
 /// </remarks>
 public class RaftNode : IAsyncDisposable
 {
@@ -79,13 +79,18 @@ public class RaftNode : IAsyncDisposable
     /// <summary>The node's own id.</summary>
     public NodeId Id => State.Self;
 
-    /// <summary>The state after the node's latest step, also when the node has stopped. Can be read from any thread.</summary>
-    public NodeState State => Runtime.View.State;
+    /// <summary>The status after the node's latest step, also when the node has stopped. Can be read from any thread.</summary>
+    public NodeStatus Status => NodeStatus.From(State);
 
-    /// <summary>
-    /// The latest step and every later one. Completes when the node is disposed; fails with the reason when the node halts.
-    /// </summary>
-    public IObservable<Transition> Transitions => Runtime.Observers.Guard(UnguardedTransitions);
+    /// <summary>The current <see cref="Status"/> and every change. Completes when the node stops or halts.</summary>
+    /// <remarks>Under load it changes with almost every step. The observables below cost less, because they change seldom.</remarks>
+    public IObservable<NodeStatus> StatusChanges => ObserveChanges(NodeStatus.From);
+
+    /// <summary>What <see cref="NodeInspection.GetState"/> returns.</summary>
+    internal NodeState State => Runtime.View.State;
+
+    /// <summary>What <see cref="NodeInspection.ObserveTransitions"/> returns.</summary>
+    internal IObservable<Transition> Transitions => Runtime.Observers.Guard(UnguardedTransitions);
 
     /// <summary>The same steps for checks of the simulator: an observer that throws halts the node.</summary>
     internal IObservable<Transition> UnguardedTransitions => Runtime.Observers.Transitions;
@@ -95,12 +100,8 @@ public class RaftNode : IAsyncDisposable
     /// </summary>
     public IObservable<Leadership> Leadership => ObserveChanges(state => new Leadership(state.LeaderId, state.CurrentTerm));
 
-    /// <summary>
-    /// The node's role (follower, pre-candidate, candidate or leader): the current value and every change to another role. Completes when
-    /// the node stops or halts. Changes within a role are in <see cref="Transitions"/>.
-    /// </summary>
-    public IObservable<Role> Role =>
-        Runtime.Observers.Guard(Runtime.Observers.States.Select(state => state.Role).DistinctUntilChanged(role => role.GetType()));
+    /// <summary>The node's role: the current value and every change. Completes when the node stops or halts.</summary>
+    public IObservable<NodeRole> Role => ObserveChanges(NodeStatus.GetRole);
 
     /// <summary>
     /// The cluster configuration that this node uses: the current value and every change. A new configuration is used before it is

@@ -173,7 +173,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
         RequestOutcome outcome = new RequestOutcome.Unknown();
         while (outcome is not RequestOutcome.Done)
         {
-            var leader = await nodes.Values.Select(node => node.Role.OfType<Role.Leader>().Select(_ => node)).Merge()
+            var leader = await nodes.Values.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node)).Merge()
                 .FirstAsync().Timeout(Timeout);
             outcome = await request(leader).WaitAsync(timeout.Token);
         }

@@ -54,7 +54,7 @@ public sealed class RaftNodeTests
     {
         var harness = new NodeHarness(Configuration);
         var leaderships = new List<Leadership>();
-        var roles = new List<Role>();
+        var roles = new List<NodeRole>();
         using var leadershipSubscription = harness.Node.Leadership.Subscribe(leaderships.Add);
         using var roleSubscription = harness.Node.Role.Subscribe(roles.Add);
 
@@ -65,11 +65,11 @@ public sealed class RaftNodeTests
         }
 
         Assert.Equal(2, leaderships.Count);
-        Assert.Equal([new Role.Follower(None)], roles);                             // another leader is not another role
+        Assert.Equal([NodeRole.Follower], roles);                                   // another leader is not another role
         Assert.Equal(new NodeId(2), harness.Node.State.LeaderId);
 
         harness.AdvanceBy(300);
-        Assert.Equal([typeof(Role.Follower), typeof(Role.PreCandidate)], roles.Select(role => role.GetType()));
+        Assert.Equal([NodeRole.Follower, NodeRole.PreCandidate], roles);
     }
 
     [Fact]

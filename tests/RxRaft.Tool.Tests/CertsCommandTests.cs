@@ -22,7 +22,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
             await replicas.Start(id, [.. Regex.Matches((await Run(nodes: $"{id}", days: "1")).Output, @"Raft__Tls__([^\r\n]*)")
                 .Select(setting => $"Tls:{setting.Groups[1]}")]);
         await replicas.WaitUntilHealthy(3);
-        var term = replicas.GetNode(1).State.CurrentTerm;
+        var term = replicas.GetNode(1).Status.Term;
         var moved = new ConcurrentDictionary<(ulong, NodeId), bool>();
         foreach (var id in replicas.Ids)
             replicas.GetTransport(id).Events.Subscribe(raised =>
@@ -35,7 +35,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
 
         await Replicas.WaitUntil(() => Task.FromResult(moved.Count == 6));
         foreach (var id in replicas.Ids) await replicas.SetFlag(id, "after");
-        Assert.All(replicas.Ids, id => Assert.Equal(term, replicas.GetNode(id).State.CurrentTerm));
+        Assert.All(replicas.Ids, id => Assert.Equal(term, replicas.GetNode(id).Status.Term));
         Assert.Matches(@"rxraft_certificate_time_left_seconds\S* 259\d{4}\b",                   // 30 days are 2,592,000 s
             await replicas.Http.GetStringAsync($"{replicas.GetUrl(1)}/metrics"));
     }

@@ -54,7 +54,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         (await replicas.RunAt(4, "remove", $"{leader}")).Succeeds($"S{leader} is removed");
 
         Assert.Equal(["a"], await replicas.GetFlags(4));
-        Assert.DoesNotContain(new NodeId(leader), replicas.GetNode(4).State.Configuration.Members);
+        Assert.DoesNotContain(new NodeId(leader), replicas.GetNode(4).Status.Configuration.Members);
     }
 
     [Fact]

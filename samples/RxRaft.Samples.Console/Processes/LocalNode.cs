@@ -54,8 +54,8 @@ internal sealed class LocalNode : IAsyncDisposable
                 Settings = options.Settings,
                 Journal = journal,
             }, new Counter());
-        subscriptions.Add(node.Transitions.Subscribe(Handle, _ => { }));    // immediately: the node replays only one step
-        latestStep ??= new(node.State, stopwatch.Elapsed);
+        subscriptions.Add(node.ObserveTransitions().Subscribe(Handle, _ => { }));    // immediately: the node replays only one step
+        latestStep ??= new(node.GetState(), stopwatch.Elapsed);
         firstEvents = NodeEvents.Started(
             TimeSpan.Zero, Self, transport.LocalEndPoint, options.Data, storage.RecoveryReport, latestStep.State);
 
@@ -130,7 +130,7 @@ internal sealed class LocalNode : IAsyncDisposable
     /// </summary>
     public async Task TransferLeadershipAsync()
     {
-        if (node.State is not { Role: Role.Leader leader } state) return;
+        if (node.GetState() is not { Role: Role.Leader leader } state) return;
 
         var candidates = leader.Followers.AsEnumerable()
             .Where(follower => state.Configuration.IsVoter(follower.Key)

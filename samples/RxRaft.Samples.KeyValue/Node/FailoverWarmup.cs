@@ -26,8 +26,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
     {
         try
         {
-            await node.Raft.Transitions.FirstAsync(step => step.State.LeaderId.IsSome).ToTask(stoppingToken)
-                .ConfigureAwait(false);
+            await node.Raft.Leadership.FirstAsync(leadership => leadership.Leader.IsSome).ToTask(stoppingToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
@@ -64,7 +63,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
             }, new StoreStateMachine())));
             await Task.WhenAll(nodes.Select(node => WriteAsync(node, timeout.Token))).ConfigureAwait(false);
             await Observable.Timer(FastElections.HeartbeatInterval).ToTask(timeout.Token).ConfigureAwait(false);    // the logs become equal
-            var leader = await nodes.Select(node => node.Role.OfType<Role.Leader>().Select(_ => node)).Merge()
+            var leader = await nodes.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node)).Merge()
                 .FirstAsync().ToTask(timeout.Token).ConfigureAwait(false);
             nodes.Remove(leader);
             await leader.DisposeAsync().ConfigureAwait(false);

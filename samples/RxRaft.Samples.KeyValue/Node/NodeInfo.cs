@@ -16,13 +16,13 @@ internal static class NodeInfo
     /// <param name="health">Result of the node's health check.</param>
     public static string FormatInfo(this StoreNode node, Seq<string> sections, RespServer server, HealthReportEntry health)
     {
-        var state = node.Raft.State;
-        var all   = Seq<(string Name, Seq<(string, object)> Fields)>(
+        var status = node.Raft.Status;
+        var all = Seq<(string Name, Seq<(string, object)> Fields)>(
             ("Server", GetServerFields(node)),
             ("Clients", GetClientFields(server)),
-            ("Persistence", GetPersistenceFields(node, state)),
+            ("Persistence", GetPersistenceFields(node, status)),
             ("Replication", GetReplicationFields()),
-            ("Raft", GetRaftFields(node, state, health)),
+            ("Raft", GetRaftFields(node, status, health)),
             ("Cluster", Seq1(("cluster_enabled", (object)0))),
             ("Keyspace", GetKeyspaceFields(node.LatestStore)));
         var selected = sections.IsEmpty || sections.Exists(name => name is "ALL" or "DEFAULT" or "EVERYTHING")
@@ -42,40 +42,39 @@ internal static class NodeInfo
         ("maxmemory_clients", server.ClientMemory.MaxBytes),
         ("evicted_clients", server.ClientMemory.EvictedClients));
 
-    private static Seq<(string, object)> GetPersistenceFields(StoreNode node, NodeState state) => Seq<(string, object)>(
+    private static Seq<(string, object)> GetPersistenceFields(StoreNode node, NodeStatus status) => Seq<(string, object)>(
         ("disk_directory", node.Options.DataDirectory), ("disk_bytes", GetDirectorySize(node.Options.DataDirectory)),
-        ("log_first_index", state.Log.Base.Index.Value + 1), ("log_last_index", state.Log.LastIndex.Value),
-        ("log_durable_index", state.DurableIndex.Value), ("snapshot_index", state.Snapshot.LastIncluded.Index.Value));
+        ("log_first_index", status.FirstIndex.Value), ("log_last_index", status.LastIndex.Value),
+        ("log_durable_index", status.DurableIndex.Value), ("snapshot_index", status.SnapshotIndex.Value));
 
     /// <summary>Redis clients expect the role "master" from a node that accepts writes, and every node does.</summary>
     private static Seq<(string, object)> GetReplicationFields() => Seq<(string, object)>(
         ("role", "master"), ("connected_slaves", 0));
 
-    private static Seq<(string, object)> GetRaftFields(StoreNode node, NodeState state, HealthReportEntry health)
+    private static Seq<(string, object)> GetRaftFields(StoreNode node, NodeStatus status, HealthReportEntry health)
     {
-        var leader = state.LeaderId;
+        var leader = status.Leader;
         return Seq<(string, object)>(
-                ("raft_node", state.Self.Value), ("raft_role", GetRoleName(state)), ("raft_term", state.CurrentTerm.Value),
+                ("raft_node", status.Id.Value), ("raft_role", GetRoleName(status)), ("raft_term", status.Term.Value),
                 ("raft_leader", leader.Match(id => $"{id.Value}", () => "")),
                 ("raft_leader_address", leader.Bind(node.Options.ClientAddresses.Find).Match(Address.Format, () => "")),
-                ("raft_members", string.Join(',', state.Configuration.Members.Select(member => member.Value))),
-                ("raft_commit_index", state.CommitIndex.Value), ("raft_applied_index", state.LastApplied.Value),
-                ("raft_lag", state.CommitIndex.Value - state.LastApplied.Value),
+                ("raft_members", string.Join(',', status.Configuration.Members.Select(member => member.Value))),
+                ("raft_commit_index", status.CommitIndex.Value), ("raft_applied_index", status.AppliedIndex.Value),
+                ("raft_lag", status.CommitIndex.Value - status.AppliedIndex.Value),
                 ("raft_health", $"{health.Status}".ToLowerInvariant()),
                 ("raft_health_reason", StartupFailure.ToSingleLine(RaftCommands.AddAdvice(health.Description ?? ""))))
-            .Concat(GetFollowerFields(state)).Strict();
+            .Concat(GetFollowerFields(status)).Strict();
     }
 
     /// <summary>One field for each follower if this node is the leader, else none.</summary>
-    private static Seq<(string, object)> GetFollowerFields(NodeState state) => state.Role is Role.Leader leader
-        ? toSeq(leader.Followers.AsEnumerable()).Map(follower => (
+    private static Seq<(string, object)> GetFollowerFields(NodeStatus status) =>
+        toSeq(status.MatchIndexes.AsEnumerable()).Map(follower => (
             $"raft_follower_{follower.Key.Value}",
             (object)FormattableString.Invariant(
-                $"match_index={follower.Value.MatchIndex.Value},lag={GetLag(state, follower.Value.MatchIndex)}"))).Strict()
-        : [];
+                $"match_index={follower.Value.Value},lag={GetLag(status, follower.Value)}"))).Strict();
 
-    private static ulong GetLag(NodeState state, LogIndex matchIndex) =>
-        state.Log.LastIndex.Value - Math.Min(state.Log.LastIndex.Value, matchIndex.Value);
+    private static ulong GetLag(NodeStatus status, LogIndex matchIndex) =>
+        status.LastIndex.Value - Math.Min(status.LastIndex.Value, matchIndex.Value);
 
     private static Seq<(string, object)> GetKeyspaceFields(Store store) => store.Count == 0
         ? Seq1(("clock_ms", (object)store.Now))
@@ -83,13 +82,13 @@ internal static class NodeInfo
             ("db0", FormattableString.Invariant($"keys={store.Count},expires={store.Expirations.Count},avg_ttl=0")),
             ("clock_ms", store.Now));
 
-    private static string GetRoleName(NodeState state) => state.Role switch
+    private static string GetRoleName(NodeStatus status) => status.Role switch
     {
-        _ when state.HasNeverJoined => "waiting",
-        Role.Leader => "leader",
-        Role.Candidate => "candidate",
-        Role.PreCandidate => "precandidate",
-        _ when state.IsVoter => "follower",
+        _ when status.Configuration.IsEmpty => "waiting",
+        NodeRole.Leader => "leader",
+        NodeRole.Candidate => "candidate",
+        NodeRole.PreCandidate => "precandidate",
+        _ when status.IsVoter => "follower",
         _ => "learner",
     };
 

@@ -70,15 +70,15 @@ internal static class StoreRequests
     public static async Task<int> CountReplicasAsync(
         this StoreNode node, int minCount, TimeSpan maxWait, CancellationToken cancellationToken)
     {
-        var index          = node.Raft.State.CommitIndex;
+        var index          = node.Raft.Status.CommitIndex;
         var requestTimeout = node.Options.RequestTimeout;
         using var timeout  = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(maxWait == TimeSpan.Zero || maxWait > requestTimeout ? requestTimeout : maxWait);
         try
         {
-            if (minCount > CountReplicas(node.Raft.State, index) && node.Raft.State.Role is Role.Leader)
-                await node.Raft.Transitions
-                    .FirstAsync(step => step.State.Role is not Role.Leader || CountReplicas(step.State, index) >= minCount)
+            if (minCount > CountReplicas(node.Raft.Status, index) && node.Raft.Status.Role is NodeRole.Leader)
+                await node.Raft.StatusChanges
+                    .FirstAsync(status => status.Role is not NodeRole.Leader || CountReplicas(status, index) >= minCount)
                     .ToTask(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is OperationCanceledException or InvalidOperationException)
@@ -86,33 +86,32 @@ internal static class StoreRequests
             // Timeout, or the node has stopped: returns the count reached so far.
         }
 
-        return CountReplicas(node.Raft.State, index);
+        return CountReplicas(node.Raft.Status, index);
     }
 
     /// <summary>Counts the other voters that have stored the entry, as far as this node knows.</summary>
-    /// <param name="state">State of this node.</param>
+    /// <param name="status">Status of this node.</param>
     /// <param name="index">Index of an entry that this node knows to be committed.</param>
-    internal static int CountReplicas(NodeState state, LogIndex index)
+    internal static int CountReplicas(NodeStatus status, LogIndex index)
     {
-        if (state.Role is Role.Leader leader)
-            return leader.Followers.Filter((node, follower) =>
-                follower.MatchIndex >= index && state.Configuration.IsVoter(node)).Count;
+        if (status.Role is NodeRole.Leader)
+            return status.MatchIndexes.Filter((node, matchIndex) => matchIndex >= index && status.Configuration.IsVoter(node)).Count;
 
-        return state.Configuration switch
+        return status.Configuration switch
         {
             ClusterConfiguration.Simple simple => CountOthersInQuorum(simple.Voters),
             ClusterConfiguration.Joint joint => Math.Max(CountOthersInQuorum(joint.OldVoters), CountOthersInQuorum(joint.NewVoters)),
-            _ => throw Unreachable.Case(state.Configuration),
+            _ => throw Unreachable.Case(status.Configuration),
         };
 
         int CountOthersInQuorum(Set<NodeId> voters) =>
-            voters.IsEmpty ? 0 : voters.Count / 2 + 1 - (voters.Contains(state.Self) ? 1 : 0);
+            voters.IsEmpty ? 0 : voters.Count / 2 + 1 - (voters.Contains(status.Id) ? 1 : 0);
     }
 
     /// <returns>False if no leader was found in time or the node has stopped.</returns>
     private static async ValueTask<bool> WaitForLeaderAsync(StoreNode node, CancellationToken cancellationToken)
     {
-        if (node.Raft.State.LeaderId.IsSome) return true;
+        if (node.Raft.Status.Leader.IsSome) return true;
         try
         {
             await node.Raft.Leadership.FirstAsync(leadership => leadership.Leader.IsSome).ToTask(cancellationToken)

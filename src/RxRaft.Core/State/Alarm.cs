@@ -1,4 +1,4 @@
-namespace RxRaft.Protocol;
+namespace RxRaft;
 
 /// <summary>A problem that does not halt the node, but needs an operator. A node has at most one alarm of each kind.</summary>
 /// <param name="Kind">The kind of the problem.</param>

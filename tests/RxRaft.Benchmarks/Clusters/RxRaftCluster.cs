@@ -45,7 +45,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
         foreach (var (id, endPoint) in peers)
             cluster.AddNode(id, (IPEndPoint)endPoint, peers, storage, journalDirectory, allowSynchronousContinuations);
 
-        var elected = cluster.nodes.Select(node => node.Role.OfType<Role.Leader>().Select(_ => node));
+        var elected = cluster.nodes.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node));
         cluster.leader = await elected.Merge().FirstAsync().ToTask();
         return cluster;
     }

@@ -27,7 +27,7 @@ internal static class InProcessCommitCost
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
         }, new CountingStateMachine())).ToList();
-        var elected = nodes.Select(node => node.Role.OfType<Role.Leader>().Select(_ => node));
+        var elected = nodes.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node));
         var leader  = await elected.Merge().FirstAsync().ToTask();
 
         var samples = (int)Arguments.GetNumber(arguments, "--reps", 7);

@@ -42,17 +42,15 @@ public sealed class StoreRequestsTests
     public void Node_that_has_not_joined_a_cluster_counts_no_replicas() =>
         Assert.Equal(0, StoreRequests.CountReplicas(CreateFollower(1, ClusterConfiguration.Empty), WriteIndex));
 
-    private static NodeState CreateFollower(ulong self, ClusterConfiguration configuration) => Raft.Boot(
-        new NodeId(self), configuration, ProtocolSettings.Default with { Seed = 1 }, PersistentState.Empty).State;
+    private static NodeStatus CreateFollower(ulong self, ClusterConfiguration configuration) =>
+        new() { Id = new(self), Configuration = configuration };
 
-    /// <summary>Creates the state of node 1 as leader.</summary>
-    private static NodeState CreateLeader(ClusterConfiguration configuration, params (ulong Id, ulong MatchIndex)[] followers) =>
+    /// <summary>Creates the status of node 1 as leader.</summary>
+    private static NodeStatus CreateLeader(ClusterConfiguration configuration, params (ulong Id, ulong MatchIndex)[] followers) =>
         CreateFollower(1, configuration) with
         {
-            Role = new Role.Leader(
-                toMap(followers.Select(follower => (new NodeId(follower.Id), (FollowerProgress)new FollowerProgress.Replicate(
-                    new Round(1), new LogIndex(follower.MatchIndex), new LogIndex(follower.MatchIndex + 1))))),
-                [], MonotonicTime.Zero, IsConfirmed: true, MonotonicTime.Zero, new LogIndex(1), LeaderRequests.Empty),
+            Role = NodeRole.Leader,
+            MatchIndexes = toMap(followers.Select(follower => (new NodeId(follower.Id), new LogIndex(follower.MatchIndex)))),
         };
 
     private static ClusterConfiguration CreateConfiguration(ulong[] voters, ulong[] learners) =>

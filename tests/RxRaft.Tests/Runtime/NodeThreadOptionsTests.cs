@@ -58,7 +58,7 @@ public sealed class NodeThreadOptionsTests
         });
 
         await cancelled.Task.WaitAsync(Timeout);
-        await node.Role.FirstAsync(role => role is not Role.Leader).Timeout(Timeout);
+        await node.Role.FirstAsync(role => role is not NodeRole.Leader).Timeout(Timeout);
         await node.DisposeAsync();
         await call;
         await Observable.Return(1, scheduler);                      // the node has not stopped the scheduler

@@ -80,7 +80,7 @@ public sealed class RaftPipelineTests
     public void Observers_see_a_step_before_its_effects_start()
     {
         var harness = new NodeHarness(ClusterConfiguration.Of(1, 2, 3));
-        using var subscription = harness.Node.Role.Subscribe(role => harness.RecordedEffects.Add(role.GetType().Name));
+        using var subscription = harness.Node.Role.Subscribe(role => harness.RecordedEffects.Add($"{role}"));
 
         harness.AdvanceBy(301);
 

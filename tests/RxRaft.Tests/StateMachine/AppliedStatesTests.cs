@@ -98,13 +98,14 @@ public sealed class AppliedStatesTests
     }
 
     [Theory]
-    [InlineData(0, "Alarms AppliedStates Leadership Membership Role Transitions")]
-    [InlineData(1, "AppliedStates Leadership Role Transitions")]
+    [InlineData(0, "Alarms AppliedStates Leadership Membership Role StatusChanges Transitions")]
+    [InlineData(1, "AppliedStates Leadership Role StatusChanges Transitions")]
     public void Exception_of_each_observer_is_reported_once(int acceptedValues, string observables)
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (node, failures) = (cluster.Follower, new List<Reason.ObserverFailed>());
-        ThrowIn(node.Transitions);
+        ThrowIn(node.ObserveTransitions());
+        ThrowIn(node.StatusChanges);
         ThrowIn(node.Leadership);
         ThrowIn(node.Role);
         ThrowIn(node.Membership);

@@ -32,7 +32,7 @@ internal sealed class Replicas : IAsyncDisposable
     /// <summary>The first members.</summary>
     public ulong[] Ids { get; init; } = [1, 2, 3];
 
-    public ulong Leader => apps.Keys.MaxBy(id => (GetNode(id).State.Role is Protocol.Role.Leader, GetNode(id).State.CurrentTerm));
+    public ulong Leader => apps.Keys.MaxBy(id => (GetNode(id).Status.Role is NodeRole.Leader, GetNode(id).Status.Term));
 
     public ulong[] Followers => [.. Ids.Except([Leader])];
 

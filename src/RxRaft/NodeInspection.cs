@@ -1,0 +1,24 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Shows the algorithm inside a running node, for tools and learners. Applications use <see cref="RaftNode.Status"/>.</summary>
+public static class NodeInspection
+{
+    /// <summary>Returns the state after the node's latest step, also when the node has stopped. Can be called from any thread.</summary>
+    /// <exception cref="ArgumentNullException">The node is null.</exception>
+    public static NodeState GetState(this RaftNode node)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node.State;
+    }
+
+    /// <summary>
+    /// Returns the latest step and every later one, with their effects and reasons. Completes when the node is disposed; fails with the
+    /// reason when the node halts. Observers run within the step, like all observers of a <see cref="RaftNode"/>.
+    /// </summary>
+    /// <exception cref="ArgumentNullException">The node is null.</exception>
+    public static IObservable<Transition> ObserveTransitions(this RaftNode node)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node.Transitions;
+    }
+}

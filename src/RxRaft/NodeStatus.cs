@@ -1,0 +1,98 @@
+namespace RxRaft;
+
+/// <summary>What one node knows about itself and its cluster after one step. It is immutable, and compared by value.</summary>
+/// <remarks>
+/// It is for display and monitoring. A node that is cut off may still call itself the leader for a moment, so use
+/// <see cref="RaftNode.RunWhileLeaderAsync"/> for work that only one node may do. All indexes are inclusive.
+/// </remarks>
+public sealed record NodeStatus
+{
+    /// <summary>The node's own id.</summary>
+    public required NodeId Id { get; init; }
+
+    /// <summary>The node's role in its current term.</summary>
+    public NodeRole Role { get; init; }
+
+    /// <summary>The node's current term.</summary>
+    public Term Term { get; init; }
+
+    /// <summary>The leader of that term; none while the node has received no message from it.</summary>
+    public Option<NodeId> Leader { get; init; }
+
+    /// <summary>The voters and learners, possibly before they are committed (§4.1). Empty until the node has joined a cluster.</summary>
+    public required ClusterConfiguration Configuration { get; init; }
+
+    /// <summary>Whether the node counts in quorums: <see cref="Configuration"/> names it as a voter, with its present disk.</summary>
+    public bool IsVoter { get; init; }
+
+    /// <summary>A random number that distinguishes clusters with the same name; 0 until the node has joined a cluster.</summary>
+    public ulong ClusterIdentity { get; init; }
+
+    /// <summary>The first entry that the log still has. It is above <see cref="LastIndex"/> if the log has no entries.</summary>
+    public LogIndex FirstIndex { get; init; }
+
+    /// <summary>The last entry that the node has, in its log or its snapshot.</summary>
+    public LogIndex LastIndex { get; init; }
+
+    /// <summary>The last entry that its storage has made durable.</summary>
+    public LogIndex DurableIndex { get; init; }
+
+    /// <summary>The last entry that the node knows to be committed.</summary>
+    public LogIndex CommitIndex { get; init; }
+
+    /// <summary>The last entry that its state machine has reported as applied. A client may have a later result already.</summary>
+    public LogIndex AppliedIndex { get; init; }
+
+    /// <summary>The last entry in its snapshot; 0 without one.</summary>
+    public LogIndex SnapshotIndex { get; init; }
+
+    /// <summary>At a leader, the last entry that each other member is known to have stored. Empty at other nodes.</summary>
+    public Map<NodeId, LogIndex> MatchIndexes { get; init; }
+
+    /// <summary>The problems that need an operator, oldest first. Empty if there are none.</summary>
+    public Seq<Alarm> Alarms { get; init; }
+
+    internal static NodeStatus From(NodeState state) => new()
+    {
+        Id              = state.Self,
+        Role            = GetRole(state),
+        Term            = state.CurrentTerm,
+        Leader          = state.LeaderId,
+        Configuration   = state.Configuration,
+        IsVoter         = state.IsVoter,
+        ClusterIdentity = state.Configuration.Metadata.Identity.Value,
+        FirstIndex      = state.Log.Base.Index.Next,
+        LastIndex       = state.Log.LastIndex,
+        DurableIndex    = state.DurableIndex,
+        CommitIndex     = state.CommitIndex,
+        AppliedIndex    = state.LastApplied,
+        SnapshotIndex   = state.Snapshot.LastIncluded.Index,
+        MatchIndexes    = state.Role is Protocol.Role.Leader leader ? leader.Followers.Map(follower => follower.MatchIndex) : [],
+        Alarms          = state.Alarms,
+    };
+
+    internal static NodeRole GetRole(NodeState state) => state.Role switch
+    {
+        Protocol.Role.Follower => NodeRole.Follower,
+        Protocol.Role.PreCandidate => NodeRole.PreCandidate,
+        Protocol.Role.Candidate => NodeRole.Candidate,
+        Protocol.Role.Leader => NodeRole.Leader,
+        _ => throw Unreachable.Case(state.Role),
+    };
+}
+
+/// <summary>The role of a node (§3.3).</summary>
+public enum NodeRole
+{
+    /// <summary>It receives the log from a leader, or waits for one. A learner has this role, too.</summary>
+    Follower,
+
+    /// <summary>It checks whether it could win an election, without disturbing the other nodes (§9.6).</summary>
+    PreCandidate,
+
+    /// <summary>It asks for votes.</summary>
+    Candidate,
+
+    /// <summary>It has won the election of its term.</summary>
+    Leader,
+}

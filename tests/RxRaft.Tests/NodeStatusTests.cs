@@ -1,0 +1,108 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+/// <summary>The status of a node, which applications use instead of the state of the algorithm.</summary>
+public sealed class NodeStatusTests
+{
+    [Fact]
+    public void Status_of_a_leader_has_its_log_and_the_progress_of_its_followers()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var (leader, connected, isolated) = (cluster.Leader, cluster.Followers[0], cluster.Followers[1]);
+        cluster.GetResult(leader.ProposeAsync("a"));
+        cluster.AdvanceBy(60);
+        var before = leader.Status.LastIndex;
+
+        cluster.Isolate(isolated);
+        cluster.GetResult(leader.ProposeAsync("b"));
+        cluster.AdvanceBy(60);
+
+        var last = before.Next;
+        var expected = new NodeStatus
+        {
+            Id = leader.Id,
+            Role = NodeRole.Leader,
+            Term = leader.GetState().CurrentTerm,
+            Leader = leader.Id,
+            Configuration = ClusterConfiguration.Of(1, 2, 3),
+            IsVoter = true,
+            ClusterIdentity = connected.Status.ClusterIdentity,
+            FirstIndex = new(1),
+            LastIndex = last,
+            DurableIndex = last,
+            CommitIndex = last,
+            AppliedIndex = last,
+            MatchIndexes = Map((connected.Id, last), (isolated.Id, before)),
+        };
+        Assert.Equal(expected, leader.Status);
+        Assert.NotEqual(expected with { MatchIndexes = expected.MatchIndexes.SetItem(isolated.Id, last) }, leader.Status);
+        Assert.NotEqual(0UL, expected.ClusterIdentity);
+    }
+
+    [Fact]
+    public void Status_of_a_follower_tells_received_entries_from_durable_ones()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var follower = cluster.Follower;
+        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        cluster.AdvanceBy(60);
+
+        cluster.HangStorage(follower);
+        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
+        cluster.AdvanceBy(60);
+
+        var status = follower.Status;
+        Assert.Equal((NodeRole.Follower, Some(cluster.Leader.Id)), (status.Role, status.Leader));
+        Assert.Equal(status.LastIndex, status.DurableIndex.Next);
+        Assert.True(status.MatchIndexes.IsEmpty);
+    }
+
+    [Fact]
+    public void Status_shows_a_snapshot_and_the_shorter_log()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { Snapshots = new() { TrailingEntries = 1 } });
+        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        cluster.AdvanceBy(60);
+
+        cluster.GetResult(cluster.Leader.TakeSnapshotAsync());
+
+        var status = cluster.Leader.Status;
+        Assert.Equal((status.LastIndex, status.LastIndex), (status.SnapshotIndex, status.FirstIndex));
+    }
+
+    [Fact]
+    public void Node_that_has_not_joined_a_cluster_has_an_empty_status()
+    {
+        var node = ThreeNodeCluster.StartWithLeader().Join(4);
+
+        Assert.Equal(new NodeStatus { Id = node.Id, Configuration = ClusterConfiguration.Empty, FirstIndex = new(1) }, node.Status);
+    }
+
+    [Fact]
+    public void Observers_get_the_current_status_and_every_change_but_no_heartbeats()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var statuses = new List<NodeStatus>();
+        cluster.AdvanceBy(200);
+        using var subscription = cluster.Leader.StatusChanges.Subscribe(statuses.Add);
+
+        cluster.AdvanceBy(500);
+        Assert.Equal([cluster.Leader.Status], statuses);
+
+        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        cluster.AdvanceBy(60);
+        Assert.Equal(cluster.Leader.Status, statuses[^1]);
+        Assert.Contains(statuses, status => status.CommitIndex < status.LastIndex);
+    }
+
+    [Fact]
+    public void Status_has_no_type_of_the_algorithm()
+    {
+        var types = typeof(NodeStatus).GetProperties()
+            .SelectMany(property => property.PropertyType.GenericTypeArguments.Append(property.PropertyType));
+
+        Assert.DoesNotContain(types, type => type.Namespace == typeof(NodeState).Namespace);
+    }
+}
