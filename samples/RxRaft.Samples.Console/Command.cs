@@ -6,7 +6,7 @@ internal abstract record Command
     private Command() { }
 
     /// <summary>Prints the help text.</summary>
-    public sealed record Help : Command;
+    public sealed record Help(string Text) : Command;
 
     /// <summary>Shows a simulated cluster of five nodes in a terminal. Without a terminal: plays the scenario.</summary>
     /// <param name="Speed">Simulated time relative to real time; none for the default of the view.</param>
@@ -23,9 +23,6 @@ internal abstract record Command
     /// <param name="Rounds">The number of rounds of the third test.</param>
     /// <param name="Seed">The seed of all three tests.</param>
     public sealed record Lab(int Rounds, ulong Seed) : Command;
-
-    /// <summary>Replays a recorded journal.</summary>
-    public sealed record Replay(ReplayOptions Options) : Command;
 
     /// <summary>Runs one node in this process.</summary>
     public sealed record Node(NodeOptions Options) : Command;

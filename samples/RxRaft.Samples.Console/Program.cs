@@ -20,14 +20,13 @@ internal static class Program
             Left: problem => Print(errors, $"{problem}; see --help", exitCode: 2),
             Right: command => command switch
             {
-                Command.Help => Print(output, HelpText.Text, exitCode: 0),
+                Command.Help(var text) => Print(output, text, exitCode: 0),
                 Command.Simulate(var speed) when isTerminal() =>
                     SimulationProgram.Run(speed.IfNone(SimulationProgram.DefaultSpeed)),
                 Command.Simulate(var speed) => ScenarioProgram.RunInRealTime(speed.IfNone(1), output, errors),
                 Command.Scenario(var speed) => ScenarioProgram.RunInRealTime(speed, output, errors),
                 Command.SeededScenario(var seed) => ScenarioProgram.RunInVirtualTime(seed, output, errors),
                 Command.Lab(var rounds, var seed) => LabReport.Run(rounds, seed, output),
-                Command.Replay(var options) => ReplayProgram.Run(options, output, errors),
                 Command.Node(var options) => NodeProgram.RunNode(options, output, errors, isTerminal),
                 Command.Cluster(var options) => NodeProgram.RunCluster(options, output, errors, isTerminal),
                 _ => throw new InvalidOperationException($"Unknown command: {command}"),

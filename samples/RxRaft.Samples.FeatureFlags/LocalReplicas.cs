@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
+using CliWrap;
 
 namespace FeatureFlags;
 
@@ -18,8 +18,12 @@ internal static class LocalReplicas
         return (await Task.WhenAll(FirstMembers.Select(async id =>
         {
             string[] arguments = [typeof(Flags).Assembly.Location, $"--Replica={id}", "--StopWithParent=true", .. args];
-            using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true })!;
-            await process.WaitForExitAsync();
+            var process = await Cli.Wrap("dotnet").WithArguments(arguments)
+                .WithStandardInputPipe(PipeSource.Create((_, exit) => Task.Delay(Timeout.Infinite, exit)))
+                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
+                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
+                .WithValidation(CommandResultValidation.None)
+                .ExecuteAsync();
             Console.WriteLine($"Replica {id} has ended. To start it alone: dotnet run -- --replica {id}");
             return process.ExitCode;
         }))).Max();

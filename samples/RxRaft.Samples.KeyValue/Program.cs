@@ -26,7 +26,7 @@ internal static class Program
             Left: problem => Print(errors, $"{problem}; use --help for a list of all options", exitCode: 2),
             Right: command => command switch
             {
-                Command.Help => Print(output, HelpText.Text, exitCode: 0),
+                Command.Help(var text) => Print(output, text, exitCode: 0),
                 Command.Cluster(var options) => ClusterProgram.Run(options, output, errors),
                 Command.Node(var options) => NodeProgram.Run(options with { OperatorPassword = GetOperatorPassword() }, output, errors),
                 Command.Probe(var options) => ProbeProgram.Run(options, output, errors),

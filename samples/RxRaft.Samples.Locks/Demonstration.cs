@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
+using CliWrap;
 using Microsoft.Data.Sqlite;
 
 namespace Locks;
@@ -25,7 +25,7 @@ internal static class Demonstration
         Console.WriteLine("Try kill -9, or kill -STOP and kill -CONT, on any of these processes. Ctrl+C ends all.");
         var processes = Names.Select(name => RunProcessAsync(port, name, directory, stop.Token));
         var all = Task.WhenAll([.. processes, PauseOnceAsync("c", stop.Token)]);
-        while (await WaitAsync(seconds: 2, stop.Token)) Console.WriteLine(table.Describe());
+        while (await WaitAsync(TimeSpan.FromSeconds(2), stop.Token)) Console.WriteLine(table.Describe());
 
         await all;
         SqliteConnection.ClearAllPools();
@@ -36,37 +36,39 @@ internal static class Demonstration
     {
         do
         {
-            string[] arguments = [typeof(Demonstration).Assembly.Location, $"{port}", name, directory];
-            using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true })!;
-            Console.WriteLine($"{name} runs as process {ProcessIds[name] = process.Id}");
-            using (stop.Register(process.StandardInput.Close)) await process.WaitForExitAsync(CancellationToken.None);
+            var process = Cli.Wrap("dotnet").WithArguments([typeof(Demonstration).Assembly.Location, $"{port}", name, directory])
+                .WithStandardInputPipe(PipeSource.Create((_, _) => WaitAsync(Timeout.InfiniteTimeSpan, stop)))     // its end stops it
+                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
+                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
+                .WithValidation(CommandResultValidation.None)
+                .ExecuteAsync(CancellationToken.None);
+            Console.WriteLine($"{name} runs as process {ProcessIds[name] = process.ProcessId}");
+            await process;
             ProcessIds.TryRemove(name, out _);
             if (!stop.IsCancellationRequested) Console.WriteLine($"{name} has ended, and starts again in 15 s");
         }
-        while (await WaitAsync(seconds: 15, stop));
+        while (await WaitAsync(TimeSpan.FromSeconds(15), stop));
     }
 
     private static async Task PauseOnceAsync(string name, CancellationToken stop)
     {
-        if (OperatingSystem.IsWindows() || !await WaitAsync(seconds: 15, stop) || !ProcessIds.TryGetValue(name, out var id)) return;
+        if (OperatingSystem.IsWindows() || !await WaitAsync(TimeSpan.FromSeconds(15), stop)) return;
+        if (!ProcessIds.TryGetValue(name, out var id)) return;
 
         Console.WriteLine($"Pausing {name} for 10 s, which is longer than its locks last");
         await SendSignalAsync("STOP", id);
-        await WaitAsync(seconds: 10, stop);
+        await WaitAsync(TimeSpan.FromSeconds(10), stop);
         Console.WriteLine($"{name} continues");
         await SendSignalAsync("CONT", id);
     }
 
-    private static async Task SendSignalAsync(string signal, int id)
-    {
-        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {id}"]);
-        await kill.WaitForExitAsync();
-    }
+    private static async Task SendSignalAsync(string signal, int id) =>
+        await Cli.Wrap("sh").WithArguments(["-c", $"kill -{signal} {id}"]).WithValidation(CommandResultValidation.None).ExecuteAsync();
 
     /// <returns>False if it is time to stop.</returns>
-    private static async Task<bool> WaitAsync(int seconds, CancellationToken stop)
+    private static async Task<bool> WaitAsync(TimeSpan duration, CancellationToken stop)
     {
-        await Task.Delay(TimeSpan.FromSeconds(seconds), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(duration, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !stop.IsCancellationRequested;
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
+using CliWrap;
 
 namespace Counters;
 
@@ -36,12 +36,15 @@ internal sealed class LocalSilos : IAsyncDisposable
         var name = $"silo{number}";
         while (!stop.IsCancellationRequested)
         {
-            using var process = Process.Start("dotnet",
-                [typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--RxRaft:DataDirectory={Path.Combine(directory, name)}"]);
-            Console.WriteLine($"{name} starts as process {processIds[name] = process.Id}");
-            await process.WaitForExitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            process.Kill();
-            await process.WaitForExitAsync();
+            var process = Cli.Wrap("dotnet")
+                .WithArguments(
+                    [typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--RxRaft:DataDirectory={Path.Combine(directory, name)}"])
+                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
+                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
+                .WithValidation(CommandResultValidation.None)
+                .ExecuteAsync(stop.Token);                  // kills the process
+            Console.WriteLine($"{name} starts as process {processIds[name] = process.ProcessId}");
+            await ((Task)process.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stop.IsCancellationRequested) Console.WriteLine($"{name} has ended, and starts again in {RestartDelay.TotalSeconds} s");
             await Task.Delay(RestartDelay, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

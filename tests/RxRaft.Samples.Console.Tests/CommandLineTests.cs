@@ -11,8 +11,6 @@ public sealed class CommandLineTests
     [InlineData("scenario --seed 0", "SeededScenario { Seed = 0 }")]
     [InlineData("lab", "Lab { Rounds = 10, Seed = 1 }")]
     [InlineData("lab --seed 18446744073709551615 --rounds 1000", "Lab { Rounds = 1000, Seed = 18446744073709551615 }")]
-    [InlineData("--help", "Help { }")]
-    [InlineData("lab -h", "Help { }")]
     public void Valid_arguments_are_parsed(string args, string expected) =>
         Assert.Equal(expected, Parse(args).Match(Left: problem => problem, Right: command => $"{command}"));
 
@@ -22,6 +20,7 @@ public sealed class CommandLineTests
     [InlineData("--rounds 10", "'--rounds'")]
     [InlineData("scenario --rounds 10", "'--rounds'")]
     [InlineData("lab --speed 1", "'--speed'")]
+    [InlineData("--speed 1 lab", "--speed cannot stand before the command 'lab'")]
     [InlineData("lab --rounds", "--rounds needs a value")]
     [InlineData("lab --rounds 0", "--rounds must", "'0'")]
     [InlineData("lab --rounds abc", "--rounds must", "'abc'")]
@@ -35,24 +34,21 @@ public sealed class CommandLineTests
     public void Invalid_arguments_are_named_in_one_line_on_standard_error(string args, params string[] expectedTexts) =>
         ProgramRun.Execute(Split(args)).AssertInvalidArguments(expectedTexts);
 
-    [Fact]
-    public void Help_explains_every_command_and_option()
+    [Theory]
+    [InlineData("--help", "scenario", "lab", "node", "cluster", "--speed", "--help", "Exit codes", "propose", "transfer", "peer", "quit")]
+    [InlineData("scenario --help", "--speed", "--seed")]
+    [InlineData("lab -h", "--seed", "--rounds")]
+    [InlineData("cluster --help", "--data", "--name", "--election-ms", "--journal", "--processes", "--port")]
+    [InlineData(
+        "node --help", "--id", "--data", "--cluster", "--name", "--join", "--listen", "--tls-cert", "--tls-key", "--tls-ca",
+        "--allow-plaintext", "--election-ms", "--plain")]
+    public void Help_explains_every_command_and_option(string args, params string[] words)
     {
-        var run = ProgramRun.Execute("--help");
+        var run = ProgramRun.Execute(Split(args));
 
         Assert.Equal((0, ""), (run.ExitCode, run.Errors));
-        foreach (var word in (string[])["scenario", "lab", "--speed", "--seed", "--rounds", "--help", "Exit codes"])
-            Assert.Contains(word, run.Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Help_explains_every_option_and_command_of_real_nodes()
-    {
-        string[] words = ["node", "cluster", "--id", "--data", "--cluster", "--name", "--join", "--listen", "--tls-cert", "--tls-key",
-            "--tls-ca", "--allow-plaintext", "--election-ms", "--plain", "--processes", "--port", "propose", "transfer", "peer", "quit"];
-
-        foreach (var word in words) Assert.Contains(word, HelpText.Text, StringComparison.Ordinal);
-        Assert.All(HelpText.Text.Split('\n'), line => Assert.InRange(line.Length, 0, 120));
+        foreach (var word in words) Assert.Contains(word, run.Output, StringComparison.Ordinal);
+        Assert.All(run.Lines, line => Assert.InRange(line.Length, 0, 120));
     }
 
     private static Either<string, Command> Parse(string args) => CommandLine.Parse(toSeq(Split(args)));

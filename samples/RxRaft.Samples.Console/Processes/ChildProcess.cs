@@ -1,8 +1,8 @@
-using System.Collections.Generic;
 using System.Diagnostics;
 using System.IO;
-using System.Threading;
+using System.IO.Pipelines;
 using System.Threading.Tasks;
+using CliWrap;
 using static System.FormattableString;
 
 namespace RxRaft.Samples;
@@ -14,21 +14,20 @@ namespace RxRaft.Samples;
 /// The child stops when its standard input ends. The operating system closes it even if this process is killed, so no child
 /// remains. Only processes that this class has started are killed.
 /// </remarks>
-internal sealed class ChildProcess(NodeOptions options, Action<string, Severity> report) : IDisposable
+internal sealed class ChildProcess(NodeOptions options, Action<string, Severity> report)
 {
-    private readonly List<Process> startedProcesses = [];       // not disposed earlier: ToString may be reading an old one
-    private volatile Process? process;
+    private volatile Run? current;
 
     public NodeId Node => options.Self;
 
-    public bool IsRunning => process is { HasExited: false };
+    public bool IsRunning => current is { Exit.IsCompleted: false };
 
     /// <summary>Returns the node and the process id, such as <c>S2 4711</c> or <c>S2 4711 exited 137</c>.</summary>
-    public override string ToString() => process switch
+    public override string ToString() => current switch
     {
         null => $"{Node} not started",
-        { HasExited: false } running => Invariant($"{Node} {running.Id}"),
-        var ended => Invariant($"{Node} {ended.Id} exited {ended.ExitCode}"),
+        { Exit.IsCompleted: false } running => Invariant($"{Node} {running.ProcessId}"),
+        var ended => Invariant($"{Node} {ended.ProcessId} exited {ended.Exit.Result.ExitCode}"),
     };
 
     /// <summary>Starts the process, unless it is running.</summary>
@@ -37,43 +36,39 @@ internal sealed class ChildProcess(NodeOptions options, Action<string, Severity>
     {
         if (IsRunning) return;
 
-        var newProcess = new Process { StartInfo = CreateStartInfo() };
-        startedProcesses.Add(newProcess);
-        newProcess.OutputDataReceived += (_, line) => HandleOutput(line.Data);
-        newProcess.ErrorDataReceived += (_, line) => HandleError(line.Data);
-        newProcess.Start();
-        process = newProcess;                                   // not earlier: a process has no id before it has started
-        newProcess.BeginOutputReadLine();
-        newProcess.BeginErrorReadLine();
-        report(Invariant($"{Node}: process {newProcess.Id} started"), Severity.Information);
-        _ = ReportExitAsync(newProcess);
+        var input = new Pipe();
+        var started = ThisProgram.CreateCommand(typeof(ChildProcess).Assembly, options.ToChildArguments())
+            .WithStandardInputPipe(PipeSource.FromStream(input.Reader.AsStream()))
+            .WithStandardOutputPipe(PipeTarget.ToDelegate(HandleOutput))
+            .WithStandardErrorPipe(PipeTarget.ToDelegate(HandleError))
+            .ExecuteAsync();
+        current = new(started.ProcessId, started.Task, new(input.Writer.AsStream()) { AutoFlush = true });
+        report(Invariant($"{Node}: process {started.ProcessId} started"), Severity.Information);
+        _ = ReportExitAsync(current);
         commands.Iter(Send);
     }
 
     /// <summary>Sends a command to the node. The result is reported later.</summary>
     public void Send(NodeCommand command)
     {
-        if (!IsRunning)
-        {
-            report($"{Node} is not running, so it cannot execute this: {command}", Severity.Warning);
-            return;
-        }
+        if (IsRunning) current!.Input.WriteLine($"{command}");
+        else report($"{Node} is not running, so it cannot execute this: {command}", Severity.Warning);
+    }
+
+    /// <summary>Kills the process immediately, like <c>kill -9</c>. A cancellation of CliWrap would hide its exit code.</summary>
+    public void Kill()
+    {
+        if (!IsRunning) return;
 
         try
         {
-            process!.StandardInput.WriteLine($"{command}");
-            process.StandardInput.Flush();
+            using var process = Process.GetProcessById(current!.ProcessId);
+            process.Kill();
         }
-        catch (IOException)
+        catch (ArgumentException)
         {
-            report($"{Node} has just ended, so it cannot execute this: {command}", Severity.Warning);
+            // The process has just ended.
         }
-    }
-
-    /// <summary>Kills the process immediately, like <c>kill -9</c>.</summary>
-    public void Kill()
-    {
-        if (IsRunning) process!.Kill();
     }
 
     /// <summary>Closes standard input, so that the node stops. Kills the process if it still runs after the timeout.</summary>
@@ -81,51 +76,28 @@ internal sealed class ChildProcess(NodeOptions options, Action<string, Severity>
     {
         if (!IsRunning) return;
 
-        using var cancellation = new CancellationTokenSource(timeout);
-        try
-        {
-            process!.StandardInput.Close();
-            await process.WaitForExitAsync(cancellation.Token).ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is OperationCanceledException or IOException)
-        {
-            Kill();
-        }
+        current!.Input.Close();
+        await ((Task)current.Exit).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Kill();
     }
 
-    public void Dispose() => startedProcesses.ForEach(started => started.Dispose());
-
-    private async Task ReportExitAsync(Process started)
+    private async Task ReportExitAsync(Run run)
     {
-        await started.WaitForExitAsync().ConfigureAwait(false);
-        report(Invariant($"{Node}: process {started.Id} exited with code {started.ExitCode}"), Severity.Failure);
+        var result = await run.Exit.ConfigureAwait(false);
+        report(Invariant($"{Node}: process {run.ProcessId} exited with code {result.ExitCode}"), Severity.Failure);
     }
 
     /// <summary>Reports the results of commands, and ignores the other events of the node.</summary>
-    private void HandleOutput(string? line)
+    private void HandleOutput(string line)
     {
-        if (line?.IndexOf("=>", StringComparison.Ordinal) is >= 0 and var result)
+        if (line.IndexOf("=>", StringComparison.Ordinal) is >= 0 and var result)
             report($"{Node} {line[result..]}", Severity.Information);
     }
 
-    private void HandleError(string? line)
+    private void HandleError(string line)
     {
         if (!string.IsNullOrWhiteSpace(line)) report($"{Node}: {line}", Severity.Failure);
     }
 
-    /// <summary>Starts this program again. Its path is that of <c>dotnet</c> if it has no executable of its own.</summary>
-    private ProcessStartInfo CreateStartInfo()
-    {
-        var executable = Environment.ProcessPath
-            ?? throw new InvalidOperationException("The path of this process is unknown, so it cannot start child processes");
-        var isDotnet = Path.GetFileNameWithoutExtension(executable).Equals("dotnet", StringComparison.OrdinalIgnoreCase);
-        var assembly = isDotnet ? Seq1(typeof(ChildProcess).Assembly.Location) : [];
-        return new ProcessStartInfo(executable, assembly.Concat(options.ToChildArguments()))
-        {
-            RedirectStandardInput  = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError  = true,
-            UseShellExecute        = false,
-        };
-    }
+    private sealed record Run(int ProcessId, Task<CommandResult> Exit, StreamWriter Input);
 }

@@ -81,11 +81,8 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
     }
 
     /// <summary>Stops all child processes. The local node continues.</summary>
-    public async ValueTask DisposeAsync()
-    {
+    public async ValueTask DisposeAsync() =>
         await Task.WhenAll(children.Map(child => child.StopAsync(StopTimeout))).ConfigureAwait(false);
-        children.Iter(child => child.Dispose());
-    }
 
     private void WithChild(NodeId node, Action<ChildProcess> action)
     {

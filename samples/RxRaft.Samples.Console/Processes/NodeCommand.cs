@@ -61,7 +61,7 @@ internal abstract record NodeCommand
     };
 
     private static Either<string, int> ParseProposalCount(string text) =>
-        Arguments.Whole(text, 1, MaxProposalCount)
+        CommandOptions.ParseNumber(text, 1, MaxProposalCount)
             .ToEither($"propose needs a whole number from 1 to {MaxProposalCount}, not '{text}'");
 
     private static Either<string, NodeId> ParseNode(string command, string text) =>

@@ -33,7 +33,7 @@ internal static class ClusterProgram
     private static async Task<int> RunAsync(
         ClusterOptions options, TextWriter output, TextWriter errors, ShutdownSignal shutdown)
     {
-        var children = NodeIds.Map(node => ChildNodeProcess.Start(
+        var children = NodeIds.Map(node => new ChildNodeProcess(
             node, GetEndPoint(options.FirstClientPort, node), CreateArguments(options, node), options.Password,
             errors.WriteLine)).Strict();
         var exits = children.Map(child => ReportUnexpectedExitAsync(child, shutdown, errors)).Strict();
@@ -71,9 +71,9 @@ internal static class ClusterProgram
 
     private static async Task ReportUnexpectedExitAsync(ChildNodeProcess child, ShutdownSignal shutdown, TextWriter errors)
     {
-        await child.WaitForExitAsync().ConfigureAwait(false);
+        var exit = await child.Exit.ConfigureAwait(false);
         if (!shutdown.Requested.IsCompleted)
-            await errors.WriteLineAsync($"{child.NodeId}: process {child.ProcessId} exited with {child.ExitCode}")
+            await errors.WriteLineAsync($"{child.NodeId}: process {child.ProcessId} exited with {exit.ExitCode}")
                 .ConfigureAwait(false);
     }
 

@@ -7,7 +7,7 @@ internal abstract record Command
 {
     private Command() { }
 
-    public sealed record Help : Command;
+    public sealed record Help(string Text) : Command;
 
     public sealed record Cluster(ClusterOptions Options) : Command;
 

@@ -42,6 +42,16 @@ public sealed class ProcessArgumentsTests
         Assert.Equal(new Command.Node(node with { Plain = true, WithParent = true }), child);
     }
 
+    [Fact]
+    public void Nodes_and_clusters_accept_a_journal_and_children_inherit_it()
+    {
+        var node    = ParseNode("node --id 1 --cluster 1=127.0.0.1:1 --data d --journal j");
+        var cluster = Assert.IsType<Command.Cluster>(Parse("cluster --data d --journal j")).Options;
+
+        Assert.Equal((Some("j"), Some("j")), (node.Journal, cluster.Journal));
+        Assert.Contains("--journal j", string.Join(' ', node.ToChildArguments()), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("cluster --data d", 3, null)]
     [InlineData("cluster --data d --processes 9 --port 8001", 9, 8001)]
@@ -79,6 +89,8 @@ public sealed class ProcessArgumentsTests
     [InlineData("node --id 1 --cluster 1=127.0.0.1:1 --data d --speed 1", "'--speed'")]
     [InlineData("node --plain --plain", "--plain is given twice")]
     [InlineData("node --id", "--id needs a value")]
+    [InlineData("node --id 1 --cluster 1=127.0.0.1:1 --data d --journal", "--journal needs a value")]
+    [InlineData("cluster --data d --journal", "--journal needs a value")]
     [InlineData("cluster", "--data is needed")]
     [InlineData("cluster --data d --processes 0", "--processes must", "'0'")]
     [InlineData("cluster --data d --processes 10", "--processes must", "'10'")]

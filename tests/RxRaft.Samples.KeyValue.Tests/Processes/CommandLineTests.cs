@@ -59,6 +59,7 @@ public sealed class CommandLineTests
     [InlineData("--port 7000 --raft-port 7002", "--port 7000 and --raft-port 7002 are less than 3 apart")]
     [InlineData("--timeout 0", "--timeout must be a whole number of milliseconds from 1 to 600000, not '0'")]
     [InlineData("--election-ms 300-150", "--election-ms must be two numbers from 15 to 60000, the smaller first")]
+    [InlineData(NodeArgs + " --port 7000", "--port and --raft-port are for a cluster, not for a single node")]
     [InlineData("--id 1", "--cluster is needed")]
     [InlineData("--id 1 --cluster 1=127.0.0.1:1", "--clients is needed")]
     [InlineData("--id 3 --data d --cluster 1=127.0.0.1:1 --clients 1=127.0.0.1:2", "--id is 3, which is not in --cluster 1=127.0.0.1:1")]
@@ -91,7 +92,7 @@ public sealed class CommandLineTests
         using var output = new StringWriter();
         Assert.Equal(0, Program.Run(["--help"], password: null, hostName: "laptop", output, TextWriter.Null));
 
-        var options = NodeArguments.SharedOptions.Concat(NodeArguments.SharedFlags).Concat(Seq(
+        var options = NodeArguments.SharedOptions.Map(option => option.Name).Concat(Seq(
             "--id", "--cluster", "--clients", "--id-from-host-name", "--data", "--password", "--port", "--raft-port", "--listen", "--join",
             "--tls-ca", "--allow-plaintext", "probe"));
         foreach (var option in options) Assert.Contains(option, $"{output}", StringComparison.Ordinal);

@@ -12,6 +12,8 @@ internal sealed record ToolRun(ExitCode Code, string Output, string Errors)
         return new((ExitCode)code, $"{output}", $"{errors}");
     }
 
+    public string[] Lines => Output.TrimEnd().Split(Environment.NewLine);
+
     public T ReadJson<T>() => JsonSerializer.Deserialize<T>(Output, JsonSerializerOptions.Web)!;
 
     public ToolRun Succeeds(string part = "")

@@ -39,7 +39,7 @@ internal static class Address
             : None;
 
     /// <summary>Parses a port from 1 to 65535. Port 0 is not allowed, because other nodes could not connect to it.</summary>
-    public static Option<int> ParsePort(string text) => Arguments.Whole(text, 1, IPEndPoint.MaxPort);
+    public static Option<int> ParsePort(string text) => CommandOptions.ParseNumber(text, 1, IPEndPoint.MaxPort);
 
     public static string Format(EndPoint address) => address switch
     {

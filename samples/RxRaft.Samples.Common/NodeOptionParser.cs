@@ -10,7 +10,10 @@ internal static class NodeOptionParser
     private const int MaxElectionTimeout = 60_000;
 
     /// <summary>The options for TLS. A node needs all of them or none.</summary>
-    public static readonly Seq<string> TlsOptionNames = Seq("--tls-cert", "--tls-key", "--tls-ca");
+    public static readonly Seq<Cli.Option<string>> TlsOptions = Seq(
+        CreateFileOption("--tls-cert", "For TLS 1.3: the PEM certificate of this node, with the name rxraft://<cluster name>/<id>."),
+        CreateFileOption("--tls-key", "The private key of that certificate."),
+        CreateFileOption("--tls-ca", "The certificate of the authority of the cluster."));
 
     public static Either<string, NodeId> ParseId(string text) =>
         Address.ParseNodeId(text).ToEither($"--id must be a whole number from 1 to {ulong.MaxValue}, not '{text}'");
@@ -54,14 +57,32 @@ internal static class NodeOptionParser
               + $"like 150-300, not '{text}'";
 
     /// <summary>Returns the files for TLS; none if no option for TLS is given.</summary>
-    public static Either<string, Option<TlsFiles>> ParseTlsFiles(Arguments options)
+    public static Either<string, Option<TlsFiles>> ReadTlsFiles(Cli.ParseResult input)
     {
-        var given   = TlsOptionNames.Filter(options.Has).Strict();
-        var missing = TlsOptionNames.Filter(name => !options.Has(name)).Strict();
+        var given   = TlsOptions.Filter(option => input.Has(option)).Strict();
+        var missing = TlsOptions.Filter(option => !input.Has(option)).Map(option => option.Name).Strict();
+        var files   = given.Map(option => input.GetRequiredValue(option)).Strict();
 
         if (given.IsEmpty) return Option<TlsFiles>.None;
-        if (!missing.IsEmpty) return $"{given[0]} '{options[given[0]]}' needs {string.Join(" and ", missing)} too";
-        return Some(new TlsFiles(options[TlsOptionNames[0]], options[TlsOptionNames[1]], options[TlsOptionNames[2]]));
+        if (!missing.IsEmpty) return $"{given[0].Name} '{files[0]}' needs {string.Join(" and ", missing)} too";
+        return Some(new TlsFiles(files[0], files[1], files[2]));
+    }
+
+    /// <summary>Parses the addresses of nodes, such as <c>1=127.0.0.1:7001,2=127.0.0.1:7002</c>.</summary>
+    /// <param name="option">The name of the option.</param>
+    public static Either<string, Map<NodeId, EndPoint>> ParseAddresses(string option, string text)
+    {
+        var addresses = Map<NodeId, EndPoint>();
+        foreach (var item in text.Split(','))
+        {
+            if (Address.ParseNodeAddress(item).Case is not (NodeId node, EndPoint address))
+                return $"{option} must be id=host:port,id=host:port and so on; '{item}' is not id={Address.ExpectedFormat}";
+            if (addresses.ContainsKey(node)) return $"{option} has node {node.Value} twice: '{text}'";
+            if (addresses.Values.Contains(address)) return $"{option} has {Address.Format(address)} twice: '{text}'";
+            addresses = addresses.Add(node, address);
+        }
+
+        return addresses;
     }
 
     /// <summary>
@@ -78,8 +99,11 @@ internal static class NodeOptionParser
             .FirstOrDefault();
     }
 
+    private static Cli.Option<string> CreateFileOption(string name, string description) =>
+        new(name) { HelpName = "file", Description = description };
+
     private static Option<int> ParseMilliseconds(string text) =>
-        Arguments.Whole(text, MinElectionTimeout, MaxElectionTimeout);
+        CommandOptions.ParseNumber(text, MinElectionTimeout, MaxElectionTimeout);
 }
 
 /// <summary>The PEM files for TLS.</summary>
