@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Net.Sockets;
-using RxRaft.Tests;
 
 namespace RxRaft.Orleans.Harness;
 
@@ -13,24 +11,18 @@ internal static class Comparison
     public static async Task RunAsync(int kills, TimeSpan probeTimeout)
     {
         var address = FreePorts.GetEndPoint();
-        using var server = Process.Start(
-            "redis-server", ["--bind", "127.0.0.1", "--port", $"{address.Port}", "--save", "", "--logfile", "/dev/null"]);
-        try
+        using var server = new TestProcess(
+            Programs.Create("redis-server", "--bind", "127.0.0.1", "--port", $"{address.Port}", "--save", "", "--logfile", "/dev/null"),
+            package: "redis-server");
+        await Wait.UntilAsync(async () =>
         {
-            await Wait.UntilAsync(async () =>
-            {
-                using var probe = new TcpClient();
-                await probe.ConnectAsync(address).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                return probe.Connected;
-            });
-            var setting = $"ProbeTimeout={probeTimeout}";
-            await using ProcessCluster raft = new(redis: null, setting), redis = new($"{address}", setting);
-            await CompareAsync(raft, redis, kills);
-        }
-        finally
-        {
-            server.Kill();
-        }
+            using var probe = new TcpClient();
+            await probe.ConnectAsync(address).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return probe.Connected;
+        });
+        var setting = $"ProbeTimeout={probeTimeout}";
+        await using ProcessCluster raft = new(redis: null, setting), redis = new($"{address}", setting);
+        await CompareAsync(raft, redis, kills);
     }
 
     private static async Task CompareAsync(ProcessCluster raft, ProcessCluster redis, int kills)

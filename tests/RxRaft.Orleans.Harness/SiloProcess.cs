@@ -1,63 +1,30 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-
 namespace RxRaft.Orleans.Harness;
 
 /// <summary>A <see cref="SiloProgram"/> in its own process.</summary>
-internal sealed class SiloProcess : IDisposable
+internal sealed class SiloProcess(string name, IEnumerable<string> args) : IDisposable
 {
-    private readonly Process process;
-    private readonly ConcurrentQueue<string> log = new();
+    private readonly TestProcess process = new(Programs.Dotnet([typeof(SiloProgram).Assembly.Location, $"--Orleans:Name={name}", .. args]));
 
-    public SiloProcess(string name, IEnumerable<string> args)
-    {
-        Name = name;
-        var dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        process = Process.Start(new ProcessStartInfo(dotnet, [typeof(SiloProgram).Assembly.Location, $"--Orleans:Name={name}", .. args])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        process.ErrorDataReceived += (_, line) => log.Enqueue(line.Data ?? "");
-        process.BeginErrorReadLine();
-    }
+    public string Name { get; } = name;
 
-    public string Name { get; }
-
-    public IEnumerable<string> Log => log;
+    public IEnumerable<string> Log => process.GetLines();
 
     /// <summary>Gets the answer as soon as the silo has started. One question at a time.</summary>
     public async Task<string> AskAsync(string question)
     {
-        await process.StandardInput.WriteLineAsync(question);
-        return await process.StandardOutput.ReadLineAsync().WaitAsync(Wait.Limit) ?? throw new IOException($"{Name} has ended");
+        process.SendLine(question);
+        return await process.ReadLineAsync().WaitAsync(Wait.Limit) ?? throw new IOException($"{Name} has ended");
     }
 
-    public async Task SendSignalAsync(string signal)
-    {
-        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {process.Id}"]);
-        await kill.WaitForExitAsync();
-    }
+    public Task SendSignalAsync(string signal) => Programs.SendSignalAsync(signal, process.Id);
 
     /// <summary>Begins a graceful shutdown.</summary>
-    public void CloseInput() => process.StandardInput.Close();
+    public void CloseInput() => process.CloseInput();
 
-    public async Task<int> WaitForExitAsync()
-    {
-        await process.WaitForExitAsync().WaitAsync(Wait.Limit);
-        return process.ExitCode;
-    }
+    public Task<int> WaitForExitAsync() => process.Exited.WaitAsync(Wait.Limit);
 
-    public void Kill()
-    {
-        process.Kill();
-        process.WaitForExit();
-    }
+    /// <summary>Kills the process, and waits for its end.</summary>
+    public void Kill() => process.Dispose();
 
-    public void Dispose()
-    {
-        Kill();
-        process.Dispose();
-    }
+    public void Dispose() => Kill();
 }

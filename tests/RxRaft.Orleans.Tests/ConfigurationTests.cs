@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Storage;
-using RxRaft.Tests;
 
 namespace RxRaft.Orleans;
 

@@ -1,7 +1,7 @@
 using System.Collections.Generic;
-using System.Diagnostics;
 using System.IO;
 using System.Linq;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -13,18 +13,27 @@ internal static class Ablation
     private const int SamplesPerRound = 3;
     private static readonly int[] Callers = [1, 64, 1_024];
 
-    /// <param name="arguments"><c>--only 2,5</c>: by number. <c>--reps 3</c>: rounds with new processes. <c>--build-only</c>.</param>
-    public static void Run(string[] arguments)
+    private static readonly Cli.Option<string> OnlyOption = CreateText("--only", "Only these optimizations, by number: 2,5.");
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Rounds with new processes (3).");
+    private static readonly Cli.Option<bool> BuildOnlyOption = CreateFlag("--build-only", "Only check that all variants compile.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("ablation", "Leaves out one optimization at a time: see optimizations.txt.")
+        {
+            OnlyOption, RepsOption, BuildOnlyOption,
+        }.Runs(Run);
+
+    private static void Run(Cli.ParseResult input)
     {
         var blocks = File.ReadAllText("tests/RxRaft.Benchmarks/optimizations.txt").Trim().Split("\n\n").Skip(1)
             .Select((block, i) => (Number: $"{i + 1}", Lines: block.Split('\n', StringSplitOptions.TrimEntries)))
-            .Where(block => Arguments.GetText(arguments, "--only")?.Split(',').Contains(block.Number) ?? true).ToList();
-        var rounds = (int)Arguments.GetNumber(arguments, "--reps", 3);
+            .Where(block => input.GetValue(OnlyOption)?.Split(',').Contains(block.Number) ?? true).ToList();
+        var rounds = input.GetValue(RepsOption) ?? 3;
         var copy = Directory.CreateTempSubdirectory("rxraft-ablation-");
         try
         {
             var program = Build(copy.FullName, blocks);
-            if (arguments.Contains("--build-only")) return;
+            if (input.GetValue(BuildOnlyOption)) return;
 
             Console.WriteLine("| throughput with / without | memory, 1 | 64 | 1,024 | disk, 1 | 64 | 1,024 | bytes saved, 1,024 |");
             foreach (var group in blocks.Chunk(GroupSize))
@@ -103,11 +112,6 @@ internal static class Ablation
     private static double GetMedian(List<double> values) =>
         values.Order().Skip((values.Count - 1) / 2).Take(2 - values.Count % 2).Average();
 
-    private static string RunProgram(string program, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{program} has failed:\n{output}");
-    }
+    private static string RunProgram(string program, params string[] arguments) =>
+        Programs.Create(program, arguments).RunAsync().GetAwaiter().GetResult();
 }

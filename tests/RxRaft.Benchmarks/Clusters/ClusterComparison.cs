@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
 using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -23,29 +24,50 @@ internal static class ClusterComparison
     private sealed record Options(
         int[] Callers, int SampleCount, TimeSpan Duration, bool IncludesDotNext, bool AllowSynchronousContinuations, int CommandBytes);
 
-    /// <param name="arguments">
-    /// <c>--quick</c>, or <c>--secs 2 --reps 5</c>: duration of a sample, and number of clusters of each library.
-    /// <c>--only memory</c> or <c>disk</c>. <c>--callers 64</c>. <c>--ours</c>: without DotNext. <c>--inplace</c>: callers of RxRaft
-    /// continue on the thread that completes their request. <c>--limit</c>: compares one caller in memory, or <c>--callers</c> on disk,
-    /// with programs without Raft. <c>--bytes 1024</c>: the size of a command.
-    /// </param>
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Three samples of 0.4 s.");
+    private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (2).");
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of clusters of each library (5).");
+    private static readonly Cli.Option<string> OnlyOption = CreateText("--only", "Only this storage: memory or disk.");
+    private static readonly Cli.Option<int?> CallersOption = CreateNumber<int>("--callers", "Only this number of callers.");
+    private static readonly Cli.Option<int?> BytesOption = CreateNumber<int>("--bytes", "Size of a command (64).");
+    private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without DotNext.");
+    private static readonly Cli.Option<bool> InplaceOption =
+        CreateFlag("--inplace", "Callers of RxRaft continue on the thread that completes their request.");
+    private static readonly Cli.Option<bool> LimitOption =
+        CreateFlag("--limit", "Compare one caller in memory, or --callers on disk, with programs without Raft.");
+    private static readonly Cli.Option<bool> ServeOption =
+        CreateFlag("--serve", "Measure on requests from standard input, so that two builds can take turns.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("cluster", "Throughput and latency of whole clusters, compared with DotNext.")
+        {
+            QuickOption, SecsOption, RepsOption, OnlyOption, CallersOption, BytesOption, OursOption, InplaceOption,
+            LimitOption, ServeOption,
+        }.RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
     {
-        var isQuick     = arguments.Contains("--quick");
-        var duration    = TimeSpan.FromSeconds(Arguments.GetNumber(arguments, "--secs", isQuick ? 0.4 : 2));
-        var sampleCount = (int)Arguments.GetNumber(arguments, "--reps", isQuick ? 3 : 5);
-        var callers     = (int)Arguments.GetNumber(arguments, "--callers", 0);
-        var onlyStorage = Arguments.GetText(arguments, "--only");
-        var commandBytes = (int)Arguments.GetNumber(arguments, "--bytes", 64);
-        if (arguments.Contains("--limit"))
+        if (input.GetValue(ServeOption))
+        {
+            await ClusterProcess.ServeAsync();
+            return;
+        }
+
+        var isQuick     = input.GetValue(QuickOption);
+        var duration    = TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? (isQuick ? 0.4 : 2));
+        var sampleCount = input.GetValue(RepsOption) ?? (isQuick ? 3 : 5);
+        var callers     = input.GetValue(CallersOption) ?? 0;
+        var onlyStorage = input.GetValue(OnlyOption);
+        var commandBytes = input.GetValue(BytesOption) ?? 64;
+        if (input.GetValue(LimitOption))
         {
             await LimitComparison.RunAsync(sampleCount, duration, callers, commandBytes);
             return;
         }
 
         var options = new Options(
-            callers > 0 ? [callers] : DefaultCallers, sampleCount, duration, IncludesDotNext: !arguments.Contains("--ours"),
-            AllowSynchronousContinuations: arguments.Contains("--inplace"),
+            callers > 0 ? [callers] : DefaultCallers, sampleCount, duration, IncludesDotNext: !input.GetValue(OursOption),
+            AllowSynchronousContinuations: input.GetValue(InplaceOption),
             commandBytes);
         PrintHeader(options);
         foreach (var storage in Enum.GetValues<StorageKind>())

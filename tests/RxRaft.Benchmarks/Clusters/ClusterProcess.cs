@@ -1,23 +1,17 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Threading.Tasks;
 
 namespace RxRaft.Benchmarks;
 
 /// <summary>A process that measures a cluster on request, so that two builds of RxRaft can be measured in short turns.</summary>
-internal sealed class ClusterProcess(Process process) : IDisposable
+internal sealed class ClusterProcess(TestProcess process) : IDisposable
 {
     private static readonly TimeSpan SampleDuration = TimeSpan.FromSeconds(0.3);
 
     /// <param name="program">The path of RxRaft.Benchmarks.dll in a build.</param>
     /// <param name="omitted">The optimization that this build leaves out; see optimizations.txt.</param>
-    public static ClusterProcess Start(string program, string omitted) => new(Process.Start(
-        new ProcessStartInfo("dotnet", [program, "cluster", "--serve"])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            Environment = { ["RXRAFT_OMIT"] = omitted },
-        })!);
+    public static ClusterProcess Start(string program, string omitted) => new(ProcessCluster.StartServer(
+        Programs.Dotnet(program, "cluster", "--serve").WithEnvironmentVariables(variables => variables.Set("RXRAFT_OMIT", omitted))));
 
     /// <summary>Answers the requests on the standard input. Runs in the started process.</summary>
     public static async Task ServeAsync()
@@ -44,15 +38,15 @@ internal sealed class ClusterProcess(Process process) : IDisposable
 
     public void Dispose()
     {
-        process.StandardInput.Close();
-        process.WaitForExit();
+        process.CloseInput();
+        process.Exited.Wait();
         process.Dispose();
     }
 
     private (double PerSecond, double Bytes) Request(string request)
     {
-        process.StandardInput.WriteLine(request);
-        var line = process.StandardOutput.ReadLineAsync();
+        process.SendLine(request);
+        var line = process.ReadLineAsync();
         if (!line.Wait(TimeSpan.FromMinutes(1))) process.Kill();
         var answer = line.Result?.Split(' ') ?? throw new InvalidOperationException($"The measured process has not answered '{request}'");
         return (double.Parse(answer[0], CultureInfo.InvariantCulture), double.Parse(answer[2], CultureInfo.InvariantCulture));

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Globalization;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -21,14 +22,18 @@ internal static class CoreThroughput
         Snapshots = SnapshotPolicy.Default with { Entries = 16_384, TrailingEntries = 4_096 },
     };
 
-    /// <param name="arguments">
-    /// <c>--secs 1 --reps 5</c>: duration and number of samples; <c>--window 1</c>: only this case.
-    /// </param>
-    public static void Run(string[] arguments)
+    private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (5).");
+    private static readonly Cli.Option<int?> WindowOption = CreateNumber<int>("--window", "Only this number of commands in flight.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("core", "Throughput of the algorithm alone.") { SecsOption, RepsOption, WindowOption }.Runs(Run);
+
+    private static void Run(Cli.ParseResult input)
     {
-        var duration    = TimeSpan.FromSeconds(Arguments.GetNumber(arguments, "--secs", 1));
-        var sampleCount = (int)Arguments.GetNumber(arguments, "--reps", 5);
-        var onlyWindow  = (int)Arguments.GetNumber(arguments, "--window", 0);
+        var duration    = TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? 1);
+        var sampleCount = input.GetValue(RepsOption) ?? 5;
+        var onlyWindow  = input.GetValue(WindowOption) ?? 0;
         Console.WriteLine($".NET {Environment.Version}, {Environment.ProcessorCount} cores");
         foreach (var (window, isBatch) in ((int, bool)[])[(1, false), (64, false), (64, true), (1024, false), (1024, true)])
         {

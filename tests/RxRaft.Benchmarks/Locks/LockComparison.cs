@@ -6,6 +6,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Medallion.Threading;
 using StackExchange.Redis;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -14,12 +15,19 @@ internal static class LockComparison
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (3).");
+    private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("locks", "Compares the locks with those on Redis.") { RepsOption, SecsOption }
+            .RunsAsync(input => CompareAsync(input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1));
+
+    /// <summary>The command of a child process that holds a lock until it is killed.</summary>
+    public static Cli.Command CreateHolderCommand()
     {
-        if (arguments is ["--voter", var name, var directory, .. var addresses])
-            await LockServers.RunVoterAsync(name, directory, addresses);
-        else if (arguments is ["--hold", .. var connection]) await HoldAsync(connection);
-        else await CompareAsync((int)Arguments.GetNumber(arguments, "--reps", 3), Arguments.GetNumber(arguments, "--secs", 1));
+        var connection = new Cli.Argument<string[]>("connection");
+        return new Cli.Command("lock-holder") { Hidden = true, Arguments = { connection } }
+            .RunsAsync(input => HoldAsync(input.GetRequiredValue(connection)));
     }
 
     public static async Task PauseAsync(TimeSpan duration) => await Observable.Timer(duration);
@@ -95,12 +103,12 @@ internal static class LockComparison
 
     private static async Task<double> KillHolderAsync(LockServers servers, IDistributedLockProvider provider)
     {
-        var holder = Process.Start(LockServers.CreateChild(["--hold", .. servers.Connection]))!;
-        _ = await holder.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException("The holder has failed");
+        using var holder = LockServers.StartChild(["lock-holder", .. servers.Connection]);
+        _ = await holder.ReadLineAsync() ?? throw new InvalidOperationException("The holder has failed");
         var waiter = provider.AcquireLockAsync("killed", MaxWait);
         await PauseAsync(LockServers.Expiry / 3 * Random.Shared.NextDouble());      // anywhere between two renewals
         var clock = Stopwatch.StartNew();
-        ExternalProgram.Kill(holder);
+        holder.Kill();
         await using (await waiter) return clock.Elapsed.TotalMilliseconds;
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
@@ -19,7 +18,7 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
 
     private readonly string directory = Directory.CreateTempSubdirectory("rxraft-locks-").FullName;
     private readonly string[] addresses = [.. FreePorts.GetPorts(count).Select(port => $"127.0.0.1:{port}")];
-    private readonly Process?[] servers = new Process?[count];
+    private readonly TestProcess?[] servers = new TestProcess?[count];
 
     public string Name => name;
 
@@ -28,12 +27,8 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
     /// <summary>The arguments of <see cref="Connect"/>.</summary>
     public string[] Connection => [isRedis ? "redis" : "rxraft", .. addresses];
 
-    public static ProcessStartInfo CreateChild(params string[] arguments) =>
-        new("dotnet", [typeof(LockServers).Assembly.Location, "locks", .. arguments])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
+    public static TestProcess StartChild(string[] arguments) =>
+        ProcessCluster.StartServer(Programs.Dotnet([typeof(LockServers).Assembly.Location, .. arguments]));
 
     /// <summary>Creates a provider that lives as long as the process.</summary>
     public static IDistributedLockProvider Connect(string[] connection) => connection[0] == "redis"
@@ -42,8 +37,16 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
             options => options.Expiry(Expiry))
         : RaftLockProvider.Connect(new() { Cluster = new("locks"), Addresses = connection[1..] }, Expiry);
 
-    /// <summary>Runs in a child process, until its input closes.</summary>
-    public static async Task RunVoterAsync(string name, string dataDirectory, string[] addresses)
+    /// <summary>The command of a child process that is a voter until its input closes.</summary>
+    public static Cli.Command CreateVoterCommand()
+    {
+        Cli.Argument<string> name = new("name"), dataDirectory = new("directory");
+        var addresses = new Cli.Argument<string[]>("addresses");
+        return new Cli.Command("lock-voter") { Hidden = true, Arguments = { name, dataDirectory, addresses } }.RunsAsync(input =>
+            RunVoterAsync(input.GetRequiredValue(name), input.GetRequiredValue(dataDirectory), input.GetRequiredValue(addresses)));
+    }
+
+    private static async Task RunVoterAsync(string name, string dataDirectory, string[] addresses)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddRxRaftLocks(options =>
@@ -62,12 +65,12 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
         foreach (var (index, address) in addresses.Index())
         {
             var data = Directory.CreateDirectory(Path.Combine(directory, $"{index}")).FullName;
-            servers[index] ??= !isRedis ? Process.Start(CreateChild(["--voter", $"{index}", data, .. addresses])) : ExternalProgram.Start(
-                "redis-server", "redis-server",
-                [
-                    "--bind", "127.0.0.1", "--port", address.Split(':')[1], "--dir", data, "--save", "",
-                    "--appendonly", count > 1 ? "yes" : "no", "--appendfsync", "always",
-                ]);
+            var redis = Programs.Create(
+                "redis-server", "--bind", "127.0.0.1", "--port", address.Split(':')[1], "--dir", data, "--save", "",
+                "--appendonly", count > 1 ? "yes" : "no", "--appendfsync", "always");
+            servers[index] ??= isRedis
+                ? ProcessCluster.StartServer(redis, package: "redis-server")
+                : StartChild(["lock-voter", $"{index}", data, .. addresses]);
         }
     }
 
@@ -84,7 +87,7 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
 
     public void Kill(int index)
     {
-        if (servers[index] is { } server) ExternalProgram.Kill(server);
+        servers[index]?.Dispose();
         servers[index] = null;
     }
 

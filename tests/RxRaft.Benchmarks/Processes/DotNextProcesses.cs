@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO;
 using System.Linq;
 using System.Net;
@@ -14,24 +13,33 @@ namespace RxRaft.Benchmarks;
 /// <param name="electionMs">The minimum election timeout. The maximum is twice as long.</param>
 internal sealed class DotNextProcesses(int electionMs) : ProcessCluster("DotNext")
 {
-    public const string NodeCommand = "dotnext-node";
+    private const string NodeCommand = "dotnext-node";
 
-    /// <summary>Runs a node until its process is killed.</summary>
-    /// <param name="arguments">As <see cref="StartProcess"/> passes them.</param>
-    public static async Task RunNodeAsync(string[] arguments)
+    /// <summary>The command of a child process that runs a node until it is killed.</summary>
+    public static Cli.Command CreateNodeCommand()
     {
-        var numbers = arguments[1..].Select(int.Parse).ToArray();
-        var (node, log) = DotNextCluster.CreateNode(numbers[2], toSeq(numbers[3..]), arguments[0], electionMs: numbers[0]);
+        var directory = new Cli.Argument<string>("directory");
+        Cli.Argument<int> timeout = new("election-ms"), clientPort = new("client-port"), port = new("port");
+        var ports = new Cli.Argument<int[]>("ports");
+        return new Cli.Command(NodeCommand) { Hidden = true, Arguments = { directory, timeout, clientPort, port, ports } }
+            .RunsAsync(input => RunNodeAsync(
+                input.GetRequiredValue(directory), input.GetValue(timeout), input.GetValue(clientPort), input.GetValue(port),
+                input.GetRequiredValue(ports)));
+    }
+
+    private static async Task RunNodeAsync(string directory, int electionMs, int clientPort, int port, int[] ports)
+    {
+        var (node, log) = DotNextCluster.CreateNode(port, toSeq(ports), directory, electionMs: electionMs);
         await log.InitializeAsync();
         await node.StartAsync();
-        using var listener = new TcpListener(IPAddress.Loopback, numbers[1]);
+        using var listener = new TcpListener(IPAddress.Loopback, clientPort);
         listener.Start();
         while (true) _ = ServeAsync(node, await listener.AcceptSocketAsync());
     }
 
-    protected override Process StartProcess(int id, string dataDirectory) => ExternalProgram.Start("dotnet", "dotnet-sdk-10.0", [
+    protected override TestProcess StartProcess(int id, string dataDirectory) => StartServer(Programs.Dotnet([
         typeof(DotNextProcesses).Assembly.Location, NodeCommand, dataDirectory, $"{electionMs}", $"{GetPort(id)}", $"{GetPeerPort(id)}",
-        .. NodeIds.Select(node => $"{GetPeerPort(node)}")]);
+        .. NodeIds.Select(node => $"{GetPeerPort(node)}")]));
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
     {

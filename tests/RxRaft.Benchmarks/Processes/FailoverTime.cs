@@ -3,6 +3,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -10,14 +11,25 @@ namespace RxRaft.Benchmarks;
 /// <remarks>Each round kills the leaders one after the other, and then restarts them together: no start disturbs a measurement.</remarks>
 internal static class FailoverTime
 {
-    /// <param name="arguments">
-    /// <c>--quick</c>, or <c>--kills 100</c>. <c>--election-ms 150</c>: only this minimum timeout. <c>--ours</c>: without etcd and DotNext.
-    /// <c>--baseline FILE</c>: also another build of the sample. <c>--others-every 5</c>: the rounds in which the others take part.
-    /// </param>
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Ten kills.");
+    private static readonly Cli.Option<int?> KillsOption = CreateNumber<int>("--kills", "Number of kills (100).");
+    private static readonly Cli.Option<int?> ElectionMsOption = CreateNumber<int>("--election-ms", "Only this minimum election timeout.");
+    private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without etcd and DotNext.");
+    private static readonly Cli.Option<string> BaselineOption =
+        CreateText("--baseline", "The assembly of another build of the key-value sample, to measure too.");
+    private static readonly Cli.Option<int?> OthersEveryOption =
+        CreateNumber<int>("--others-every", "The others take part in one of so many rounds (5).");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("failover", "Time until the next write after kill -9 of the leader, compared with etcd and DotNext.")
+        {
+            QuickOption, KillsOption, ElectionMsOption, OursOption, BaselineOption, OthersEveryOption,
+        }.RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
     {
-        var kills = (int)Arguments.GetNumber(arguments, "--kills", arguments.Contains("--quick") ? 10 : 100);
-        var rows = CreateRows(arguments).ToList();
+        var kills = input.GetValue(KillsOption) ?? (input.GetValue(QuickOption) ? 10 : 100);
+        var rows = CreateRows(input).ToList();
         try
         {
             for (var round = 0; round < kills; round++)
@@ -42,15 +54,15 @@ internal static class FailoverTime
                 + $"{Summarize(row.Kills.Select(kill => kill.FromClose)),24}{Summarize(row.Kills.Select(kill => kill.FromKill)),24}");
     }
 
-    private static IEnumerable<Row> CreateRows(string[] arguments)
+    private static IEnumerable<Row> CreateRows(Cli.ParseResult input)
     {
-        var every = (int)Math.Ceiling(Arguments.GetNumber(arguments, "--others-every", 5));     // waiting for timeouts takes long
-        int[] timeouts = (int)Arguments.GetNumber(arguments, "--election-ms", 0) is > 0 and var only ? [only] : [150, 1000];
+        var every = input.GetValue(OthersEveryOption) ?? 5;     // waiting for timeouts takes long
+        int[] timeouts = input.GetValue(ElectionMsOption) is { } only ? [only] : [150, 1000];
         foreach (var timeout in timeouts)
         {
             yield return new(new StoreCluster(timeout), timeout, Every: 1);
-            if (Arguments.GetText(arguments, "--baseline") is { } path) yield return new(new StoreCluster(timeout, path), timeout, every);
-            if (arguments.Contains("--ours")) continue;
+            if (input.GetValue(BaselineOption) is { } path) yield return new(new StoreCluster(timeout, path), timeout, every);
+            if (input.GetValue(OursOption)) continue;
 
             yield return new(new EtcdCluster(timeout), timeout, every);
             yield return new(new DotNextProcesses(timeout), timeout, every);

@@ -3,6 +3,7 @@ using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -11,10 +12,15 @@ internal static class IdleCost
 {
     private const int Keys = 1_000_000, KeysPerWrite = 500;
 
-    /// <param name="arguments"><c>--secs 30</c>: duration of the measurement. .NET gets twice as long before, to optimize code.</param>
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<double?> SecsOption =
+        CreateNumber<double>("--secs", "Duration of the measurement (30). .NET gets twice as long before, to optimize code.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("idle", "Processor time and memory of idle nodes.") { SecsOption }.RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
     {
-        var duration = TimeSpan.FromSeconds(Arguments.GetNumber(arguments, "--secs", 30));
+        var duration = TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? 30);
         using var calm = new StoreCluster(1000);
         Console.WriteLine($"{"",-54}{"leader",8}{"followers",16}");
         using (var fast = new StoreCluster(150))
@@ -46,14 +52,13 @@ internal static class IdleCost
         return [.. (await GetLeaderFirstAsync(cluster)).Select(id => 100 * (after[id] - before[id]) / duration)];
 
         Dictionary<int, TimeSpan> GetTimes() =>
-            ProcessCluster.NodeIds.ToDictionary(id => id, id => cluster.GetProcess(id).TotalProcessorTime);
+            ProcessCluster.NodeIds.ToDictionary(id => id, id => cluster.GetProcess(id).ProcessorTime);
     }
 
     private static async Task ReportMemoryAsync(string name, StoreCluster cluster)
     {
         var processes = (await GetLeaderFirstAsync(cluster)).Select(cluster.GetProcess).ToList();
-        processes.ForEach(process => process.Refresh());
-        Report(name, processes.Select(process => process.WorkingSet64 / 1e6));
+        Report(name, processes.Select(process => process.ResidentBytes / 1e6));
     }
 
     private static async Task<IEnumerable<int>> GetLeaderFirstAsync(StoreCluster cluster)

@@ -1,11 +1,11 @@
 using System.Collections.Generic;
-using System.Diagnostics;
 using System.IO;
 using System.Linq;
 using System.Net.Http;
 using System.Net.Sockets;
 using System.Threading;
 using System.Threading.Tasks;
+using CliWrap;
 
 namespace RxRaft.Benchmarks;
 
@@ -16,7 +16,7 @@ internal abstract class ProcessCluster(string name) : IDisposable
 
     private readonly string directory = Directory.CreateTempSubdirectory("rxraft-processes-").FullName;
     private readonly Seq<int> ports = FreePorts.GetPorts(6);                    // first for the nodes, then for clients
-    private readonly Dictionary<int, Process> nodes = [];
+    private readonly Dictionary<int, TestProcess> nodes = [];
 
     public static IEnumerable<int> NodeIds => [1, 2, 3];
 
@@ -31,10 +31,15 @@ internal abstract class ProcessCluster(string name) : IDisposable
     private static bool IsUnavailable(Exception failure) =>
         failure is IOException or SocketException or HttpRequestException or OperationCanceledException or ObjectDisposedException;
 
+    /// <summary>Starts a program in the background, and prints its errors.</summary>
+    /// <param name="package">The Debian package with the program, which the error names if the program is missing.</param>
+    public static TestProcess StartServer(Command command, string? package = null) =>
+        new(command.WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line))), package);
+
     /// <summary>Returns the port of a node for clients.</summary>
     public int GetPort(int id) => ports[2 + id];
 
-    public Process GetProcess(int id) => nodes[id];
+    public TestProcess GetProcess(int id) => nodes[id];
 
     /// <summary>Starts the nodes that are not running.</summary>
     public void StartNodes()
@@ -44,7 +49,7 @@ internal abstract class ProcessCluster(string name) : IDisposable
 
     public void KillNode(int id)
     {
-        if (nodes.Remove(id, out var node)) ExternalProgram.Kill(node);
+        if (nodes.Remove(id, out var node)) node.Dispose();
         Client.Disconnect(GetPort(id));
     }
 
@@ -105,7 +110,7 @@ internal abstract class ProcessCluster(string name) : IDisposable
 
     protected int GetPeerPort(int id) => ports[id - 1];
 
-    protected abstract Process StartProcess(int id, string dataDirectory);
+    protected abstract TestProcess StartProcess(int id, string dataDirectory);
 
     /// <returns>Whether the node is the leader; and its leader and log index, as any text.</returns>
     public abstract Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken);

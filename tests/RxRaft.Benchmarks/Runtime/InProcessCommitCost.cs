@@ -4,6 +4,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -15,8 +16,12 @@ internal static class InProcessCommitCost
 {
     private const int Commits = 50_000;
 
-    /// <param name="arguments"><c>--reps 7</c>: number of samples.</param>
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (7).");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("inline", "The cost of a commit without a network.") { RepsOption }.RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
     {
         var configuration = ClusterConfiguration.Of(1, 2, 3);
         var network = new InMemoryNetwork(configuration);
@@ -30,7 +35,7 @@ internal static class InProcessCommitCost
         var elected = nodes.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node));
         var leader  = await elected.Merge().FirstAsync().ToTask();
 
-        var samples = (int)Arguments.GetNumber(arguments, "--reps", 7);
+        var samples = input.GetValue(RepsOption) ?? 7;
         for (var sample = 0; sample < samples; sample++)
         {
             var bytes = GC.GetTotalAllocatedBytes(precise: true);

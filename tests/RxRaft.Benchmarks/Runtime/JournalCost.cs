@@ -4,6 +4,7 @@ using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
 using static System.FormattableString;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -15,11 +16,16 @@ internal static class JournalCost
 {
     private const int DefaultRounds = 9;
 
-    /// <param name="arguments"><c>--seconds 2 --rounds 9</c>: duration and number of samples.</param>
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<double?> SecondsOption = CreateNumber<double>("--seconds", "Duration of a sample (2).");
+    private static readonly Cli.Option<int?> RoundsOption = CreateNumber<int>("--rounds", "Number of samples (9).");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("journal", "The cost of recording a journal.") { SecondsOption, RoundsOption }.RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
     {
-        var seconds = Arguments.GetNumber(arguments, "--seconds", defaultValue: 2);
-        var rounds  = (int)Arguments.GetNumber(arguments, "--rounds", DefaultRounds);
+        var seconds = input.GetValue(SecondsOption) ?? 2;
+        var rounds  = input.GetValue(RoundsOption) ?? DefaultRounds;
         Console.WriteLine(Invariant($"Three nodes in memory over TCP, 64-byte commands; medians of {rounds} samples of {seconds} s"));
         Console.WriteLine(
             $"{"",7} {"commits per second",38} {"CPU us per commit",27} {"journal",16}\n"

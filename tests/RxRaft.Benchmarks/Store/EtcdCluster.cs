@@ -1,5 +1,3 @@
-using System.Collections.Generic;
-using System.Diagnostics;
 using System.Globalization;
 using System.IO;
 using System.Linq;
@@ -49,28 +47,25 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
         return ($"{status["leader"]}" == $"{status["header"]!["member_id"]}", $"{status["leader"]} {status["raftIndex"]}");
     }
 
-    protected override Process StartProcess(int id, string dataDirectory) => ExternalProgram.Start("etcd", "etcd-server", [
+    protected override TestProcess StartProcess(int id, string dataDirectory) => StartServer(Programs.Create("etcd", [
         "--name", $"n{id}", "--data-dir", dataDirectory, "--log-level", "error", "--logger", "zap", "--log-outputs", $"{dataDirectory}.log",
         "--election-timeout", $"{electionMs}", "--heartbeat-interval", $"{electionMs / 10}",
         "--listen-client-urls", GetClientUrl(id), "--advertise-client-urls", GetClientUrl(id),
         "--listen-peer-urls", GetPeerUrl(id), "--initial-advertise-peer-urls", GetPeerUrl(id), "--initial-cluster-state", "new",
-        "--initial-cluster", string.Join(',', NodeIds.Select(node => $"n{node}={GetPeerUrl(node)}"))]);
+        "--initial-cluster", string.Join(',', NodeIds.Select(node => $"n{node}={GetPeerUrl(node)}"))]), package: "etcd-server");
 
     private string DriverPath => Path.Combine(RootDirectory, "driver");
 
-    private Task<string> RunDriverAsync(params string[] args) => ExternalProgram.RunAsync(DriverPath, "", args);
+    private Task<string> RunDriverAsync(params string[] args) => Programs.Create(DriverPath, args).RunAsync();
 
     private Task BuildDriverAsync()
     {
         var source = Path.Combine(AppContext.BaseDirectory, "etcd", "main.go");
-        return ExternalProgram.RunAsync(
-            "go", "golang-go golang-etcd-server-dev", ["build", "-o", DriverPath, source], new Dictionary<string, string>
-            {
-                ["GO111MODULE"] = "off",
-                ["GOPATH"] = "/usr/share/gocode",
-                ["GOFLAGS"] = "",
-                ["GOCACHE"] = Path.Combine(RootDirectory, "go"),
-            });
+        return Programs.Create("go", "build", "-o", DriverPath, source)
+            .WithEnvironmentVariables(variables => variables
+                .Set("GO111MODULE", "off").Set("GOPATH", "/usr/share/gocode").Set("GOFLAGS", "")
+                .Set("GOCACHE", Path.Combine(RootDirectory, "go")))
+            .RunAsync(package: "golang-go golang-etcd-server-dev");
     }
 
     /// <returns>Null if etcd answers with an error.</returns>

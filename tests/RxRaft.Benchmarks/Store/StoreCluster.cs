@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Linq;
 using System.Net;
 using System.Threading;
@@ -13,10 +12,10 @@ namespace RxRaft.Benchmarks;
 internal sealed class StoreCluster(int electionMs = 1000, string? assembly = null)
     : ProcessCluster(assembly is null ? "RxRaft" : "baseline")
 {
-    protected override Process StartProcess(int id, string dataDirectory) => ExternalProgram.Start("dotnet", "dotnet-sdk-10.0", [
+    protected override TestProcess StartProcess(int id, string dataDirectory) => StartServer(Programs.Dotnet([
         assembly ?? typeof(RespProbe).Assembly.Location, "--id", $"{id}", "--data", dataDirectory,
         "--cluster", FormatAddresses(GetPeerPort), "--clients", FormatAddresses(GetPort),
-        "--election-ms", $"{electionMs}-{2 * electionMs}"]);
+        "--election-ms", $"{electionMs}-{2 * electionMs}"]));
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
     {

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
 using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
@@ -30,18 +31,27 @@ internal static class StoreThroughput
     /// <param name="EtcdTest">Name of the test of the etcd driver.</param>
     private sealed record Test(string Name, string StoreTest, string[] StoreOptions, string EtcdTest);
 
-    /// <param name="arguments">
-    /// <c>--quick</c>, or <c>--secs 4 --reps 5</c>: duration and number of samples. <c>--callers 64</c>. <c>--ours</c>: without etcd.
-    /// </param>
-    public static async Task RunAsync(string[] arguments)
+    private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Three samples of 2 s.");
+    private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (4).");
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (5).");
+    private static readonly Cli.Option<int?> CallersOption = CreateNumber<int>("--callers", "Number of callers (64).");
+    private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without etcd.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("redis", "Throughput of the key-value sample, compared with etcd.")
+        {
+            QuickOption, SecsOption, RepsOption, CallersOption, OursOption,
+        }.RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
     {
-        var isQuick     = arguments.Contains("--quick");
-        var duration    = TimeSpan.FromSeconds(Arguments.GetNumber(arguments, "--secs", isQuick ? 2 : 4));
-        var sampleCount = (int)Arguments.GetNumber(arguments, "--reps", isQuick ? 3 : 5);
-        var callers     = (int)Arguments.GetNumber(arguments, "--callers", 64);
+        var isQuick     = input.GetValue(QuickOption);
+        var duration    = TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? (isQuick ? 2 : 4));
+        var sampleCount = input.GetValue(RepsOption) ?? (isQuick ? 3 : 5);
+        var callers     = input.GetValue(CallersOption) ?? 64;
         using var store = new StoreCluster();
         store.StartNodes();
-        using var etcd  = arguments.Contains("--ours") ? null : await EtcdCluster.StartAsync();
+        using var etcd  = input.GetValue(OursOption) ? null : await EtcdCluster.StartAsync();
 
         Console.WriteLine(
             $"{callers} callers, three durable processes each, medians of {sampleCount} samples of about {duration.TotalSeconds} s");
@@ -74,8 +84,9 @@ internal static class StoreThroughput
 
     private static async Task<Throughput> RunRedisBenchmarkAsync(int port, Test test, int callers, int requests)
     {
-        var report = await ExternalProgram.RunAsync("redis-benchmark", "redis-tools", [
-            "-p", $"{port}", "-t", test.StoreTest, "-c", $"{callers}", "-n", $"{requests}", .. test.StoreOptions, "--csv"]);
+        var report = await Programs.Create("redis-benchmark", [
+            "-p", $"{port}", "-t", test.StoreTest, "-c", $"{callers}", "-n", $"{requests}", .. test.StoreOptions, "--csv"])
+            .RunAsync(package: "redis-tools");
         var lines  = report.Split('\n').Select(line => line.Split(',').Select(cell => cell.Trim('"')).ToArray()).ToList();
         var names  = lines.Single(line => line[0].Equals("test", StringComparison.Ordinal));
         var values = lines.Last(line => line[0].Equals(test.StoreTest, StringComparison.OrdinalIgnoreCase));

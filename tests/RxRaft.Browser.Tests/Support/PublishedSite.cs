@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -63,15 +62,9 @@ public sealed class PublishedSite : IAsyncLifetime
     private async Task<string> PublishAsync()
     {
         var output = CreateFolder();
-        using var publish = Process.Start(
-            new ProcessStartInfo("dotnet", ["publish", "samples/RxRaft.Samples.Playground", "-o", output, "--disable-build-servers"])
-            {
-                WorkingDirectory = RepositoryRoot,
-                RedirectStandardOutput = true,
-            })!;
-        var log = await publish.StandardOutput.ReadToEndAsync();
-        await publish.WaitForExitAsync();
-        return publish.ExitCode == 0 ? Path.Combine(output, "wwwroot") : throw new InvalidOperationException($"Publishing failed:\n{log}");
+        await Programs.Dotnet("publish", "samples/RxRaft.Samples.Playground", "-o", output, "--disable-build-servers")
+            .WithWorkingDirectory(RepositoryRoot).RunAsync();
+        return Path.Combine(output, "wwwroot");
     }
 
     private static string FindChromium() =>

@@ -3,7 +3,6 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using RxRaft.Tests;
 
 // Silos that compete for two cores would declare each other dead.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]

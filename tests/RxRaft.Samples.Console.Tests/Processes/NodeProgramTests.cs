@@ -22,7 +22,7 @@ public sealed class NodeProgramTests : IDisposable
         using var first  = Start(1, cluster);
         using var second = Start(2, cluster);
         using var third  = Start(3, cluster);
-        NodeProcess[] nodes = [first, second, third];
+        TestProcess[] nodes = [first, second, third];
         await Task.WhenAll(nodes.Select(node => node.WaitForLine("Listening on .*: new$")));
 
         await first.ExecuteCommand("propose 100", "the count is 100$");
@@ -47,7 +47,7 @@ public sealed class NodeProgramTests : IDisposable
     [Fact]
     public async Task Child_processes_end_when_the_process_of_the_cluster_is_killed()
     {
-        using var cluster = new NodeProcess("cluster", "--processes", "2", "--data", Path.Combine(root, "cluster"));
+        using var cluster = SampleProcess.Start("cluster", "--processes", "2", "--data", Path.Combine(root, "cluster"));
         var pid = int.Parse((await cluster.WaitForLine(@"S2: process (\d+) started")).Groups[1].Value);
         using var child = Process.GetProcessById(pid);
         await cluster.ExecuteCommand("propose 3", "the count is 3$");
@@ -176,7 +176,7 @@ public sealed class NodeProgramTests : IDisposable
 
     private static string FormatCluster(Seq<int> ports) => string.Join(',', ports.Map((i, port) => $"{i + 1}=127.0.0.1:{port}"));
 
-    private NodeProcess Start(int id, string cluster) => new(
+    private TestProcess Start(int id, string cluster) => SampleProcess.Start(
         "node", "--plain", "--id", $"{id}", "--cluster", cluster, "--data", Path.Combine(root, $"{id}"), "--election-ms", "300-600");
 
     private static (int Node, int Term) ParseLeader(Match match) =>

@@ -17,7 +17,7 @@ public sealed class NodeHostTests
         await cluster.StartAsync(1, 2, 3);
         var leader   = await cluster.WaitForLeaderAsync(reportingNode: 1);
         var follower = leader % 3 + 1;
-        await ProcessSignal.SendAsync("KILL", cluster[follower % 3 + 1].Id);    // so that WAIT 2 has to wait
+        await Programs.SendSignalAsync("KILL", cluster[follower % 3 + 1].Id);    // so that WAIT 2 has to wait
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", cluster.ClientPorts[leader - 1]);
         await using var stream = client.GetStream();
@@ -29,7 +29,7 @@ public sealed class NodeHostTests
         await stream.WriteAsync("GET k\r\nGET k\r\nWAIT 2 600000\r\n"u8.ToArray());
         var reply = $"${value.Length}\r\n{value}\r\n";
         Assert.Equal(reply + reply, await TextClient.ReadAsync(stream, 2 * reply.Length));
-        await ProcessSignal.SendAsync("TERM", cluster[leader].Id);
+        await Programs.SendSignalAsync("TERM", cluster[leader].Id);
 
         Assert.Equal(":1\r\n", await TextClient.ReadAsync(stream, 1_000));      // then the connection is closed
         await cluster[leader].WaitForLine($"S{leader} stops and transfers leadership of T\\d+ to S{follower}");
@@ -43,7 +43,7 @@ public sealed class NodeHostTests
     {
         var directory = Directory.CreateTempSubdirectory("rxraft-kv-").FullName;
         var ports     = FreePorts.GetPorts(2);
-        using var node = new NodeProcess(
+        using var node = SampleProcess.Start(
             "--id", "1", "--data", directory, "--cluster", $"1=127.0.0.1:{ports[0]}", "--clients", $"1=127.0.0.1:{ports[1]}");
         await node.WaitForLine("^S1: process");
         await using var client = await StoreCluster.ConnectToPortAsync(ports[1]);
@@ -75,7 +75,7 @@ public sealed class NodeHostTests
         await cluster.StartAsync(1, 2, 3);
         var leader = await cluster.WaitForLeaderAsync(reportingNode: 1);
 
-        await ProcessSignal.SendAsync("TERM", cluster[leader].Id);
+        await Programs.SendSignalAsync("TERM", cluster[leader].Id);
         Assert.Equal(0, await cluster[leader].WaitForExit());
 
         Assert.StartsWith($"S{leader}: process ", Assert.Single(cluster[leader].GetLines()), StringComparison.Ordinal);

@@ -17,11 +17,11 @@ public sealed class ProbeProgramTests
     {
         using var cluster = new StoreCluster();
         var address = $"127.0.0.1:{cluster.ClientPorts[0]}";
-        using (var probe = new NodeProcess("probe", address)) Assert.Equal(1, await probe.WaitForExit());
+        using (var probe = SampleProcess.Start("probe", address)) Assert.Equal(1, await probe.WaitForExit());
 
         await cluster.StartAsync(1);
-        using (var probe = new NodeProcess("probe", address)) Assert.Equal(0, await probe.WaitForExit());
-        using (var probe = new NodeProcess("probe", address, "--ready"))
+        using (var probe = SampleProcess.Start("probe", address)) Assert.Equal(0, await probe.WaitForExit());
+        using (var probe = SampleProcess.Start("probe", address, "--ready"))
         {
             await probe.WaitForLine("waiting in T0, leader ; unhealthy: S1 cannot serve: no leader for");
             Assert.Equal(1, await probe.WaitForExit());
@@ -31,7 +31,7 @@ public sealed class ProbeProgramTests
         for (var attempt = 1; ; attempt++)                      // on a busy computer the leader may be lost again at any time
         {
             await cluster.WaitForLeaderAsync(reportingNode: 1);
-            using var probe = new NodeProcess("probe", address, "--ready");
+            using var probe = SampleProcess.Start("probe", address, "--ready");
             if (await probe.WaitForExit() != 0 && attempt < 20) continue;
 
             await probe.WaitForLine(@"(leader|follower) in T\d+, leader [123]");

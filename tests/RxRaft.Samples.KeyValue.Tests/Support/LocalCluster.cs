@@ -7,7 +7,7 @@ namespace RxRaft.Samples.KeyValue;
 public sealed class LocalCluster : IAsyncLifetime, IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("rxraft-kv-").FullName;
-    private readonly NodeProcess program;
+    private readonly TestProcess program;
 
     /// <summary>Without options, for tests that share a cluster as class fixture.</summary>
     public LocalCluster() : this([]) { }
@@ -30,8 +30,9 @@ public sealed class LocalCluster : IAsyncLifetime, IDisposable
         return (firstPort, firstPort + 3);
     }
 
-    internal static NodeProcess StartProgram(string directory, int clientPort, int raftPort, params string[] options) => new(
-        ["--data", directory, "--port", $"{clientPort}", "--raft-port", $"{raftPort}", "--election-ms", "300-600", .. options]);
+    internal static TestProcess StartProgram(string directory, int clientPort, int raftPort, params string[] options) =>
+        SampleProcess.Start(
+            ["--data", directory, "--port", $"{clientPort}", "--raft-port", $"{raftPort}", "--election-ms", "300-600", .. options]);
 
     /// <summary>Waits until the cluster has a leader.</summary>
     public Task InitializeAsync() => program.WaitForLine("^ready$");

@@ -16,7 +16,7 @@ internal sealed class StoreCluster : IDisposable
     private static readonly string[] DefaultElectionTimeout = ["--election-ms", "300-600"];     // long, because other tests run too
 
     private readonly string directory = Directory.CreateTempSubdirectory("rxraft-kv-").FullName;
-    private readonly Dictionary<int, NodeProcess> nodes = [];
+    private readonly Dictionary<int, TestProcess> nodes = [];
     private readonly Seq<int> raftPorts;
     private readonly string[] options;
 
@@ -31,13 +31,13 @@ internal sealed class StoreCluster : IDisposable
     /// <summary>The port of each node for clients.</summary>
     public Seq<int> ClientPorts { get; }
 
-    public NodeProcess this[int id] => nodes[id];
+    public TestProcess this[int id] => nodes[id];
 
     /// <summary>Starts nodes, and waits until they accept clients.</summary>
     public async Task StartAsync(params IEnumerable<int> ids)
     {
         foreach (var id in ids)
-            nodes[id] = new NodeProcess([
+            nodes[id] = SampleProcess.Start([
                 "--id", $"{id}", "--data", Path.Combine(directory, $"{id}"),
                 "--cluster", FormatAddresses(raftPorts), "--clients", FormatAddresses(ClientPorts), .. options]);
         foreach (var id in ids) await nodes[id].WaitForLine($"S{id}: process");

@@ -4,7 +4,7 @@ using RxRaft.Recording;
 
 namespace RxRaft.Samples.Playground.Tests;
 
-/// <summary>Writes files for the playground to open. The browser tests link this file.</summary>
+/// <summary>Writes files for the playground to open. The browser tests use them too.</summary>
 public static class SampleRecordings
 {
     /// <summary>The seed of <see cref="WriteSwarmFailure"/>.</summary>

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.IO;
+using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -16,7 +16,7 @@ public sealed class FileStorageProcessTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void Acknowledged_entries_survive_fifty_kills_of_the_process()
+    public async Task Acknowledged_entries_survive_fifty_kills_of_the_process()
     {
         var seed    = Environment.TickCount;
         var random  = new Random(seed);
@@ -25,16 +25,16 @@ public sealed class FileStorageProcessTests : IDisposable
         {
             var context = $"seed {seed}, kill {kill}";
             using var process = Start(seed + kill);
-            var found = ReadReport(process, context);
+            var found = await ReadReportAsync(process, context);
             Assert.Equal("found", found.Kind);
             Assert.True(found.Index >= minimum.Index && found.Term >= minimum.Term, $"{context}: {found} after {minimum}");
 
             minimum = (found.Index, found.Term);
-            for (var remaining = random.Next(40); remaining > 0; remaining--) minimum = Max(minimum, ReadReport(process, context));
+            for (var remaining = random.Next(40); remaining > 0; remaining--)
+                minimum = Max(minimum, await ReadReportAsync(process, context));
             process.Kill();                                                 // SIGKILL, during a write
-            while (process.StandardOutput.ReadLine() is { } line && line.EndsWith('.'))
+            while (await process.ReadLineAsync() is { } line && line.EndsWith('.'))
                 minimum = Max(minimum, ParseReport(line, context));
-            process.WaitForExit();
         }
 
         using var storage = directory.OpenStorage();
@@ -45,30 +45,25 @@ public sealed class FileStorageProcessTests : IDisposable
     }
 
     [Fact]
-    public void Open_storage_cannot_be_opened_by_another_process()
+    public async Task Open_storage_cannot_be_opened_by_another_process()
     {
         using var storage = directory.OpenStorage();
         using var process = Start(seed: 1);
 
         Assert.Equal(
             $"rejected {directory.Path} cannot be used as the storage of this node: it is already open in this process or in another one",
-            process.StandardOutput.ReadLine());
-        process.WaitForExit();
-        Assert.Equal(1, process.ExitCode);
+            await process.ReadLineAsync());
+        Assert.Equal(1, await process.WaitForExit());
     }
 
-    private Process Start(int seed) => Process.Start(new ProcessStartInfo(
-        Environment.ProcessPath is { } dotnet && Path.GetFileNameWithoutExtension(dotnet) == "dotnet" ? dotnet : "dotnet",
-        ["exec", Writer, "write-storage", directory.Path, seed.ToString(CultureInfo.InvariantCulture)])
-    {
-        RedirectStandardOutput = true,
-    }) ?? throw new InvalidOperationException($"{Writer} did not start");
+    private TestProcess Start(int seed) =>
+        new(Programs.Dotnet(Writer, "write-storage", directory.Path, seed.ToString(CultureInfo.InvariantCulture)));
 
     private static (ulong Index, ulong Term) Max((ulong Index, ulong Term) minimum, (string Kind, ulong Index, ulong Term) report) =>
         (Math.Max(minimum.Index, report.Index), Math.Max(minimum.Term, report.Term));
 
-    private static (string Kind, ulong Index, ulong Term) ReadReport(Process process, string context) =>
-        ParseReport(process.StandardOutput.ReadLineAsync().WaitAsync(Timeout).GetAwaiter().GetResult() ?? "no output", context);
+    private static async Task<(string Kind, ulong Index, ulong Term)> ReadReportAsync(TestProcess process, string context) =>
+        ParseReport(await process.ReadLineAsync().WaitAsync(Timeout) ?? "no output", context);
 
     /// <summary>Parses a line such as <c>durable 17 3.</c> The full stop shows that the line is complete.</summary>
     private static (string Kind, ulong Index, ulong Term) ParseReport(string line, string context) =>

@@ -18,6 +18,9 @@ internal sealed record Defect(
     /// <summary>Whether the defect is in the running node, of which simulations execute only a small part.</summary>
     public bool IsInRuntime => !File.StartsWith("src/RxRaft.Core/", StringComparison.Ordinal);
 
+    /// <summary>The folder of the library with the defect, such as <c>src/RxRaft.Core</c>.</summary>
+    public string Project => string.Join('/', File.Split('/').Take(2));
+
     /// <summary>Identifies the defect in a <c>ResultFile</c>. It changes with the file, the original text or the replacement.</summary>
     public string Key =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{File}\n{Original}\n{Replacement}")))[..12];

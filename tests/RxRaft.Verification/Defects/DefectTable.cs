@@ -1,4 +1,8 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using System.Linq;
+using System.Text;
+using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
@@ -12,12 +16,14 @@ internal sealed class DefectTable(DefectsOptions options, string repository, Res
     /// <exception cref="FormatException">A detector fails without a defect, or a defect does not match the sources.</exception>
     public int Run()
     {
-        if (options.Detectors.Exists(detector => results.Find(None, detector).IsNone)
-            || options.Defects.Exists(defect => !FindPendingDetectors(defect).IsEmpty))
+        var pending  = options.Defects.Filter(defect => !FindPendingDetectors(defect).IsEmpty).Strict();
+        var unproven = options.Detectors.Filter(detector => results.Find(None, detector).IsNone).Strict();
+        if (!pending.IsEmpty || !unproven.IsEmpty)
         {
-            using var sources = SourceCopy.Create(repository, options.Detectors);
-            options.Detectors.Iter(detector => RequireSuccess(detector, sources));
-            foreach (var defect in options.Defects) RunDetectors(defect, sources);
+            using var sources = SourceCopy.Create(repository, pending, options.Detectors);
+            var workspaces = toSeq(Enumerable.Range(1, options.Jobs)).Map(job => new Workspace(sources, options.Detectors, job)).Strict();
+            Distribute(unproven, workspaces, RequireSuccess);
+            Distribute(pending, workspaces, RunDetectors);
         }
 
         var undetected = options.Defects.Filter(defect => !IsDetected(defect)).Strict();
@@ -28,27 +34,45 @@ internal sealed class DefectTable(DefectsOptions options, string repository, Res
         return undetected.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 
-    private void RequireSuccess(Detector detector, SourceCopy sources)
+    /// <summary>Handles the items in their order, in each workspace one at a time. After an exception no further item is begun.</summary>
+    private static void Distribute<T>(Seq<T> items, Seq<Workspace> workspaces, Action<T, Workspace> handle)
     {
-        if (results.Find(None, detector).IsSome) return;
+        var queue = new ConcurrentQueue<T>(items);
+        var jobs = workspaces.Map(workspace => Task.Factory.StartNew(() => Work(workspace), TaskCreationOptions.LongRunning));
+        Task.WhenAll(jobs).GetAwaiter().GetResult();
 
-        var result = detector.Run(sources.Root, runAllTests: true);
+        void Work(Workspace workspace)
+        {
+            try
+            {
+                while (queue.TryDequeue(out var item)) handle(item, workspace);
+            }
+            finally
+            {
+                queue.Clear();
+            }
+        }
+    }
+
+    private void RequireSuccess(Detector detector, Workspace workspace)
+    {
+        var result = detector.Run(workspace, None);
         if (result.Finding.Case is string failure) throw new FormatException($"{detector.Name} fails without a defect: {failure}");
         results.Add(None, detector, result);
     }
 
-    private void RunDetectors(Defect defect, SourceCopy sources)
+    private void RunDetectors(Defect defect, Workspace workspace)
     {
-        Console.WriteLine(defect);
-        if (FindPendingDetectors(defect).IsEmpty) return;
-
-        using var _ = sources.Plant(defect);
+        workspace.Plant(defect);
+        var report = new StringBuilder($"{defect}");            // printed at once, because the jobs share the output
         while (FindPendingDetectors(defect).HeadOrNone().Case is Detector detector)
         {
-            var result = results.Add(defect, detector, detector.Run(sources.Root));
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"    {detector.Name,-10} {result.ProcessorTime.TotalSeconds,5:F1} s  {result.Finding.IfNone("-")}"));
+            var result = results.Add(defect, detector, detector.Run(workspace, defect));
+            report.AppendLine().Append(CultureInfo.InvariantCulture,
+                $"    {detector.Name,-10} {result.ProcessorTime.TotalSeconds,5:F1} s  {result.Finding.IfNone("-")}");
         }
+
+        Console.WriteLine(report);
     }
 
     /// <summary>Returns the detectors that are still to run, those for the defect's part of the sources first.</summary>

@@ -28,9 +28,12 @@ internal static class DefectsArguments
     private static readonly Cli.Option<string> Markdown =
         new("--markdown") { HelpName = "FILE", Description = "Write a table of all saved results." };
 
+    private static readonly Cli.Option<int> Jobs =
+        CreateNumber("--jobs N", "Plant N defects at the same time (1). More jobs than cores can fail tests that run in real time.", 1, 64);
+
     private static readonly Cli.Option<bool> ListOnly = CreateFlag("--list", "Only print the titles of the defects.");
 
-    public static Seq<Cli.Option> Options => Seq<Cli.Option>(Only, With, All, Results, Markdown, ListOnly);
+    public static Seq<Cli.Option> Options => Seq<Cli.Option>(Only, With, All, Results, Markdown, Jobs, ListOnly);
 
     /// <param name="defects">All defects.</param>
     /// <returns>The options, or a description of the error.</returns>
@@ -38,7 +41,7 @@ internal static class DefectsArguments
         from selected in input.Find(Only).Match(text => Select(text, defects), () => defects)
         select new DefectsOptions(
             selected, input.Find(With).IfNone(Detector.All), input.GetValue(All), input.GetValue(ListOnly),
-            input.Find(Results), input.Find(Markdown));
+            input.Find(Results), input.Find(Markdown), input.Find(Jobs).IfNone(1));
 
     private static Option<Seq<Detector>> ParseDetectors(string text)
     {

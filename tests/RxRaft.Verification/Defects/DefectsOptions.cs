@@ -7,6 +7,7 @@ namespace RxRaft.Verification;
 /// <param name="ListOnly">Whether to print only the titles of the defects.</param>
 /// <param name="ResultPath">The file of the results.</param>
 /// <param name="MarkdownPath">The file of the table.</param>
+/// <param name="Jobs">The number of defects that are planted at the same time.</param>
 internal sealed record DefectsOptions(
     Seq<Defect> Defects, Seq<Detector> Detectors, bool RunAllDetectors, bool ListOnly,
-    Option<string> ResultPath, Option<string> MarkdownPath);
+    Option<string> ResultPath, Option<string> MarkdownPath, int Jobs);

@@ -34,32 +34,51 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
 
     public bool IsTestProject => Searches.IsEmpty;
 
-    /// <summary>The build output of the project, relative to the root of the repository.</summary>
-    public string OutputDirectory => Path.Combine("tests", Project, "bin", "Release", "net10.0");
-
     /// <summary>Returns the letter of a search, for detectors with several searches.</summary>
     public static char GetLetter(int searchIndex) => (char)('a' + searchIndex);
 
-    /// <summary>Runs the tests or searches.</summary>
-    /// <param name="root">The root of the sources.</param>
-    /// <param name="runAllTests">Whether the tests continue after the first failure.</param>
-    public DetectionResult Run(string root, bool runAllTests = false)
+    /// <summary>Runs the tests, the slow ones too, or the searches, until the first failure.</summary>
+    /// <param name="defect">The defect that is planted in the workspace, if any.</param>
+    public DetectionResult Run(Workspace workspace, Option<Defect> defect)
     {
-        var program = Path.Combine(OutputDirectory, $"{Project}.dll");
-        if (IsTestProject)
-            return ToResult(ChildProcess.Run(root, Timeout, "dotnet", "test", program, "--", $"xUnit.StopOnFail={!runAllTests}"));
-
+        var program = workspace.GetProgram(this);
+        var runs = IsTestProject
+            ? GetTestFilters(workspace.Root, defect).Map(filter => Seq("test", program, "--filter", filter, "--", "xUnit.StopOnFail=true"))
+            : Searches.Map(arguments => program.Cons(toSeq(arguments.Split(' '))));
         var processorTime = TimeSpan.Zero;
-        foreach (var (index, arguments) in Searches.Map((index, arguments) => (index, arguments)))
+        foreach (var (index, arguments) in runs.Index())
         {
-            var result = ToResult(ChildProcess.Run(root, Timeout, "dotnet", arguments.Split(' ').Prepend(program)));
+            var result = ToResult(TimedProcess.RunDotnet(workspace.Root, Timeout, arguments));
             processorTime += result.ProcessorTime;
             if (result.Finding.Case is string finding)
-                return new(Searches.Count == 1 ? finding : $"{GetLetter(index)}: {finding}", processorTime);
+                return new(Searches.Count <= 1 ? finding : $"{GetLetter(index)}: {finding}", processorTime);
         }
 
         return new(None, processorTime);
     }
+
+    /// <summary>
+    /// Divides all tests into runs, so that those that probably fail come first. The tests mirror the sources: first the classes that
+    /// are named after the file of the defect, then those in the same top folder, then the others.
+    /// </summary>
+    private Seq<string> GetTestFilters(string root, Option<Defect> defect)
+    {
+        const string Test = "FullyQualifiedName";
+        if (!RunsRuntime || defect.Filter(some => some.IsInRuntime).Case is not Defect planted) return Seq1($"{Test}~.");
+
+        var tests   = Path.Combine(root, "tests", Project);
+        var named   = FindTestClasses(tests, Path.GetFileNameWithoutExtension(planted.File));
+        var related = FindTestClasses(Path.Combine(tests, planted.File.Split('/')[2]), prefix: "").Except(named).ToList();
+        return Seq(
+                string.Join('|', named.Select(name => $"{Test}~.{name}.")),
+                string.Join('|', related.Select(name => $"{Test}~.{name}.")),
+                string.Join('&', named.Concat(related).Select(name => $"{Test}!~.{name}.").Append($"{Test}~.")))
+            .Filter(filter => filter.Length > 0);
+    }
+
+    private static string[] FindTestClasses(string folder, string prefix) => !Directory.Exists(folder)
+        ? []
+        : [.. Directory.GetFiles(folder, $"{prefix}*Tests.cs", SearchOption.AllDirectories).Select(file => Path.GetFileName(file)[..^3])];
 
     /// <summary>Tests that exceed the timeout have detected the defect. A search that exceeds it has found nothing.</summary>
     private DetectionResult ToResult(ProcessResult process) => new(

@@ -1,18 +1,20 @@
 using System.Globalization;
 using System.IO;
 using System.Linq;
+using System.Threading;
 
 namespace RxRaft.Verification;
 
 /// <summary>The results of the detectors, saved to a file after each run, so that an interrupted program can continue.</summary>
 /// <remarks>
 /// Each line contains, separated by tabs: the key of the defect, the name of the detector, the processor time in seconds, and the
-/// finding, or <c>-</c> if the defect was not detected.
+/// finding, or <c>-</c> if the defect was not detected. Thread-safe.
 /// </remarks>
 internal sealed class ResultFile
 {
     private const string UnmodifiedSources = "unmodified";
 
+    private readonly Lock gate = new();
     private readonly Option<string> path;
     private Map<(string Key, string Detector), DetectionResult> results;
 
@@ -28,11 +30,15 @@ internal sealed class ResultFile
     }
 
     /// <summary>Finds the result of a detector for a defect, or for the unmodified sources.</summary>
-    public Option<DetectionResult> Find(Option<Defect> defect, Detector detector) => results.Find((GetKey(defect), detector.Name));
+    public Option<DetectionResult> Find(Option<Defect> defect, Detector detector)
+    {
+        lock (gate) return results.Find((GetKey(defect), detector.Name));
+    }
 
     /// <summary>Saves a result and returns it.</summary>
     public DetectionResult Add(Option<Defect> defect, Detector detector, DetectionResult result)
     {
+        using var _ = gate.EnterScope();
         results = results.AddOrUpdate((GetKey(defect), detector.Name), result);
         path.IfSome(file => File.AppendAllText(file, string.Create(CultureInfo.InvariantCulture,
             $"{GetKey(defect)}\t{detector.Name}\t{result.ProcessorTime.TotalSeconds:F1}\t{result.Finding.IfNone("-")}\n")));

@@ -1,78 +1,66 @@
+using System.Collections.Generic;
 using System.IO;
-using System.Linq;
-using System.Reactive.Disposables;
 
 namespace RxRaft.Verification;
 
-/// <summary>A copy of the repository, with built projects, in which defects are planted one at a time.</summary>
+/// <summary>A copy of the repository with built projects, so that the original can change while defects are planted.</summary>
 internal sealed class SourceCopy : IDisposable
 {
-    private const string CoreProject = "src/RxRaft.Core";
-    private const string RuntimeProject = "src/RxRaft";
-
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(15);
     private static readonly string[] BuildOptions =
         ["-c", "Release", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-v:q", "-nologo"];
 
     private readonly DirectoryInfo root = Directory.CreateTempSubdirectory("rxraft-defects-");
-    private readonly Seq<string> outputDirectories;
+    private readonly Dictionary<string, Compiler> compilers = [];
 
-    private SourceCopy(Seq<string> outputDirectories) => this.outputDirectories = outputDirectories;
+    private SourceCopy() { }
 
     public string Root => root.FullName;
 
-    /// <summary>Copies the repository and builds the projects of the detectors.</summary>
+    /// <summary>Copies the repository, and builds the libraries with the defects and the projects of the detectors.</summary>
     /// <exception cref="IOException">The sources do not build.</exception>
-    public static SourceCopy Create(string repository, Seq<Detector> detectors)
+    public static SourceCopy Create(string repository, Seq<Defect> defects, Seq<Detector> detectors)
     {
-        var copy  = new SourceCopy(detectors.Map(detector => detector.OutputDirectory).Distinct().Strict());
-        var files = ChildProcess.Run(repository, BuildTimeout, "git", "ls-files", "--cached", "--others", "--exclude-standard");
-        foreach (var file in files.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Trim()))
-            copy.CopyFile(repository, file);
-        copy.Build(RuntimeProject);
-        foreach (var project in detectors.Map(detector => detector.Project).Distinct()) copy.Build($"tests/{project}");
-        return copy;
-    }
-
-    /// <summary>Plants a defect, and removes it when the returned object is disposed.</summary>
-    /// <exception cref="FormatException">The defect does not match the sources, or does not compile.</exception>
-    public IDisposable Plant(Defect defect)
-    {
-        var path    = Path.Combine(Root, defect.File);
-        var project = defect.IsInRuntime ? RuntimeProject : CoreProject;
-        var library = Path.Combine(Root, project, "bin", "Release", "net10.0", $"{Path.GetFileName(project)}.dll");
-        var (originalSource, originalLibrary) = (File.ReadAllText(path), File.ReadAllBytes(library));
-        var removal = Disposable.Create(() =>
-        {
-            File.WriteAllText(path, originalSource);
-            File.WriteAllBytes(library, originalLibrary);
-            CopyToOutputDirectories(library);
-        });
+        var copy  = new SourceCopy();
+        var files = Programs.Create("git", "ls-files", "--cached", "--others", "--exclude-standard").WithWorkingDirectory(repository);
         try
         {
-            File.WriteAllText(path, defect.ApplyTo(originalSource));
-            Build(project, "--no-restore", "--no-dependencies");        // no defect changes what other projects compile against
+            foreach (var file in files.RunAsync().GetAwaiter().GetResult().Split('\n')) copy.CopyFile(repository, file);
+            foreach (var project in defects.Map(defect => defect.Project).Distinct()) copy.AddCompiler(project);
+            foreach (var project in detectors.Map(detector => detector.Project).Distinct()) copy.Build($"tests/{project}");
+            return copy;
         }
-        catch (Exception error) when (error is IOException or FormatException)
+        catch (IOException)
         {
-            removal.Dispose();
-            throw error is FormatException ? error : new FormatException($"{defect} does not compile: {error.Message}", error);
+            copy.Dispose();
+            throw;
         }
+    }
 
-        CopyToOutputDirectories(library);
-        return removal;
+    /// <summary>Compiles the library of a defect into a directory, and returns its path. Thread-safe.</summary>
+    /// <exception cref="FormatException">The defect does not match the sources, or does not compile.</exception>
+    public string Compile(Defect defect, string directory)
+    {
+        var file = Path.GetFullPath(defect.File, Root);
+        var text = defect.ApplyTo(File.ReadAllText(file));
+        try
+        {
+            return compilers[defect.Project].CompileWith(file, text, directory);
+        }
+        catch (FormatException error)
+        {
+            throw new FormatException($"{defect} does not compile: {error.Message}", error);
+        }
     }
 
     public void Dispose() => root.Delete(recursive: true);
 
-    /// <summary>Replaces the library in the output of all detectors. This is much faster than building them.</summary>
-    private void CopyToOutputDirectories(string library)
+    private void AddCompiler(string project)
     {
-        foreach (var directory in outputDirectories)
-        {
-            var target = Path.Combine(Root, directory, Path.GetFileName(library));
-            if (File.Exists(target)) File.Copy(library, target, overwrite: true);
-        }
+        var folder = Path.GetFullPath(project, Root);
+        var objects = Path.Combine(folder, "obj", "Release");
+        if (Directory.Exists(objects)) Directory.Delete(objects, recursive: true);      // an earlier library has built this one too
+        compilers[project] = Compiler.Parse(folder, Build(project, Compiler.BuildOptions));
     }
 
     private void CopyFile(string repository, string file)
@@ -84,11 +72,9 @@ internal sealed class SourceCopy : IDisposable
         File.Copy(source, target, overwrite: true);                    // git lists a file three times during a merge
     }
 
-    private void Build(string project, params string[] options)
+    private string Build(string project, params string[] options)
     {
-        var result = ChildProcess.Run(Root, BuildTimeout, "dotnet", ["build", project, .. BuildOptions, .. options]);
-        if (result.ExitCode != Some(0))
-            throw new IOException(result.Output.Split('\n').FirstOrDefault(line => line.Contains("error", StringComparison.Ordinal))
-                ?? $"{project} does not build");
+        var result = TimedProcess.RunDotnet(Root, BuildTimeout, ["build", project, .. BuildOptions, .. options]);
+        return result.ExitCode == Some(0) ? result.Output : throw new IOException(result.FindError().IfNone($"{project} does not build"));
     }
 }

@@ -1,6 +1,5 @@
 using System.IO;
 using System.Linq;
-using System.Net.NetworkInformation;
 using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
@@ -45,9 +44,9 @@ internal static class DeployCommand
         if (build)
         {
             Console.WriteLine($"Building {ServiceName}");
-            var result = ChildProcess.Run(
-                project, TimeSpan.FromMinutes(10), "dotnet", "build", "-c", "Release", "-v", "quiet", "--disable-build-servers");
-            if (result.ExitCode != 0) throw new DeployException($"The service cannot be built:\n{result.Output}");
+            using var compiler = new TestProcess(Programs.Dotnet("build", project, "-c", "Release", "-v:q", "--disable-build-servers"));
+            if (compiler.WaitForExit().GetAwaiter().GetResult() != 0)
+                throw new DeployException($"The service cannot be built:\n{compiler.GetText()}");
         }
 
         var program = Path.Combine(project, "bin", "Release", "net10.0", $"{ServiceName}.dll");
@@ -57,7 +56,7 @@ internal static class DeployCommand
     private static async Task<bool> RunScenarioAsync(string program)
     {
         var directory = Directory.CreateTempSubdirectory("rxraft-deploy-").FullName;
-        var nodes = FindFreePorts(6).Chunk(2)
+        var nodes = FreePorts.GetPorts(6).Chunk(2)
             .Select((ports, i) => new ServiceNode(i + 1, (ports[0], ports[1]), program, directory)).ToList();
         var (clients, hasPassed) = (new LedgerClients(nodes), false);
         LedgerAudit audit;
@@ -79,11 +78,4 @@ internal static class DeployCommand
         Console.WriteLine($"{(hasPassed ? "" : "FAILED: ")}{audit.Lost} lost, slowest answer {clients.SlowestAnswer.TotalSeconds:0.0} s");
         return hasPassed;
     }
-
-    /// <summary>Returns ports below 32,768. An outgoing connection could take a higher one while its node restarts.</summary>
-    private static int[] FindFreePorts(int count) =>
-    [
-        .. Enumerable.Range(Random.Shared.Next(10_000, 30_000), 2_000)
-            .Except(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)).Take(count),
-    ];
 }

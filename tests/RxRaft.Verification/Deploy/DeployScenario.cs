@@ -110,7 +110,7 @@ internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerCli
         var leader = await FindLeaderAsync(nodes);
         var follower = nodes.First(node => node != leader);
         BeginStep($"Silently block the connection from the leader {leader} to {follower}");
-        leader.GetRelayTo(follower).BlockOpenConnections();
+        leader.GetRelayTo(follower).BreakOnlyExistingConnections();
         await ExpectLogAsync($"{follower} has not answered for", leader);
         await WaitForBookingsAsync();
         await WaitUntilHealthyAsync();

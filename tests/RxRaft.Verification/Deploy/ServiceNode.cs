@@ -1,8 +1,7 @@
-using System.Collections.Concurrent;
 using System.Collections.Generic;
-using System.Diagnostics;
 using System.IO;
 using System.Linq;
+using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
 using System.Text;
@@ -24,7 +23,7 @@ internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string pro
     /// <summary>Short enough that a client has time to try another node. All timeouts of the algorithm have their defaults.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly ConcurrentQueue<string> log = new();
+    private readonly List<TestProcess> processes = [];          // the last one is the current one
     private readonly Dictionary<ServiceNode, Relay> relays = [];
     private readonly HttpClient client = new(new SocketsHttpHandler { UseProxy = false })
     {
@@ -32,46 +31,33 @@ internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string pro
         Timeout = RequestTimeout * 1.5,
     };
 
-    private Process? process;
-
     /// <summary>The output of all processes of this node so far.</summary>
-    public IReadOnlyCollection<string> Log => log;
+    public IReadOnlyCollection<string> Log => [.. processes.SelectMany(process => process.GetLines())];
 
     /// <summary>Null while the process runs.</summary>
-    public int? ExitCode => process is { HasExited: true } ? process.ExitCode : null;
+    public int? ExitCode => processes is [.., { Exited: { IsCompleted: true } exit }] ? exit.Result : null;
 
     private int Id => id;
 
-    private int RaftPort => ports.Raft;
+    private IPEndPoint RaftEndPoint => new(IPAddress.Loopback, ports.Raft);
 
     /// <summary>Returns the relay through which this node connects to another one.</summary>
-    public Relay GetRelayTo(ServiceNode peer) => relays.GetValueOrDefault(peer) ?? (relays[peer] = new(peer.RaftPort));
+    public Relay GetRelayTo(ServiceNode peer) => relays.GetValueOrDefault(peer) ?? (relays[peer] = new(peer.RaftEndPoint));
 
     public void Start(int version, IEnumerable<ServiceNode> cluster)
     {
         string[] arguments =
         [
             program, $"--Version={version}", $"--urls={client.BaseAddress}", "--shutdownTimeoutSeconds=4",
-            "--Raft:Cluster=ledger", $"--Raft:Id={id}", $"--Raft:Listen=127.0.0.1:{RaftPort}", $"--Raft:RequestTimeout={RequestTimeout}",
+            "--Raft:Cluster=ledger", $"--Raft:Id={id}", $"--Raft:Listen={RaftEndPoint}", $"--Raft:RequestTimeout={RequestTimeout}",
             $"--Raft:DataDirectory={Path.Combine(directory, $"{this}")}",
             "--Raft:Snapshots:Entries=300",                 // so that version 2 starts from snapshots of version 1
-            .. cluster.Select(peer => $"--Raft:Peers:{peer.Id}={GetRelayTo(peer).EndPoint}"),
+            .. cluster.Select(peer => $"--Raft:Peers:{peer.Id}={GetRelayTo(peer).Address}"),
         ];
-        process?.Dispose();
-        process = Process.Start(new ProcessStartInfo("dotnet", arguments)
-        {
-            WorkingDirectory = Path.GetDirectoryName(program),
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        process.OutputDataReceived += (_, line) => log.Enqueue(line.Data ?? "");
-        process.ErrorDataReceived += (_, line) => log.Enqueue(line.Data ?? "");
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+        processes.Add(new(Programs.Dotnet(arguments).WithWorkingDirectory(Path.GetDirectoryName(program)!)));
     }
 
-    public void BeginShutdown() => process!.StandardInput.Close();
+    public void BeginShutdown() => processes[^1].CloseInput();
 
     /// <summary>Opens a response that never ends, so that the web server uses up the shutdown timeout.</summary>
     public Task<Stream> OpenEventStreamAsync() => client.GetStreamAsync("/events");
@@ -101,11 +87,9 @@ internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string pro
     /// <summary>Kills the process, and writes the log to a file.</summary>
     public void Dispose()
     {
-        process?.Kill();
-        process?.WaitForExit();
-        process?.Dispose();
+        foreach (var process in processes) process.Dispose();
         client.Dispose();
         foreach (var relay in relays.Values) relay.Dispose();
-        File.WriteAllLines(Path.Combine(directory, $"{this}.log"), log);
+        File.WriteAllLines(Path.Combine(directory, $"{this}.log"), Log);
     }
 }

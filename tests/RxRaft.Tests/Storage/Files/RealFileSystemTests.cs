@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO;
 using System.Threading.Tasks;
 
@@ -47,13 +46,9 @@ public sealed class RealFileSystemTests
 
         using var temporary = new TemporaryDirectory();
         var files    = RealFileSystem.OpenOrCreate(temporary.Path);
-        var starting = LongRunningTask.Run(() =>
+        var starting = Task.Run(async () =>
         {
-            for (var i = 0; i < 500; i++)
-            {
-                using var child = Process.Start("true");
-                child.WaitForExit();
-            }
+            for (var i = 0; i < 500; i++) await Programs.Create("true").RunAsync();
         });
 
         await LongRunningTask.Run(() =>

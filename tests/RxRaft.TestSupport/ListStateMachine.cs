@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>A state machine that keeps all commands in a list. The result of a command is the new length of the list.</summary>
-internal sealed class ListStateMachine : IStateMachine<Arr<string>, string, int>
+public sealed class ListStateMachine : IStateMachine<Arr<string>, string, int>
 {
     public static readonly ListStateMachine Instance = new();
 

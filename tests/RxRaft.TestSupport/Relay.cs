@@ -5,10 +5,10 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>A TCP proxy that can be slow, or discard bytes while its connections stay open.</summary>
-internal sealed class Relay : IDisposable
+public sealed class Relay : IDisposable
 {
     private readonly TcpListener listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource stopping = new();

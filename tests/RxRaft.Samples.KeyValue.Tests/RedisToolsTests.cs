@@ -1,11 +1,10 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Linq;
 using System.Threading.Tasks;
 
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>redis-cli and redis-benchmark against a cluster.</summary>
+[Trait(Category.Name, Category.Redis)]
 public sealed class RedisToolsTests(LocalCluster cluster) : IClassFixture<LocalCluster>
 {
     private static readonly TimeSpan ToolTimeout = TimeSpan.FromSeconds(60);
@@ -63,22 +62,9 @@ public sealed class RedisToolsTests(LocalCluster cluster) : IClassFixture<LocalC
     /// <summary>Runs a program, and returns its output and errors.</summary>
     private static async Task<string> RunToolAsync(string name, params string[] args)
     {
-        using var process = StartTool(new ProcessStartInfo(name, args) { RedirectStandardOutput = true, RedirectStandardError = true });
-        var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync().WaitAsync(ToolTimeout);
-        return (await output + await errors).Trim();
-    }
-
-    private static Process StartTool(ProcessStartInfo startInfo)
-    {
-        try
-        {
-            return Process.Start(startInfo)!;
-        }
-        catch (Win32Exception failure)
-        {
-            throw new InvalidOperationException(
-                $"Cannot start {startInfo.FileName}. Install redis-tools, for example with 'apt-get install redis-tools'", failure);
-        }
+        using var process = new TestProcess(Programs.Create(name, args), "redis-tools");
+        process.CloseInput();
+        await process.Exited.WaitAsync(ToolTimeout);
+        return process.GetText().Trim();
     }
 }

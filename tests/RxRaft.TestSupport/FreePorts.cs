@@ -4,14 +4,14 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>Finds loopback ports on which no process listens.</summary>
 /// <remarks>
 /// All ports are below 32,768. Linux assigns higher ports to outgoing connections, so such a port could be taken before the node listens
 /// on it. One process returns no port twice before it has returned all others, and each process starts at a random port.
 /// </remarks>
-internal static class FreePorts
+public static class FreePorts
 {
     private const int First = 10_000, Count = 22_000;
 

@@ -1,9 +1,9 @@
 using System.Threading;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>Work that blocks its thread until the test releases it.</summary>
-internal sealed class BlockingWork : IDisposable
+public sealed class BlockingWork : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
@@ -17,12 +17,15 @@ internal sealed class BlockingWork : IDisposable
     public void Run()
     {
         started.Set();
-        Assert.True(released.Wait(Timeout), "the test has not released the work");
+        if (!released.Wait(Timeout)) throw new TimeoutException("The test has not released the work");
         ended = true;
     }
 
     /// <summary>Waits until a thread runs the work.</summary>
-    public void WaitUntilStarted() => Assert.True(started.Wait(Timeout), "the work has not started");
+    public void WaitUntilStarted()
+    {
+        if (!started.Wait(Timeout)) throw new TimeoutException("The work has not started");
+    }
 
     public void Release() => released.Set();
 

@@ -1,0 +1,17 @@
+namespace RxRaft.TestSupport;
+
+/// <summary>
+/// Marks tests that <c>dotnet test</c> runs only with <c>RXRAFT_TESTS=all</c>, or if a filter selects them:
+/// <c>[Trait(Category.Name, Category.Slow)]</c>. The default filter is in tests/Directory.Build.props.
+/// </summary>
+public static class Category
+{
+    /// <summary>The name of the trait.</summary>
+    public const string Name = "Category";
+
+    /// <summary>Takes more than some seconds, mostly in other processes, in real time or with many seeds.</summary>
+    public const string Slow = "Slow";
+
+    /// <summary>Needs redis-cli and redis-benchmark.</summary>
+    public const string Redis = "Redis";
+}

@@ -1,0 +1,35 @@
+using System.Collections.Generic;
+using System.Threading.Tasks;
+using CliWrap;
+
+namespace RxRaft.TestSupport;
+
+/// <summary>Describes programs for <see cref="TestProcess"/>, and runs those that end by themselves.</summary>
+public static class Programs
+{
+    public static Command Create(string program, params IEnumerable<string> arguments) => Cli.Wrap(program).WithArguments(arguments);
+
+    /// <summary>The same <c>dotnet</c> that runs the tests. The first argument is an assembly or a command of the SDK.</summary>
+    public static Command Dotnet(params IEnumerable<string> arguments) =>
+        Create(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", arguments);
+
+    /// <summary>Runs a program to its end, and returns its standard output.</summary>
+    /// <param name="package">The Debian package with the program, which the error names if the program is missing.</param>
+    /// <exception cref="InvalidOperationException">The program is missing, or its exit code is not 0.</exception>
+    public static async Task<string> RunAsync(this Command command, string? package = null)
+    {
+        using var process = new TestProcess(command, package);
+        process.CloseInput();
+        var exitCode = await process.Exited.ConfigureAwait(false);
+        if (exitCode != 0) throw new InvalidOperationException($"{command} exited with {exitCode}:\n{process.GetText()}");
+
+        List<string> output = [];
+        while (await process.ReadLineAsync().ConfigureAwait(false) is { } line) output.Add(line);
+        return string.Join('\n', output);
+    }
+
+    /// <summary>Sends a POSIX signal to any process. .NET itself can send only SIGKILL.</summary>
+    /// <param name="signal">The name without SIG, such as TERM.</param>
+    public static Task SendSignalAsync(string signal, int processId) =>
+        Create("sh", "-c", $"kill -{signal} {processId}").RunAsync();       // the program 'kill' is not installed everywhere
+}
