@@ -27,7 +27,9 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
             "check --terms 3 --timeouts 2 --transfers 1 --in-flight 2 --pre-votes off",
             "check --terms 5 --timeouts 3 --entries 3 --proposals 0 --in-flight 2 --pre-votes off --figure-8 on",
             "check --terms 2 --entries 2 --reads 1 --in-flight 2 --pre-votes off --states 150000",
-            "check --terms 2 --entries 3 --timeouts 2 --remove 3 --in-flight 2 --pre-votes off --states 150000")));
+            "check --terms 2 --entries 3 --timeouts 2 --remove 3 --in-flight 2 --pre-votes off --states 150000",
+            "check --terms 2 --entries 2 --proposals 0 --wipes 1 --in-flight 2 --pre-votes off --heal 50",
+            "check --terms 1 --entries 2 --proposals 0 --blank on --discoveries 2 --in-flight 2 --heal 20")));
 
     /// <summary>Whether the detector runs whole nodes with threads, connections and storage.</summary>
     public bool RunsRuntime => Name == "runtime";

@@ -67,6 +67,9 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
                     messages.Enqueue(stepRunner.SentMessages[i], (input.At + Latency, (number + 1) * 100 + i));
         }
 
+        // A configuration that was still in flight at the beginning may need a wiped node.
+        if (!HasQuorumOfFirstDisks(nodes)) return null;
+
         return new PropertyViolation("Liveness", TextFormat.Invariant(
             $"without further faults, no leader was elected and committed a new entry within {MaxInputs} inputs"));
     }
