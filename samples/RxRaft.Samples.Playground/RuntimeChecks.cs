@@ -18,9 +18,14 @@ internal static partial class RuntimeChecks
     {
         var cluster = ClusterConfiguration.Of(1, 2, 3);
         var network = new InMemoryNetwork(cluster);
-        var nodes = cluster.Members.Select(id => RaftNode.Start(
-            new() { Id = id, InitialConfiguration = cluster, Transport = network.Connect(id), Storage = new InMemoryStorage() },
-            KeyValueStateMachine.Instance)).ToList();
+        var nodes = cluster.Members.Select(id => RaftNode.Start(new()
+        {
+            Id = id,
+            InitialConfiguration = cluster,
+            Transport = network.Connect(id),
+            Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Paper,
+        }, KeyValueStateMachine.Instance)).ToList();
 
         using var isWritten = new CancellationTokenSource();
         await Task.WhenAll(nodes.Select(node => node.RunWhileLeaderAsync(async (_, leadershipLost) =>

@@ -23,7 +23,7 @@ public sealed record RemoteClientOptions
     public bool AllowPlaintext { get; init; }
 
     /// <summary>The time for a command or a read, with all its retries. Above 0, or null for no limit. Default: 10 s.</summary>
-    public TimeSpan? RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
 
     /// <summary>A connection on which nothing arrives for this time is replaced. 100 ms to 1 min. Default: 2 s.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(2);
@@ -38,8 +38,7 @@ public sealed record RemoteClientOptions
         if (Addresses is not { Count: > 0 }) yield return $"{nameof(Addresses)} is empty: give host:port of at least one node";
         foreach (var address in Addresses ?? [])
             if (FindProblem(address) is { } problem) yield return $"The address '{address}' is invalid: {problem}";
-        if (RequestTimeout is { } timeout && (timeout <= TimeSpan.Zero || timeout.Days > 0))
-            yield return $"{nameof(RequestTimeout)} is {timeout}: it must be above 0 and below a day, or null";
+        if (RequestTimeouts.FindProblem(RequestTimeout).Case is string timeoutProblem) yield return timeoutProblem;
         if (SilenceTimeout.TotalSeconds is < 0.1 or > 60)
             yield return $"{nameof(SilenceTimeout)} is {SilenceTimeout}: it must be 100 ms to 1 min";
         if (Tls is { Certificate.HasPrivateKey: false } or { CertificateAuthorities.Count: 0 })

@@ -10,7 +10,7 @@ public sealed class RaftLockOptions : RaftGroupOptions
     /// <summary>The time after which the group frees the locks of this process if it is silent. 1 s to 1 h. Default: 10 s.</summary>
     /// <remarks>
     /// Locks are renewed in the background, so they can be held for any time. A holder keeps its lock through a fail-over or a pause of up
-    /// to three quarters of this time, with the default <see cref="RaftOptions.ClockDriftBound"/>. Processes may use different values.
+    /// to three quarters of this time, with the default <see cref="ProtocolSettings.ClockDriftBound"/>. Processes may use different values.
     /// </remarks>
     public TimeSpan Expiry { get; set; } = DefaultExpiry;
 
@@ -18,7 +18,7 @@ public sealed class RaftLockOptions : RaftGroupOptions
     {
         if (Expiry < LockStateMachine.MinExpiry || Expiry > LockStateMachine.MaxExpiry)
             yield return $"Expiry is {Expiry}: set it to between 1 s and 1 h, and to several times the election timeout";
-        if (ClockDriftBound is not (>= 0.01 and <= 0.5))
-            yield return FormattableString.Invariant($"ClockDriftBound is {ClockDriftBound}: set it to between 0.01 and 0.5");
+        if (Settings.ClockDriftBound is not (>= 0.01 and <= 0.5))
+            yield return FormattableString.Invariant($"ClockDriftBound is {Settings.ClockDriftBound}: set it to between 0.01 and 0.5");
     }
 }

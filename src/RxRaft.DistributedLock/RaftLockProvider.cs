@@ -23,7 +23,11 @@ public sealed class RaftLockProvider
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
     public static RaftLockProvider Connect(RemoteClientOptions options, TimeSpan? expiry = null, double clockDriftBound = 0.05)
     {
-        var lockOptions = new RaftLockOptions { Expiry = expiry ?? RaftLockOptions.DefaultExpiry, ClockDriftBound = clockDriftBound };
+        var lockOptions = new RaftLockOptions
+        {
+            Expiry = expiry ?? RaftLockOptions.DefaultExpiry,
+            Settings = ProtocolSettings.Default with { ClockDriftBound = clockDriftBound },
+        };
         if (lockOptions.FindProblems().FirstOrDefault() is { } problem) throw new ArgumentException(problem);
 
         var remote = RemoteClient.Connect(options, LockStateMachine.Instance);
@@ -70,7 +74,7 @@ public sealed class RaftLockProvider
         var grants = remote.Observe(LockStateMachine.Grants, id).Select(value => value.Result);
         var connection = new LockConnection(id, remote.ProposeAsync, grants);
         var timers = new DedicatedThreadScheduler("RxRaft locks", BootTimeTimer.TryCreate());
-        return new(new(connection, options.Expiry, options.ClockDriftBound, timers, metrics), () =>
+        return new(new(connection, options.Expiry, options.Settings.ClockDriftBound, timers, metrics), () =>
         {
             timers.Dispose();
             return ownsRemote ? remote.DisposeAsync() : default;

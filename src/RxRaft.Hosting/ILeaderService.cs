@@ -16,7 +16,7 @@ public interface ILeaderService
     /// </param>
     /// <param name="leadershipLost">
     /// Cancelled before the service starts on another node, provided that clocks drift at most by
-    /// <see cref="RaftOptions.ClockDriftBound"/>, and when the host stops.
+    /// <see cref="ProtocolSettings.ClockDriftBound"/>, and when the host stops.
     /// </param>
     /// <returns>
     /// If the task completes, the service does not run again in this term. If it fails, the error is logged and the service runs

@@ -45,7 +45,7 @@ internal sealed class NodeFactory(IMeterFactory meterFactory, ILoggerFactory log
     {
         if (options.Journal is not { } journalOptions) return null;
 
-        var journal = Journal.Open(journalOptions.Directory, journalOptions.AsJournalOptions);
+        var journal = Journal.Open(journalOptions.Directory, journalOptions);
         logger.JournalOpened(resolved.NodeId, journal.Directory);
         journal.Problems.Subscribe(problem => logger.JournalIncomplete(resolved.NodeId, problem));
         return journal;

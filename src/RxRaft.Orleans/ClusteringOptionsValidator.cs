@@ -22,8 +22,9 @@ internal sealed class ClusteringOptionsValidator(string? siloName, Version orlea
             yield return "RequestTimeout is 0, so one call could stop the heartbeat of a silo for good: set a limit, such as 00:00:10";
         if (options.StartTimeout <= TimeSpan.Zero || options.StartTimeout > TimeSpan.FromDays(1))
             yield return $"StartTimeout is {options.StartTimeout}: set it above 0 and to at most a day";
-        if (options.MaxGrainStateBytes < 1 || options.MaxGrainStateBytes > options.Limits.MaxCommandBytes / 2)
-            yield return $"MaxGrainStateBytes is {options.MaxGrainStateBytes}: set it from 1 to {options.Limits.MaxCommandBytes / 2}, "
+        var maxStateBytes = options.Settings.Limits.MaxCommandBytes / 2;
+        if (options.MaxGrainStateBytes < 1 || options.MaxGrainStateBytes > maxStateBytes)
+            yield return $"MaxGrainStateBytes is {options.MaxGrainStateBytes}: set it from 1 to {maxStateBytes}, "
                 + "which is half of Limits:MaxCommandBytes";
     }
 }

@@ -127,8 +127,8 @@ public sealed class ShutdownTransferTests
     {
         var state = CreateLeader((2, new FollowerProgress.Replicate(new Round(9), new LogIndex(5), new LogIndex(6))));
 
-        Assert.Equal([2], SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolSettings.Default.MinElectionTimeout * 0.9 }));
-        Assert.Empty(SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolSettings.Default.MinElectionTimeout }));
+        Assert.Equal([2], SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolSettings.Paper.MinElectionTimeout * 0.9 }));
+        Assert.Empty(SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolSettings.Paper.MinElectionTimeout }));
     }
 
     /// <summary>Creates the transfer of a leader whose targets are S2, S3 and S4, in this order.</summary>
@@ -156,7 +156,7 @@ public sealed class ShutdownTransferTests
     {
         var configuration = new ClusterConfiguration.Simple(
             toSet(new ulong[] { 1, 2, 3, 4, 5 }.Select(id => new NodeId(id))), Set(new NodeId(6)));
-        return Raft.Boot(new NodeId(1), configuration, ProtocolSettings.Default, PersistentState.Empty).State with
+        return Raft.Boot(new NodeId(1), configuration, ProtocolSettings.Paper, PersistentState.Empty).State with
         {
             Role = new Role.Leader(
                 toMap(followers.Select(follower => (new NodeId(follower.Id), follower.Progress))), [], MonotonicTime.Zero,

@@ -16,7 +16,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
     private readonly InMemoryNetwork network = new(Configuration);
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
     private readonly Dictionary<NodeId, RaftNode<Arr<string>, string, int>> nodes = [];
-    private readonly ProtocolSettings settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 60, TrailingEntries = 5 } };
+    private readonly ProtocolSettings settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 60, TrailingEntries = 5 } };
 
     public Task InitializeAsync()
     {
@@ -135,6 +135,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
             InitialConfiguration = ClusterConfiguration.Of(9),
             Transport = network.Connect(S9),
             Storage = storage,
+            Settings = ProtocolSettings.Paper,
         });
         await storage.WriteStarted.WaitAsync(Timeout);
 

@@ -22,6 +22,7 @@ public sealed class RaftNodeTests
             InitialConfiguration = Configuration,
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Paper,
         })).Strict();
 
         var agreed = await Observable.CombineLatest(nodes.Map(node => node.Leadership))

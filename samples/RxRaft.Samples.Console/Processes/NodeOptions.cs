@@ -12,7 +12,7 @@ internal sealed record NodeOptions(NodeId Self, Map<NodeId, EndPoint> Cluster, I
 
     /// <summary>Election timeouts of 150 to 300 ms, and a heartbeat every 50 ms.</summary>
     public static readonly ProtocolSettings DefaultSettings = CreateSettings(
-        ProtocolSettings.Default.MinElectionTimeout, ProtocolSettings.Default.MaxElectionTimeout);
+        ProtocolSettings.Paper.MinElectionTimeout, ProtocolSettings.Paper.MaxElectionTimeout);
 
     /// <summary>The name of the cluster. Nodes reject connections of other clusters.</summary>
     public ClusterId Name { get; init; } = DefaultName;
@@ -39,7 +39,7 @@ internal sealed record NodeOptions(NodeId Self, Map<NodeId, EndPoint> Cluster, I
 
     /// <summary>Creates settings with a heartbeat interval of a third of the minimum election timeout.</summary>
     public static ProtocolSettings CreateSettings(TimeSpan minElectionTimeout, TimeSpan maxElectionTimeout) =>
-        ProtocolSettings.Default with
+        ProtocolSettings.Paper with
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = maxElectionTimeout,

@@ -50,17 +50,12 @@ internal static class NodeHost
             : null;
         foreach (var (node, address) in options.RaftAddresses) raft.Peers.Add($"{node.Value}", Address.Format(address));
 
-        raft.MinElectionTimeout = options.Settings.MinElectionTimeout;
-        raft.MaxElectionTimeout = options.Settings.MaxElectionTimeout;
-        raft.HeartbeatInterval  = options.Settings.HeartbeatInterval;
-        raft.RequestTimeout     = TimeSpan.Zero;        // StoreRequests has a timeout that also covers the wait for a leader
-        raft.LeaseReads         = options.Settings.LeaseReads;
-        raft.Limits             = options.Settings.Limits;
-        raft.Snapshots          = options.Settings.Snapshots;
+        raft.Settings       = options.Settings;
+        raft.RequestTimeout = TimeSpan.Zero;        // StoreRequests has a timeout that also covers the wait for a leader
 
         // More frequent checks of the connections would be most of the work of an idle node.
         if (raft.Transport.KeepAliveInterval < options.Settings.HeartbeatInterval)
-            raft.Transport.KeepAliveInterval = options.Settings.HeartbeatInterval;
+            raft.Transport = raft.Transport with { KeepAliveInterval = options.Settings.HeartbeatInterval };
 
         // Nodes with a parent all stop together, so that no node is left to take over.
         raft.TransferLeadershipOnShutdown = !options.StopsWithParent;

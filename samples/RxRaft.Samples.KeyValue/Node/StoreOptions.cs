@@ -18,7 +18,8 @@ internal sealed record StoreOptions(
     public static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Settings with election timeouts of 1 to 2 s. A leader whose process ends is replaced without waiting for them.</summary>
-    public static readonly ProtocolSettings DefaultSettings = CreateSettings(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
+    public static readonly ProtocolSettings DefaultSettings =
+        CreateSettings(ProtocolSettings.Default.MinElectionTimeout, ProtocolSettings.Default.MaxElectionTimeout);
 
     /// <summary>Name of the cluster. Nodes reject connections from other clusters.</summary>
     public ClusterId Cluster { get; init; } = DefaultCluster;

@@ -74,15 +74,34 @@ public sealed record ProtocolSettings(
     public TimeSpan DeferredReplicationThreshold { get; init; } = TimeSpan.FromMicroseconds(200);
 
     /// <summary>
-    /// The default settings: election timeouts of 150 to 300 ms, a heartbeat every 50 ms, a clock drift of at most 5 %, and a
-    /// seed drawn at the start.
+    /// The default settings, with or without a host: election timeouts of 1 to 2 s, which tolerate packet loss and busy computers, a
+    /// heartbeat every 100 ms, a clock drift of at most 5 %, and a seed drawn at the start.
     /// </summary>
     public static readonly ProtocolSettings Default = new(
-        MinElectionTimeout: TimeSpan.FromMilliseconds(150),
-        MaxElectionTimeout: TimeSpan.FromMilliseconds(300),
-        HeartbeatInterval: TimeSpan.FromMilliseconds(50),
+        MinElectionTimeout: TimeSpan.FromSeconds(1),
+        MaxElectionTimeout: TimeSpan.FromSeconds(2),
+        HeartbeatInterval: TimeSpan.FromMilliseconds(100),
         ClockDriftBound: 0.05,
         Seed: null);
+
+    /// <summary>
+    /// The default settings with the timeouts of the Raft paper: 150 to 300 ms, and a heartbeat every 50 ms. For simulations, for tests,
+    /// and for reliable networks with enough processors: a leader that pauses for 100 ms may be replaced.
+    /// </summary>
+    public static readonly ProtocolSettings Paper = Default.WithElectionTimeout(TimeSpan.FromMilliseconds(150));
+
+    /// <summary>Returns these settings with another minimum election timeout, and with the two values that depend on it.</summary>
+    /// <param name="minimum">
+    /// The new <see cref="MinElectionTimeout"/>. <see cref="MaxElectionTimeout"/> becomes twice this time, and
+    /// <see cref="HeartbeatInterval"/> a third of it, but no more than by default.
+    /// </param>
+    /// <exception cref="OverflowException">Twice the time is not a valid <see cref="TimeSpan"/>.</exception>
+    public ProtocolSettings WithElectionTimeout(TimeSpan minimum) => this with
+    {
+        MinElectionTimeout = minimum,
+        MaxElectionTimeout = 2 * minimum,
+        HeartbeatInterval  = TimeSpan.FromTicks(Math.Min(minimum.Ticks / 3, Default.HeartbeatInterval.Ticks)),
+    };
 
     /// <summary>
     /// The duration of a lease: after the start of a round that a quorum has answered, no other node can hold one for this

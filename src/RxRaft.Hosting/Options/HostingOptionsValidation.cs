@@ -26,7 +26,7 @@ internal static class HostingOptionsValidation
         .Concat(Optional(options.Journal).ToSeq().Bind(journal => FindJournalProblems(options, journal))).Strict();
 
     private static Seq<string> FindJournalProblems(RaftOptions options, RaftJournalOptions journal) =>
-        FindJournalDirectoryProblem(options, journal.Directory).ToSeq().Concat(journal.AsJournalOptions.Problems)
+        FindJournalDirectoryProblem(options, journal.Directory).ToSeq().Concat(journal.Problems)
             .Map(problem => $"{nameof(options.Journal)}:{problem}");
 
     private static Option<string> FindJournalDirectoryProblem(RaftOptions options, string directory) =>

@@ -1,20 +1,8 @@
 namespace RxRaft.Hosting;
 
-/// <summary>Options for recording the inputs of a node; see <see cref="JournalOptions"/>.</summary>
-public sealed class RaftJournalOptions
+/// <summary>The directory in which a node records its inputs, together with the limits of that journal.</summary>
+public sealed record RaftJournalOptions : JournalOptions
 {
     /// <summary>Directory of the journal, created if missing. Nothing else may use it. Required.</summary>
-    public string Directory { get; set; } = "";
-
-    /// <inheritdoc cref="JournalOptions.MaxBytes"/>
-    public long MaxBytes { get; set; } = JournalOptions.Default.MaxBytes;
-
-    /// <inheritdoc cref="JournalOptions.MaxQueuedInputs"/>
-    public int MaxQueuedInputs { get; set; } = JournalOptions.Default.MaxQueuedInputs;
-
-    /// <inheritdoc cref="JournalOptions.DigestInterval"/>
-    public TimeSpan DigestInterval { get; set; } = JournalOptions.Default.DigestInterval;
-
-    internal JournalOptions AsJournalOptions =>
-        new() { MaxBytes = MaxBytes, MaxQueuedInputs = MaxQueuedInputs, DigestInterval = DigestInterval };
+    public string Directory { get; init; } = "";
 }

@@ -10,8 +10,6 @@ namespace RxRaft.Hosting;
 /// </remarks>
 public class RaftOptions
 {
-    internal static readonly TimeSpan DefaultMinElectionTimeout = TimeSpan.FromSeconds(1);
-
     /// <summary>Name of the cluster, the same on every node; see <see cref="ClusterId"/>. Required.</summary>
     public string Cluster { get; set; } = "";
 
@@ -62,59 +60,24 @@ public class RaftOptions
     public bool AllowPlaintext { get; set; }
 
     /// <summary>Limits and timeouts of the connections between the nodes.</summary>
-    public RaftTransportOptions Transport { get; set; } = new();
+    public TcpConnectionOptions Transport { get; set; } = new();
 
-    /// <summary>
-    /// Minimum time without a leader before an election. By default 1 s, which tolerates packet loss and busy computers. The defaults of
-    /// <see cref="MaxElectionTimeout"/> and <see cref="HeartbeatInterval"/> are derived from it, so 150 ms here gives the fast timeouts of
-    /// <see cref="ProtocolSettings.Default"/>.
-    /// </summary>
-    public TimeSpan MinElectionTimeout { get; set; } = DefaultMinElectionTimeout;
-
-    /// <summary>Maximum time without a leader before an election. By default twice <see cref="MinElectionTimeout"/>.</summary>
-    public TimeSpan? MaxElectionTimeout { get; set; }
-
-    /// <summary>Time between two heartbeats. By default a third of <see cref="MinElectionTimeout"/>, and at most 100 ms.</summary>
-    public TimeSpan? HeartbeatInterval { get; set; }
+    /// <summary>The timeouts and limits of the algorithm; by default those of <see cref="ProtocolSettings.Default"/>.</summary>
+    /// <remarks>
+    /// The methods of RxRaft that take a configuration section read these settings from the section itself, as <c>MinElectionTimeout</c>
+    /// or <c>Limits:MaxCommandBytes</c>. There, <c>MinElectionTimeout</c> alone works like
+    /// <see cref="ProtocolSettings.WithElectionTimeout"/>. If you bind a section yourself, their names begin with <c>Settings:</c>.
+    /// </remarks>
+    public ProtocolSettings Settings { get; set; } = StrictOptionsBinder.CopyForBinding(ProtocolSettings.Default);
 
     /// <summary>
     /// Time after which a proposal or read ends with an unknown outcome that names the cause; see
     /// <see cref="RaftNodeOptions.RequestTimeout"/>. By default 10 s. 0 turns it off.
     /// </summary>
-    public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan RequestTimeout { get; set; } = RequestTimeouts.Default;
 
-    /// <summary>Maximum difference between the rates of two clocks, as a fraction. By default 0.05.</summary>
-    public double ClockDriftBound { get; set; } = ProtocolSettings.Default.ClockDriftBound;
-
-    /// <inheritdoc cref="ProtocolSettings.ForwardProposals"/>
-    public bool ForwardProposals { get; set; } = true;
-
-    /// <inheritdoc cref="ProtocolSettings.LeaseReads"/>
-    public bool LeaseReads { get; set; }
-
-    /// <inheritdoc cref="ProtocolSettings.DeferredReplicationThreshold"/>
-    public TimeSpan DeferredReplicationThreshold { get; set; } = ProtocolSettings.Default.DeferredReplicationThreshold;
-
-    /// <summary>
-    /// Whether callers continue on the node's own threads when their request completes. This is faster, but such callers must do
-    /// little before they wait again. By default off.
-    /// </summary>
+    /// <inheritdoc cref="RaftNodeOptions.AllowSynchronousContinuations"/>
     public bool AllowSynchronousContinuations { get; set; }
-
-    /// <summary>Limits for pending requests, commands and messages.</summary>
-    public Limits Limits { get; set; } = new();
-
-    /// <summary>When the node takes snapshots.</summary>
-    public SnapshotPolicy Snapshots { get; set; } = new();
-
-    /// <inheritdoc cref="ProtocolSettings.StateCheckInterval"/>
-    public TimeSpan StateCheckInterval { get; set; } = ProtocolSettings.Default.StateCheckInterval;
-
-    /// <inheritdoc cref="ProtocolSettings.FeatureLevelLimit"/>
-    public int? FeatureLevelLimit { get; set; }
-
-    /// <inheritdoc cref="ProtocolSettings.IdempotencyKeyLifetime"/>
-    public TimeSpan IdempotencyKeyLifetime { get; set; } = ProtocolSettings.Default.IdempotencyKeyLifetime;
 
     /// <summary>
     /// Whether a leader transfers leadership before it stops with its host. By default on. Turn it off if all nodes stop at the same

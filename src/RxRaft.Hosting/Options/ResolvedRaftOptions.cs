@@ -11,8 +11,6 @@ internal sealed record ResolvedRaftOptions(
     TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
     bool AllowSynchronousContinuations, TimeSpan? RequestTimeout)
 {
-    private static readonly TimeSpan MaxDefaultHeartbeatInterval = TimeSpan.FromMilliseconds(100);
-
     public NodeId NodeId => Transport.NodeId;
 
     public ClusterId Cluster => Transport.Cluster;
@@ -25,16 +23,17 @@ internal sealed record ResolvedRaftOptions(
     /// <param name="hostName">Used if <see cref="RaftOptions.IdFromHostName"/> is set.</param>
     public static Validation<string, ResolvedRaftOptions> Resolve(RaftOptions options, string hostName)
     {
-        var settings = CreateSettings(options);
+        var settings = options.Settings;
         var resolved =
             (ParseCluster(options), ResolveNodeId(options, hostName), OptionParsing.ParseListenEndPoint(options.Listen),
                 ParsePeers(options), LoadTls(options))
             .Apply((cluster, nodeId, listen, peers, tls) => new ResolvedRaftOptions(
-                CreateTransportOptions(options, new(cluster, nodeId, listen)
+                new TcpTransportOptions(cluster, nodeId, listen, options.Transport)
                 {
-                    Peers = peers.AsEnumerable().ToDictionary(),
-                    Tls   = tls.Case as TlsOptions,
-                }),
+                    Peers          = peers.AsEnumerable().ToDictionary(),
+                    Tls            = tls.Case as TlsOptions,
+                    AllowPlaintext = options.AllowPlaintext,
+                },
                 options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(peers.Keys))),
                 settings, options.AllowSynchronousContinuations,
                 options.RequestTimeout == TimeSpan.Zero ? null : options.RequestTimeout));
@@ -105,40 +104,4 @@ internal sealed record ResolvedRaftOptions(
             return Fail<string, Option<TlsOptions>>($"{nameof(options.Tls)} is {paths}: {failure.Message}");
         }
     }
-
-    private static TcpTransportOptions CreateTransportOptions(RaftOptions options, TcpTransportOptions transport) => transport with
-    {
-        AllowPlaintext          = options.AllowPlaintext,
-        MaxFrameBytes           = options.Transport.MaxFrameBytes,
-        MaxQueuedBytes          = options.Transport.MaxQueuedBytes,
-        MaxConcurrentHandshakes = options.Transport.MaxConcurrentHandshakes,
-        MaxClients              = options.Transport.MaxClients,
-        HandshakeTimeout        = options.Transport.HandshakeTimeout,
-        FrameTimeout            = options.Transport.FrameTimeout,
-        UnresponsivePeerTimeout = options.Transport.UnresponsivePeerTimeout,
-        KeepAliveInterval       = options.Transport.KeepAliveInterval,
-        MinReconnectDelay       = options.Transport.MinReconnectDelay,
-        MaxReconnectDelay       = options.Transport.MaxReconnectDelay,
-        ReceiveSpinTime         = options.Transport.ReceiveSpinTime,
-    };
-
-    private static ProtocolSettings CreateSettings(RaftOptions options) => new(
-        options.MinElectionTimeout,
-        options.MaxElectionTimeout ?? 2 * GetBaseTimeout(options),
-        options.HeartbeatInterval ?? TimeSpan.FromTicks(Math.Min(GetBaseTimeout(options).Ticks / 3, MaxDefaultHeartbeatInterval.Ticks)),
-        options.ClockDriftBound, Seed: null)
-    {
-        ForwardProposals             = options.ForwardProposals,
-        LeaseReads                   = options.LeaseReads,
-        DeferredReplicationThreshold = options.DeferredReplicationThreshold,
-        Limits                       = options.Limits,
-        Snapshots                    = options.Snapshots,
-        StateCheckInterval           = options.StateCheckInterval,
-        FeatureLevelLimit            = options.FeatureLevelLimit,
-        IdempotencyKeyLifetime       = options.IdempotencyKeyLifetime,
-    };
-
-    /// <summary>Returns the timeout from which missing ones are derived. An invalid value must not make them invalid, too.</summary>
-    private static TimeSpan GetBaseTimeout(RaftOptions options) =>
-        options.MinElectionTimeout is { Ticks: > 0, Days: 0 } valid ? valid : RaftOptions.DefaultMinElectionTimeout;
 }

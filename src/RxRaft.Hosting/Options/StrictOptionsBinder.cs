@@ -16,18 +16,48 @@ internal static class StrictOptionsBinder
     /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
     /// <remarks>
     /// The validator reports these problems later, together with all others. The strict mode of the .NET binder is not enough,
-    /// because it stops at the first unknown name; its normal mode ignores unknown names.
+    /// because it stops at the first unknown name; its normal mode ignores unknown names. The <see cref="RaftOptions.Settings"/> have no
+    /// subsection: for an operator they are options like all others.
     /// </remarks>
     public static void Bind(IConfiguration section, RaftOptions options)
     {
-        options.BindingProblems = FindProblems(section, options.GetType());
-        section.Bind(options, binder => binder.ErrorOnUnknownConfiguration = options.BindingProblems.IsEmpty);
+        options.BindingProblems = toSeq(section.GetChildren())
+            .Bind(child => FindOptionProblems(child, IsSetting(child.Key) ? typeof(ProtocolSettings) : options.GetType(), child.Key))
+            .Strict();
+
+        var settings = Select(section, IsSetting);
+        var others = Select(section, name => !IsSetting(name));
+        var isStrict = options.BindingProblems.IsEmpty;
+        options.Settings = CopyForBinding(DeriveTimeouts(settings, options.Settings));
+        settings.Bind(options.Settings, binder => binder.ErrorOnUnknownConfiguration = isStrict);
+        others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
     }
+
+    /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
+    public static ProtocolSettings CopyForBinding(ProtocolSettings settings) =>
+        settings with { Limits = settings.Limits with { }, Snapshots = settings.Snapshots with { } };
+
+    private static bool IsSetting(string name) => typeof(ProtocolSettings).GetProperty(name, PropertyLookup) is { CanWrite: true };
+
+    /// <summary>Returns a section with the same path, for error messages, but with only some of the children.</summary>
+    private static IConfiguration Select(IConfiguration section, Func<string, bool> isSelected)
+    {
+        var values = section.GetChildren().Where(child => isSelected(child.Key))
+            .SelectMany(child => child.AsEnumerable()).Where(entry => entry.Value is not null);
+        var root = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
+        return section is IConfigurationSection named ? root.GetSection(named.Path) : root;
+    }
+
+    /// <summary>Derives the other timeouts from a configured minimum. An invalid minimum must not make them invalid, too.</summary>
+    private static ProtocolSettings DeriveTimeouts(IConfiguration section, ProtocolSettings settings) =>
+        section.GetValue<TimeSpan?>(nameof(settings.MinElectionTimeout)) is { Ticks: > 0, Days: 0 } minimum
+            ? settings.WithElectionTimeout(minimum)
+            : settings;
 
     /// <summary>Finds unknown names, and durations without colons, which the .NET binder reads as days.</summary>
     /// <param name="type">Type of the options to which the section is bound.</param>
-    /// <param name="path">Path of the section with a colon at its end; empty for the root.</param>
-    private static Seq<string> FindProblems(IConfiguration section, Type type, string path = "") =>
+    /// <param name="path">Path of the section with a colon at its end.</param>
+    private static Seq<string> FindProblems(IConfiguration section, Type type, string path) =>
         toSeq(section.GetChildren()).Bind(child =>
             !typeof(IDictionary).IsAssignableFrom(type) ? FindOptionProblems(child, type, $"{path}{child.Key}")
             : type.GenericTypeArguments[1] == typeof(string) ? FindDictionaryValueProblems(child, $"{path}{child.Key}")

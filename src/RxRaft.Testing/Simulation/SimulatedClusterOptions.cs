@@ -18,9 +18,10 @@ public sealed record SimulatedClusterOptions
     public ulong Seed { get; init; } = 1;
 
     /// <summary>
-    /// The protocol settings of every node. Their seed is not used: each start of a node gets a seed derived from <see cref="Seed"/>.
+    /// The protocol settings of every node; by default <see cref="ProtocolSettings.Paper"/>. Their seed is not used: each start of a node
+    /// gets a seed derived from <see cref="Seed"/>.
     /// </summary>
-    public ProtocolSettings Settings { get; init; } = ProtocolSettings.Default;
+    public ProtocolSettings Settings { get; init; } = ProtocolSettings.Paper;
 
     /// <summary>
     /// Changes <see cref="Settings"/> for single nodes, for example to simulate a change of settings node by node. By default

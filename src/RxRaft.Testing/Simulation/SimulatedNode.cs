@@ -109,6 +109,7 @@ internal sealed class SimulatedNode
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
+                RequestTimeout       = null,        // a test decides how long it waits
                 Journal              = options.JournalFor(id),
                 Simulation           = hooks,
             }));

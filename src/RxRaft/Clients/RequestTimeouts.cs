@@ -17,6 +17,9 @@ internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests request
     /// <summary>The deadline of a request without a timeout.</summary>
     public const long Never = long.MaxValue;
 
+    /// <summary>The default timeout: of a node, with or without a host, and of a remote client.</summary>
+    public static readonly TimeSpan Default = TimeSpan.FromSeconds(10);
+
     private const int MaxTicksPerTimeout = 50;
     private static readonly TimeSpan MinTickInterval = TimeSpan.FromMilliseconds(10);
 

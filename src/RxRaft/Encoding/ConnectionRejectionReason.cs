@@ -38,19 +38,19 @@ public enum ConnectionRejectionReason
     WrongCertificate = 7,
 
     /// <summary>
-    /// The handshake was not complete within <see cref="TcpTransportOptions.HandshakeTimeout"/>, or a frame was not
-    /// complete within <see cref="TcpTransportOptions.FrameTimeout"/>.
+    /// The handshake was not complete within <see cref="TcpConnectionOptions.HandshakeTimeout"/>, or a frame was not
+    /// complete within <see cref="TcpConnectionOptions.FrameTimeout"/>.
     /// </summary>
     TimedOut = 8,
 
     /// <summary>
-    /// More than <see cref="TcpTransportOptions.MaxConcurrentHandshakes"/> connections were in their handshakes, and this
+    /// More than <see cref="TcpConnectionOptions.MaxConcurrentHandshakes"/> connections were in their handshakes, and this
     /// one was closed to make room.
     /// </summary>
     TooManyHandshakes = 9,
 
     /// <summary>
-    /// A frame is longer than <see cref="TcpTransportOptions.MaxFrameBytes"/>, or during the handshake longer than 4 KiB.
+    /// A frame is longer than <see cref="TcpConnectionOptions.MaxFrameBytes"/>, or during the handshake longer than 4 KiB.
     /// </summary>
     FrameTooLarge = 10,
 

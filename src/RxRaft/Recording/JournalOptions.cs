@@ -1,7 +1,7 @@
 namespace RxRaft.Recording;
 
 /// <summary>The limits of a <see cref="Journal"/>.</summary>
-public sealed record JournalOptions
+public record JournalOptions
 {
     private const long MinBytes = 64 << 10;
 

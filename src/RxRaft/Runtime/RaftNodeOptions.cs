@@ -26,9 +26,9 @@ public sealed record RaftNodeOptions
 
     /// <summary>
     /// The time after which a proposal or read, with all its retries, ends as <see cref="RequestOutcome.Unknown"/> with the cause. Above 0,
-    /// at most one day. It may end a little later: by 2 % or 20 ms, plus one heartbeat interval. By default null: no limit.
+    /// at most one day. It may end a little later: by 2 % or 20 ms, plus one heartbeat interval. By default 10 s; null for no limit.
     /// </summary>
-    public TimeSpan? RequestTimeout { get; init; }
+    public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
 
     /// <summary>
     /// Runs the node's steps. By default the threads that deliver the inputs run them, one at a time. A virtual-time scheduler also

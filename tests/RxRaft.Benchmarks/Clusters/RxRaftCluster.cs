@@ -12,7 +12,7 @@ namespace RxRaft.Benchmarks;
 internal sealed class RxRaftCluster : IBenchmarkCluster
 {
     /// <summary>Long election timeouts, so that no election disturbs the measurement.</summary>
-    private static readonly ProtocolSettings Settings = ProtocolSettings.Default with
+    private static readonly ProtocolSettings Settings = ProtocolSettings.Paper with
     {
         MinElectionTimeout = TimeSpan.FromMilliseconds(1000),
         MaxElectionTimeout = TimeSpan.FromMilliseconds(2000),

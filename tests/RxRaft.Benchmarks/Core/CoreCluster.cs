@@ -14,7 +14,7 @@ internal sealed class CoreCluster
     private MonotonicTime now;
 
     /// <summary>Creates the nodes S1 to Sn, without a leader.</summary>
-    public CoreCluster(int size) : this(size, ProtocolSettings.Default) { }
+    public CoreCluster(int size) : this(size, ProtocolSettings.Paper) { }
 
     /// <inheritdoc cref="CoreCluster(int)"/>
     public CoreCluster(int size, ProtocolSettings settings)

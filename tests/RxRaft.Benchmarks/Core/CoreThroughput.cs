@@ -17,7 +17,7 @@ internal static class CoreThroughput
     /// <summary>.NET needs several seconds on one core to optimise this code completely.</summary>
     private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(4);
 
-    private static readonly ProtocolSettings Settings = ProtocolSettings.Default with
+    private static readonly ProtocolSettings Settings = ProtocolSettings.Paper with
     {
         Snapshots = SnapshotPolicy.Default with { Entries = 16_384, TrailingEntries = 4_096 },
     };

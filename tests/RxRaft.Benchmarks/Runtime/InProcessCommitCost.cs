@@ -31,6 +31,7 @@ internal static class InProcessCommitCost
             InitialConfiguration = configuration,
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Paper,
         }, new CountingStateMachine())).ToList();
         var elected = nodes.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node));
         var leader  = await elected.Merge().FirstAsync().ToTask();

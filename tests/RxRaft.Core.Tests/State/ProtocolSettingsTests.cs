@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>The default settings, and the problems and warnings that a node reports when it starts.</summary>
 public class ProtocolSettingsTests
 {
-    private static readonly ProtocolSettings Defaults = ProtocolSettings.Default;
+    private static readonly ProtocolSettings Defaults = ProtocolSettings.Paper;
 
     [Fact]
     public void Settings_of_the_state_checks_must_not_be_negative() => Assert.Equal(
@@ -20,7 +20,19 @@ public class ProtocolSettingsTests
     }
 
     [Fact]
-    public void Default_timeouts_are_those_of_the_Raft_paper() =>
+    public void Default_timeouts_tolerate_busy_computers()
+    {
+        var settings = ProtocolSettings.Default;
+
+        Assert.Equal(
+            (Ms(1_000), Ms(2_000), Ms(100)),
+            (settings.MinElectionTimeout, settings.MaxElectionTimeout, settings.HeartbeatInterval));
+        Assert.Equal(settings, ProtocolSettings.Paper.WithElectionTimeout(Ms(1_000)));
+        Assert.Empty(settings.FindProblems(S1, ClusterOf(3)) + settings.Warnings);
+    }
+
+    [Fact]
+    public void Preset_has_the_timeouts_of_the_Raft_paper() =>
         Assert.Equal(
             (Ms(150), Ms(300), Ms(50)),
             (Defaults.MinElectionTimeout, Defaults.MaxElectionTimeout, Defaults.HeartbeatInterval));

@@ -7,7 +7,7 @@ internal static class Given
     /// The defaults: election timeouts of 150-300 ms, heartbeats every 50 ms, clock drift up to 5 %. The seed gives S1 a long first
     /// election timeout.
     /// </summary>
-    public static readonly ProtocolSettings Settings = ProtocolSettings.Default with { Seed = 2 };
+    public static readonly ProtocolSettings Settings = ProtocolSettings.Paper with { Seed = 2 };
 
     /// <summary><see cref="Settings"/> with other limits.</summary>
     public static ProtocolSettings SettingsWith(Limits limits) => Settings with { Limits = limits };

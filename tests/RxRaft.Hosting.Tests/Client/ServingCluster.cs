@@ -56,7 +56,7 @@ internal sealed class ServingCluster : IAsyncDisposable
             InitialConfiguration = ClusterConfiguration.OfNodes(toSeq(Addresses.Keys)),
             Transport = transport,
             Storage = storages[id] = storages.GetValueOrDefault(id) ?? new(),
-            Settings = ConfigureNode(ProtocolSettings.Default),
+            Settings = ConfigureNode(ProtocolSettings.Paper),
         }, KeyValueStateMachine.Instance);
         if (ServesClients) node.ServeClients(transport, Get, Repeat);
         running[id] = (node, transport);

@@ -1,5 +1,6 @@
 using System.Linq;
 using System.Net;
+using Microsoft.Extensions.Configuration;
 
 namespace RxRaft.Hosting;
 
@@ -110,18 +111,53 @@ public sealed class ResolvedRaftOptionsTests
     }
 
     [Fact]
-    public void Request_timeout_of_zero_means_no_limit() => Assert.Null(Resolve("", ("RequestTimeout", "0")).RequestTimeout);
-
-    [Fact]
-    public void One_setting_gives_the_fast_defaults_of_the_library()
+    public void Defaults_are_those_of_a_node_without_a_host()
     {
-        var resolved = Resolve("", ("MinElectionTimeout", "00:00:00.150"));
-        Assert.Equal((ProtocolSettings.Default, CreateDefaultTransportOptions(resolved)), (resolved.Settings, resolved.Transport));
+        var resolved = Resolve("");
+        var plain = new RaftNodeOptions { Id = new(1), Transport = null!, Storage = null! };
+
+        Assert.Equal((plain.Settings, plain.RequestTimeout), (resolved.Settings, resolved.RequestTimeout));
     }
 
     [Fact]
-    public void README_lists_every_option() => Assert.Equal(
-        typeof(RaftOptions).GetProperties().Select(option => option.Name).Order(), Readme.Options().Order());
+    public void Section_changes_settings_from_code_but_not_the_preset()
+    {
+        var options = new RaftOptions { Settings = ProtocolSettings.Paper };
+
+        StrictOptionsBinder.Bind(TestOptions.CreateSection(("leaseReads", "true"), ("Limits:MaxSessions", "7")), options);
+
+        Assert.Equal(ProtocolSettings.Paper with { LeaseReads = true, Limits = new() { MaxSessions = 7 } }, options.Settings);
+        Assert.Equal((false, new Limits()), (ProtocolSettings.Paper.LeaseReads, ProtocolSettings.Paper.Limits));
+    }
+
+    [Fact]
+    public void Binder_of_the_application_does_not_change_the_defaults()
+    {
+        var options = new RaftOptions();
+
+        TestOptions.CreateSection(("Settings:LeaseReads", "true"), ("Settings:Limits:MaxSessions", "7")).Bind(options);
+
+        Assert.Equal((true, 7), (options.Settings.LeaseReads, options.Settings.Limits.MaxSessions));
+        Assert.Equal((false, new Limits()), (ProtocolSettings.Default.LeaseReads, ProtocolSettings.Default.Limits));
+    }
+
+    [Fact]
+    public void Request_timeout_of_zero_means_no_limit() => Assert.Null(Resolve("", ("RequestTimeout", "0")).RequestTimeout);
+
+    [Fact]
+    public void One_setting_gives_the_timeouts_of_the_paper()
+    {
+        var resolved = Resolve("", ("MinElectionTimeout", "00:00:00.150"));
+        Assert.Equal((ProtocolSettings.Paper, CreateDefaultTransportOptions(resolved)), (resolved.Settings, resolved.Transport));
+    }
+
+    [Fact]
+    public void README_lists_every_option()
+    {
+        var options = typeof(RaftOptions).GetProperties().Concat(typeof(ProtocolSettings).GetProperties().Where(option => option.CanWrite));
+
+        Assert.Equal(options.Select(option => option.Name).Except([nameof(RaftOptions.Settings)]).Order(), Readme.Options().Order());
+    }
 
     private static TcpTransportOptions CreateDefaultTransportOptions(ResolvedRaftOptions resolved) =>
         new(new("test"), new NodeId(1), IPEndPoint.Parse("127.0.0.1:7001")) { Peers = resolved.Transport.Peers };

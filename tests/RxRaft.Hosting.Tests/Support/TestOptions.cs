@@ -24,6 +24,10 @@ internal static class TestOptions
 
     /// <summary>Resolves the required options together with others.</summary>
     public static Validation<string, ResolvedRaftOptions> Resolve(
-        string hostName, params IEnumerable<(string Name, string? Value)> options) =>
-        ResolvedRaftOptions.Resolve(CreateSection(Required.Concat(options)).Get<RaftOptions>()!, hostName);
+        string hostName, params IEnumerable<(string Name, string? Value)> options)
+    {
+        var bound = new RaftOptions();
+        StrictOptionsBinder.Bind(CreateSection(Required.Concat(options)), bound);
+        return ResolvedRaftOptions.Resolve(bound, hostName);
+    }
 }

@@ -110,7 +110,7 @@ public sealed class NodeProgramTests : IDisposable
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.GetPorts(1)[0]);
         var options = new NodeOptions(new NodeId(1), Map((new NodeId(1), (EndPoint)address)), address, root)
         {
-            Settings = ProtocolSettings.Default with { HeartbeatInterval = TimeSpan.Zero },
+            Settings = ProtocolSettings.Paper with { HeartbeatInterval = TimeSpan.Zero },
         };
 
         var failure = StartFailure.TryStart(options).Match(Left: problem => problem, Right: _ => throw new InvalidOperationException());

@@ -27,7 +27,7 @@ public static class SampleRecordings
             var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
             {
                 JournalFor = node => node.Value switch { 1 => first, 2 => second, _ => third },
-                Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 300, TrailingEntries = 100 } },
+                Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 300, TrailingEntries = 100 } },
                 MaxClockDrift = 0,
                 ChecksDeterminism = false,
             };

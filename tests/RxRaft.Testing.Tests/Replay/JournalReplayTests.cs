@@ -66,7 +66,7 @@ public sealed class JournalReplayTests
             InitialConfiguration = cluster,
             Transport = getTransport(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Default with { Snapshots = TestJournals.FrequentSnapshots },
+            Settings = ProtocolSettings.Paper with { Snapshots = TestJournals.FrequentSnapshots },
             Journal = journals[id],
         }, KeyValueStateMachine.Instance)).ToArray();
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i =>

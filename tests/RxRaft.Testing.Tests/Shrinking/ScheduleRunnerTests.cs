@@ -106,7 +106,7 @@ public sealed class ScheduleRunnerTests
     {
         var at = TimeSpan.FromSeconds(1);
         var startS1 = new ScheduleEvent.NodeStart(
-            0, TimeSpan.Zero, S1, ClusterConfiguration.Of(1), ProtocolSettings.Default with { Seed = 1 }, None);
+            0, TimeSpan.Zero, S1, ClusterConfiguration.Of(1), ProtocolSettings.Paper with { Seed = 1 }, None);
         var startS2 = startS1 with { Number = 7, At = at, Node = S2, InitialConfiguration = None };
         var command = new Payload.Command(new(SessionId.None, 1), 0, SerializerExtensions.ToBytes(
             KeyValueStateMachine.Instance.CommandSerializer, new KeyValueCommand.Put("a", "1")));

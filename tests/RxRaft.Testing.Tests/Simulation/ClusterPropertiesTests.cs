@@ -23,7 +23,7 @@ public sealed class ClusterPropertiesTests
     }
 
     private static NodeState Boot(NodeId node, ulong term, int entries) => Raft.Boot(
-        node, ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Default with { Seed = 1 },
+        node, ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Paper with { Seed = 1 },
         PersistentStates.Create(term, None, [.. Enumerable.Repeat(1ul, entries)])).State;
 
     private static SimulationEvent.Stepped Commit(NodeState node, ulong commitIndex) =>

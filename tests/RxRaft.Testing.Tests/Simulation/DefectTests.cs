@@ -34,10 +34,10 @@ public sealed class DefectTests
     [Fact]
     public void Defect_6_polled_election_timer_detects_a_crashed_leader_too_late()
     {
-        var maximum = ProtocolSettings.Default.MaxElectionTimeout;
+        var maximum = ProtocolSettings.Paper.MaxElectionTimeout;
 
         Assert.True(GetLongestTimeWithoutLeader(Raft.Step) <= maximum);
-        Assert.True(GetLongestTimeWithoutLeader(Defects.PollElectionTimer()) > maximum + ProtocolSettings.Default.MinElectionTimeout / 2);
+        Assert.True(GetLongestTimeWithoutLeader(Defects.PollElectionTimer()) > maximum + ProtocolSettings.Paper.MinElectionTimeout / 2);
     }
 
     private static void AssertDetected(

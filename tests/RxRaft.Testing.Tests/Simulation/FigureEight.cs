@@ -28,7 +28,7 @@ internal sealed class FigureEight : IDisposable
         {
             Step = Step,
             Network = NetworkFaults.None with { MinLatency = Latency, MaxLatency = Latency },
-            Settings = ProtocolSettings.Default with
+            Settings = ProtocolSettings.Paper with
             {
                 Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1, MaxBacklogBytes = GetSize(entries: 2) - 1 },
             },

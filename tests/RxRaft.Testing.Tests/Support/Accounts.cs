@@ -57,7 +57,7 @@ internal sealed class NewAccount(bool declaresReset = true, bool declaresNote = 
 internal static class Accounts
 {
     public static readonly ProtocolSettings FrequentSnapshots =
-        ProtocolSettings.Default with { Snapshots = new() { Entries = 2, TrailingEntries = 0 } };
+        ProtocolSettings.Paper with { Snapshots = new() { Entries = 2, TrailingEntries = 0 } };
 
     public static SimulatedCluster Start<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ProtocolSettings? settings = null,
@@ -65,7 +65,7 @@ internal static class Accounts
         new SimulatedCluster(
             SimulatedClusterOptions.Create(3, seed).WithStateMachine(stateMachine) with
             {
-                Settings = settings ?? ProtocolSettings.Default,
+                Settings = settings ?? ProtocolSettings.Paper,
                 Origin = origin,
             },
             new HistoricalScheduler()).Start();

@@ -24,7 +24,7 @@ internal static class RandomFaults
         {
             Network = Network,
             Storage = StorageFaults.Slow,
-            MaxClockDrift = ProtocolSettings.Default.ClockDriftBound,
+            MaxClockDrift = ProtocolSettings.Paper.ClockDriftBound,
             Step = step,
             Origin = origin,
         };

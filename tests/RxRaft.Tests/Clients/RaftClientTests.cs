@@ -166,6 +166,7 @@ public sealed class RaftClientTests
             InitialConfiguration = configuration,
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Paper,
         }, new SumStateMachine())).Strict();
         var count = 4 * Limits.Default.MaxPendingProposals;
 

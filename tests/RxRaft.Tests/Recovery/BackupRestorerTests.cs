@@ -79,7 +79,7 @@ public sealed class BackupRestorerTests
         var old = RaftLog.FromSnapshot(Snapshot.CreateInitial(ClusterConfiguration.Of(1, 2, 3)));
         var state = NewCluster.Create(old, OldCluster.Term, OldCluster.S1, DateTimeOffset.UtcNow);
 
-        var node = Raft.Boot(OldCluster.S1, old.Configuration, ProtocolSettings.Default, state, startId: 1).State;
+        var node = Raft.Boot(OldCluster.S1, old.Configuration, ProtocolSettings.Paper, state, startId: 1).State;
 
         Assert.Equal((true, 2), (node.IsVoter, node.Configuration.Metadata.LibraryLevel));
     }

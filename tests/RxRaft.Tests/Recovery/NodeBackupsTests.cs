@@ -51,6 +51,7 @@ public sealed class NodeBackupsTests
         InitialConfiguration = ThreeVoters,
         Transport = new InMemoryNetwork(ThreeVoters).Connect(OldCluster.S1),
         Storage = storage,
+        Settings = ProtocolSettings.Paper,
         RequestTimeout = requestTimeout,
     });
 }

@@ -12,7 +12,7 @@ internal static class OldCluster
     public static readonly NodeId S1 = new(1);
     public static readonly Term Term = new(5);
     public static readonly ClusterMetadata Metadata = new(
-        ClusterMetadata.MaxLibraryLevel, new(77), Timeouts.From(ProtocolSettings.Default), Map((S1, new DiskId(11))), Set(new NodeId(9)));
+        ClusterMetadata.MaxLibraryLevel, new(77), Timeouts.From(ProtocolSettings.Paper), Map((S1, new DiskId(11))), Set(new NodeId(9)));
 
     public static readonly NodeMetadata Stored = new(
         new(Metadata.Identity, new(11), 4, 1, Metadata.LibraryLevel, Metadata.Timeouts, Metadata.Timeouts), [], TimeSpan.Zero,

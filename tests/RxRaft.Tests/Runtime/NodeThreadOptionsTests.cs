@@ -40,6 +40,7 @@ public sealed class NodeThreadOptionsTests
             InitialConfiguration = configuration,
             Transport = network.Connect(new NodeId(1)),
             Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Paper,
             Scheduler = scheduler,
             IsAtLibraryLevel1 = true,       // the test plays the other node, with plain Raft messages
         });
@@ -89,6 +90,7 @@ public sealed class NodeThreadOptionsTests
             InitialConfiguration = configuration,
             Transport = new InMemoryNetwork(configuration).Connect(nodeId),
             Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Paper,
             AllowSynchronousContinuations = allowSynchronousContinuations,
         }, ListStateMachine.Instance);
         await node.ProposeAsync("opens the session");

@@ -11,7 +11,7 @@ namespace RxRaft.Tests;
 public sealed class SlowStateMachineTests : IAsyncLifetime
 {
     private static readonly ClusterConfiguration Configuration = ClusterConfiguration.Of(1, 2, 3);
-    private static readonly ProtocolSettings Settings = ProtocolSettings.Default with
+    private static readonly ProtocolSettings Settings = ProtocolSettings.Paper with
     {
         MinElectionTimeout = TimeSpan.FromSeconds(1),
         MaxElectionTimeout = TimeSpan.FromSeconds(2),

@@ -36,7 +36,7 @@ internal sealed class NodeHarness : TestStorage, ITransport
     }
 
     /// <summary>Default settings with a fixed seed, so that the timeouts are the same in every run.</summary>
-    public static readonly ProtocolSettings SeededSettings = ProtocolSettings.Default with { Seed = 7 };
+    public static readonly ProtocolSettings SeededSettings = ProtocolSettings.Paper with { Seed = 7 };
 
     public TestScheduler Scheduler { get; } = new();
 

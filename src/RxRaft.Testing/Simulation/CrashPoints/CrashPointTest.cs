@@ -111,7 +111,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
             NewMembers = Set(new NodeId(4)),
             Storage = SlowStorage,
             Step = AlgorithmFactory(),
-            Settings = ProtocolSettings.Default with
+            Settings = ProtocolSettings.Paper with
             {
                 Snapshots = new SnapshotPolicy { Entries = 6, Bytes = 2_000, TrailingEntries = 2 },
                 Limits = new Limits { SnapshotChunkBytes = 60, MaxInflightChunks = 2 },

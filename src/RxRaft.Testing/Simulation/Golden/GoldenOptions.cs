@@ -39,7 +39,7 @@ internal static class GoldenOptions
     {
         var electionTimeout = command.ReadOption("election-timeout", text => ParseRange(command, text), (Min: 150, Max: 300));
         var (limits, snapshots) = (new Limits(), new SnapshotPolicy());
-        return ProtocolSettings.Default with
+        return ProtocolSettings.Paper with
         {
             MinElectionTimeout = TimeSpan.FromMilliseconds(electionTimeout.Min),
             MaxElectionTimeout = TimeSpan.FromMilliseconds(electionTimeout.Max),

@@ -20,7 +20,7 @@ public sealed class MitRaftLab
 
     /// <summary>The timing of the lab: election timeouts of 150-300 ms, and at most 10 heartbeats per second.</summary>
     public static readonly ProtocolSettings Settings =
-        ProtocolSettings.Default with { HeartbeatInterval = TimeSpan.FromMilliseconds(130) };
+        ProtocolSettings.Paper with { HeartbeatInterval = TimeSpan.FromMilliseconds(130) };
 
     /// <summary>
     /// Three nodes elect a leader and agree on the term. Without faults, leader and term do not change afterwards.

@@ -71,7 +71,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
             + TextFormat.Invariant($"snapshots every {settings.Snapshots.Entries} entries")
             + (Options.Origin is ClusterOrigin.Blank ? ", blank storage" : "")
             + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
-            + (settings.StateCheckInterval == ProtocolSettings.Default.StateCheckInterval ? "" : ", frequent state checks")
+            + (settings.StateCheckInterval == ProtocolSettings.Paper.StateCheckInterval ? "" : ", frequent state checks")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(
@@ -164,7 +164,7 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
     {
         var minElectionTimeout = random.NextBetween(TimeSpan.FromMilliseconds(150), TimeSpan.FromMilliseconds(400));
         var hasSmallLimits     = random.NextBool(0.4);
-        return ProtocolSettings.Default with
+        return ProtocolSettings.Paper with
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = minElectionTimeout

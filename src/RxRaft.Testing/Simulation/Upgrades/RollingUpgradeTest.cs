@@ -40,7 +40,7 @@ public static class RollingUpgradeTest
         var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion);
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
-            Settings = ProtocolSettings.Default with
+            Settings = ProtocolSettings.Paper with
             {
                 Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 },
                 FeatureLevelLimit = level,

@@ -143,7 +143,7 @@ internal sealed class InboundConnection(
 
     /// <summary>
     /// Waits until the node has processed enough of the messages, but not for long: the sender's operating system closes a
-    /// connection from which nothing is read for <see cref="TcpTransportOptions.UnresponsivePeerTimeout"/>.
+    /// connection from which nothing is read for <see cref="TcpConnectionOptions.UnresponsivePeerTimeout"/>.
     /// </summary>
     private void WaitForNode(ReaderThread readerThread, FrameReader reader)
     {

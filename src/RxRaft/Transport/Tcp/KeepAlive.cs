@@ -20,7 +20,7 @@ internal static class KeepAlive
     private static readonly TimeSpan RetransmissionTime = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Returns the time without an answer after which a connection is overdue.</summary>
-    /// <param name="pingInterval">The <see cref="TcpTransportOptions.KeepAliveInterval"/> of this node.</param>
+    /// <param name="pingInterval">The <see cref="TcpConnectionOptions.KeepAliveInterval"/> of this node.</param>
     /// <param name="pongInterval">That of the peer.</param>
     /// <param name="handshakeTime">The duration of the handshake, which is at least a round trip.</param>
     /// <param name="recentReplacements">

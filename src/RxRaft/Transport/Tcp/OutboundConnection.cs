@@ -56,7 +56,7 @@ internal sealed class OutboundConnection(
     /// <summary>The time since the last Pong. It is counted in timer ticks, so that a pause of this process does not count.</summary>
     public TimeSpan Silence => Volatile.Read(ref silentIntervals) * options.KeepAliveInterval;
 
-    /// <summary>Adds one <see cref="TcpTransportOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
+    /// <summary>Adds one <see cref="TcpConnectionOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
     /// <remarks>Not while Pongs wait to be read: a busy thread pool in this process does not mean that the peer is silent.</remarks>
     public void CountInterval()
     {
@@ -103,7 +103,7 @@ internal sealed class OutboundConnection(
     /// <exception cref="ConnectionRejectedException">One of the two nodes rejected the other.</exception>
     /// <exception cref="InvalidFrameException">The remote side does not use this protocol.</exception>
     /// <exception cref="OperationCanceledException">
-    /// <see cref="TcpTransportOptions.HandshakeTimeout"/> expired, or the caller cancelled.
+    /// <see cref="TcpConnectionOptions.HandshakeTimeout"/> expired, or the caller cancelled.
     /// </exception>
     public async Task HandshakeAsync(bool isTentative, CancellationToken cancellationToken)
     {

@@ -89,7 +89,7 @@ internal sealed class RemotePeer(
         current.Abort($"{id} has moved to {expected.Head}, but a process at {current.Address} also runs as {id}: stop it");
     }
 
-    /// <summary>Sends a Ping if needed, and checks the answers. Called every <see cref="TcpTransportOptions.KeepAliveInterval"/>.</summary>
+    /// <summary>Sends a Ping if needed, and checks the answers, every <see cref="TcpConnectionOptions.KeepAliveInterval"/>.</summary>
     public void CheckAnswers()
     {
         OutboundConnection? current;

@@ -122,7 +122,7 @@ internal sealed class SendQueue(
         WriteQueuedFrames();
     }
 
-    /// <summary>Whether the current write has taken longer than <see cref="TcpTransportOptions.FrameTimeout"/>.</summary>
+    /// <summary>Whether the current write has taken longer than <see cref="TcpConnectionOptions.FrameTimeout"/>.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
     public bool IsWriteStalled(long now)
     {

@@ -5,11 +5,30 @@ using System.Net;
 namespace RxRaft.Transport;
 
 /// <summary>The options of a <see cref="TcpTransport"/>.</summary>
-/// <param name="Cluster">The name of the cluster. Nodes of other clusters are rejected.</param>
-/// <param name="NodeId">The id of this node. Must not be 0.</param>
-/// <param name="Listen">The address and port where this node accepts connections. Port 0 selects a free port.</param>
-public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEndPoint Listen)
+public sealed record TcpTransportOptions : TcpConnectionOptions
 {
+    /// <summary>Creates the options of a node, with the default limits and timeouts.</summary>
+    /// <param name="cluster">See <see cref="Cluster"/>.</param>
+    /// <param name="nodeId">See <see cref="NodeId"/>.</param>
+    /// <param name="listen">See <see cref="Listen"/>.</param>
+    public TcpTransportOptions(ClusterId cluster, NodeId nodeId, IPEndPoint listen) : this(cluster, nodeId, listen, new()) { }
+
+    internal TcpTransportOptions(ClusterId cluster, NodeId nodeId, IPEndPoint listen, TcpConnectionOptions connections) : base(connections)
+    {
+        Cluster = cluster;
+        NodeId = nodeId;
+        Listen = listen;
+    }
+
+    /// <summary>The name of the cluster. Nodes of other clusters are rejected.</summary>
+    public ClusterId Cluster { get; init; }
+
+    /// <summary>The id of this node. Must not be 0.</summary>
+    public NodeId NodeId { get; init; }
+
+    /// <summary>The address and port where this node accepts connections. Port 0 selects a free port.</summary>
+    public IPEndPoint Listen { get; init; }
+
     /// <summary>
     /// Nodes and their addresses. Default: empty. The transport learns further addresses from the cluster's log, and from nodes that
     /// connect. For a member that has never moved, it uses only the address given here, which may be that of a relay.
@@ -30,86 +49,6 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
     /// node can then act as a node of the cluster and read its data. Default: false.
     /// </summary>
     public bool AllowPlaintext { get; init; }
-
-    /// <summary>
-    /// Maximum size of one frame in bytes, including its header of 12 bytes. 4 KiB to 1 GiB; default: 4 MiB. Use the same value
-    /// for all nodes: a node that receives a larger frame closes the connection.
-    /// </summary>
-    /// <remarks>
-    /// A node does not start if its <see cref="Limits"/> allow a larger AppendEntries message, command or snapshot chunk.
-    /// </remarks>
-    public int MaxFrameBytes { get; init; } = 4 << 20;
-
-    /// <summary>
-    /// Maximum size of the send queue of one peer in bytes. Can be exceeded by one frame. <see cref="MaxFrameBytes"/> to 1 GiB;
-    /// default: 16 MiB.
-    /// </summary>
-    /// <remarks>
-    /// When the queue is full, the oldest queued AppendEntries messages (including heartbeats) and snapshot chunks are dropped,
-    /// until half of the queue is free. If there is still no space for a new message, it is dropped.
-    /// </remarks>
-    public int MaxQueuedBytes { get; init; } = 16 << 20;
-
-    /// <summary>
-    /// Maximum number of inbound connections with an incomplete handshake. If there are more, the host with the most of
-    /// them loses its oldest one. Above 0; default: 64.
-    /// </summary>
-    /// <remarks>
-    /// Each of these connections has a thread. For a moment there may be twice as many threads, half of them for connections
-    /// that are being closed.
-    /// </remarks>
-    public int MaxConcurrentHandshakes { get; init; } = 64;
-
-    /// <summary>Maximum number of remote clients (RxRaft.Client) that are connected at once. Above 0. Default: 1,000.</summary>
-    public int MaxClients { get; init; } = 1_000;
-
-    /// <summary>
-    /// Maximum duration of the handshake, including TLS and, for outbound connections, the attempt to connect. Above 0, at most
-    /// one hour; default: 2 s.
-    /// </summary>
-    public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>
-    /// Maximum time from the first to the last byte of a received frame, or of a single write. Above 0, at most one hour;
-    /// default: 30 s.
-    /// </summary>
-    public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>
-    /// Time without an answer of a peer after which its connection is closed, even if no new one can be opened. Rounded to whole seconds
-    /// where the operating system requires it. Above 0, at most one hour; default: 10 s.
-    /// </summary>
-    public TimeSpan UnresponsivePeerTimeout { get; init; } = TimeSpan.FromSeconds(10);
-
-    /// <summary>
-    /// Time between two checks that a peer still answers, and between two attempts to connect while it is unreachable. Should not
-    /// exceed <see cref="ProtocolSettings.HeartbeatInterval"/>; nodes may differ. 1 ms to one hour; default: 50 ms.
-    /// </summary>
-    /// <remarks>
-    /// A connection is overdue after three intervals, two round trips and 250 ms without an answer. It is replaced if the peer answers
-    /// on a new connection first.
-    /// </remarks>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>
-    /// Delay before the next attempt to connect, after a connection was closed or rejected, or a name was not found. It doubles with each
-    /// such failure, and each delay is shortened randomly by up to half. Also the delay after a connection could not be accepted. Above 0,
-    /// at most one hour; default: 50 ms.
-    /// </summary>
-    /// <remarks>There is no delay after the end of a connection, unless another ended within <see cref="MaxReconnectDelay"/>.</remarks>
-    public TimeSpan MinReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>
-    /// Maximum delay before the next attempt to connect. <see cref="MinReconnectDelay"/> to one hour; default: 1 s.
-    /// </summary>
-    public TimeSpan MaxReconnectDelay { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>
-    /// Maximum time for which a reading thread spins until the next message arrives, before it sleeps. It spins only where
-    /// messages usually arrive sooner. 0 to 1 ms, where 0 disables spinning; default: 60 µs.
-    /// </summary>
-    /// <remarks>Spinning threads use at most half of the cores of this process. Has no effect with <see cref="Tls"/>.</remarks>
-    public TimeSpan ReceiveSpinTime { get; init; } = TimeSpan.FromMicroseconds(60);
 
     /// <summary>Returns the identity for handshakes, on any thread. The transport calls it once, then uses its own function.</summary>
     internal Func<ClusterIdentity> GetClusterIdentity { get; init; } = () => ClusterIdentity.None;
@@ -148,36 +87,17 @@ public sealed record TcpTransportOptions(ClusterId Cluster, NodeId NodeId, IPEnd
         : None;
 
     /// <summary>An error message for each invalid option, with its value.</summary>
-    internal Seq<string> Problems =>
-        Seq<(bool IsInvalid, string Message)>(
-            (NodeId.Value == 0, $"{nameof(NodeId)} is {NodeId}: {NodeIdRules.StartAtOne}"),
-            (MaxFrameBytes is < 4 << 10 or > 1 << 30,
-                TextFormat.Invariant($"{nameof(MaxFrameBytes)} is {MaxFrameBytes}: it must be 4096 to 1073741824")),
-            (MaxQueuedBytes < MaxFrameBytes || MaxQueuedBytes > 1 << 30, TextFormat.Invariant(
-                $"{nameof(MaxQueuedBytes)} is {MaxQueuedBytes}: it must be {nameof(MaxFrameBytes)} to 1073741824")),
-            (MaxConcurrentHandshakes <= 0, TextFormat.Invariant(
-                $"{nameof(MaxConcurrentHandshakes)} is {MaxConcurrentHandshakes}: it must be above 0")),
-            (MaxClients <= 0, TextFormat.Invariant($"{nameof(MaxClients)} is {MaxClients}: it must be above 0")),
-            (MaxReconnectDelay < MinReconnectDelay, TextFormat.Invariant(
-                $"{nameof(MaxReconnectDelay)} is {MaxReconnectDelay}: it must not be below ")
-                + TextFormat.Invariant($"{nameof(MinReconnectDelay)}, {MinReconnectDelay}")),
-            (KeepAliveInterval < TimeSpan.FromMilliseconds(1) || KeepAliveInterval > TimeSpan.FromHours(1), TextFormat.Invariant(
-                $"{nameof(KeepAliveInterval)} is {KeepAliveInterval}: it must be at least one millisecond and at most one hour")),
-            (ReceiveSpinTime < TimeSpan.Zero || ReceiveSpinTime > TimeSpan.FromMilliseconds(1), TextFormat.Invariant(
-                $"{nameof(ReceiveSpinTime)} is {ReceiveSpinTime}: it must be at least 0 and at most one millisecond")),
-            (Tls is null && !AllowPlaintext && !IsLoopback(Listen), DescribePlaintextProblem(nameof(Listen), Listen)))
-        .Filter(problem => problem.IsInvalid).Map(problem => problem.Message)
-        .Concat(Seq((nameof(HandshakeTimeout), HandshakeTimeout), (nameof(FrameTimeout), FrameTimeout),
-            (nameof(UnresponsivePeerTimeout), UnresponsivePeerTimeout), (nameof(MinReconnectDelay), MinReconnectDelay),
-            (nameof(MaxReconnectDelay), MaxReconnectDelay)).Choose(FindDurationProblem))
-        .Concat(toSeq(Peers).Filter(peer => peer.Key != NodeId)
-            .Choose(peer => FindPeerProblem(peer.Key, peer.Value)))
-        .Concat(Tls?.FindProblems(Cluster, NodeId) ?? []).Strict();
+    internal Seq<string> Problems => toSeq(FindProblems()).Strict();
 
-    private static Option<string> FindDurationProblem((string Name, TimeSpan Value) option) =>
-        option.Value > TimeSpan.Zero && option.Value <= TimeSpan.FromHours(1)
-            ? None
-            : TextFormat.Invariant($"{option.Name} is {option.Value}: it must be above 0 and at most one hour");
+    private IEnumerable<string> FindProblems()
+    {
+        if (NodeId.Value == 0) yield return $"{nameof(NodeId)} is {NodeId}: {NodeIdRules.StartAtOne}";
+        foreach (var problem in ConnectionProblems) yield return problem;
+        if (Tls is null && !AllowPlaintext && !IsLoopback(Listen)) yield return DescribePlaintextProblem(nameof(Listen), Listen);
+        foreach (var (peer, address) in Peers)
+            if (peer != NodeId && FindPeerProblem(peer, address).Case is string problem) yield return problem;
+        foreach (var problem in Tls?.FindProblems(Cluster, NodeId) ?? []) yield return problem;
+    }
 
     private static string DescribePlaintextProblem(string name, EndPoint address) =>
         $"{name} is {PrintableDnsEndPoint.FromEndPoint(address)}: without {nameof(Tls)} it must be a loopback address, unless "

@@ -164,7 +164,7 @@ public class LinearizableReadsTests
 
         Assert.True(leader.LeaseEnd.Exists(end => end > leader.Now));
         Assert.Empty(leader.Read(1).GetServedReads());
-        Assert.False(ProtocolSettings.Default.LeaseReads);
+        Assert.False(ProtocolSettings.Paper.LeaseReads);
     }
 
     [Fact]

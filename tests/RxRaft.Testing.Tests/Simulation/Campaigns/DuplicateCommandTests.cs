@@ -38,7 +38,7 @@ public sealed class DuplicateCommandTests
     }
 
     /// <summary>One session, a snapshot after every entry, and long election timeouts.</summary>
-    private static ProtocolSettings Settings => ProtocolSettings.Default with
+    private static ProtocolSettings Settings => ProtocolSettings.Paper with
     {
         MinElectionTimeout = TimeSpan.FromSeconds(2),
         MaxElectionTimeout = TimeSpan.FromSeconds(3),

@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>Timeouts belong to the cluster, so leases do not overlap while they are changed node by node (§6.4.1).</summary>
 public sealed class AgreedTimeoutsTests
 {
-    private static readonly Timeouts Short = Timeouts.From(ProtocolSettings.Default);
+    private static readonly Timeouts Short = Timeouts.From(ProtocolSettings.Paper);
     private static readonly Timeouts Long = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(100), 0.05);
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed class LibraryLevelTests
         var configuration = ClusterConfiguration.Of(1) with { Metadata = ClusterMetadata.Empty with { LibraryLevel = 99 } };
         var storage = PersistentState.Empty with { Log = RaftLog.FromSnapshot(Snapshot.CreateInitial(configuration)) };
 
-        var failure = Assert.Throws<InvariantViolationException>(() => Raft.Boot(S1, configuration, ProtocolSettings.Default, storage, 1));
+        var failure = Assert.Throws<InvariantViolationException>(() => Raft.Boot(S1, configuration, ProtocolSettings.Paper, storage, 1));
 
         Assert.Contains("needs a newer version", failure.Message, StringComparison.Ordinal);
     }

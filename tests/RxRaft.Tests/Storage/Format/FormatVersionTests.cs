@@ -50,7 +50,7 @@ public sealed class FormatVersionTests : IDisposable
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(TemporaryDirectory.Self),
             Storage = storage,
-            Settings = ProtocolSettings.Default with { Snapshots = new() { Entries = 15, TrailingEntries = 2 } },
+            Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 15, TrailingEntries = 2 } },
         }, new Bank());
 
         await WaitUntil(state => state.Identity!.Info.Cluster != ClusterIdentity.None);

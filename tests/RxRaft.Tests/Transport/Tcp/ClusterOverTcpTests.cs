@@ -90,6 +90,7 @@ public sealed class ClusterOverTcpTests
                 InitialConfiguration = Configuration,
                 Transport = Transports[id].Transport,
                 Storage = storage,
+                Settings = ProtocolSettings.Paper,
             }, ListStateMachine.Instance);
         }
 
