@@ -85,7 +85,7 @@ internal static class ChangeCommands
             return ExitCode.Success;
         });
 
-    /// <summary>Repeats the request while the node catches up. The leader limits each attempt, so that other changes get a turn.</summary>
+    /// <summary>Repeats the request while the node catches up. The leader limits each attempt, so that other changes can start.</summary>
     private static async Task<RaftStatus> AddAsync(
         ClusterClient client, NodeId id, object body, Output output, CancellationToken cancellationToken)
     {

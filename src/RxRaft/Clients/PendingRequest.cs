@@ -39,7 +39,8 @@ internal class PendingRequest<T>(RequestId request, long deadline, PendingReques
     void IThreadPoolWorkItem.Execute()
     {
         requests.DecrementCount();
-        if (outcomeOrException is Exception failure) SetException(failure); else SetResult((RequestOutcome<T>)outcomeOrException!);
+        if (outcomeOrException is Exception failure) SetException(failure);
+        else SetResult((RequestOutcome<T>)outcomeOrException!);
     }
 
     protected void Fail(Exception failure) => SetOutcome(failure);

@@ -254,7 +254,8 @@ internal sealed class RaftClient<TState, TCommand, TResult>(
     {
         var request = requests.Ids.Next();
         var payload = new Payload.OpenSession(request, node.State.Settings.Limits.MaxSessions);
-        var pending = sessionRequest = requests.Pending.Add<SessionId>(request);
+        var pending = requests.Pending.Add<SessionId>(request);
+        sessionRequest = pending;
 
         // Not cancellable, because all current proposals of this node wait for the session.
         var outcome = await requests.Propose(pending, payload, CancellationToken.None).ContinueInline();

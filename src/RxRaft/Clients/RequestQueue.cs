@@ -85,7 +85,8 @@ internal sealed class RequestQueue
             var read = reads.Count > 0 ? new Input.Read(reads.ToArray().AsSeq()) : null;
             proposals.Clear();
             reads.Clear();
-            (isEmpty, nextPackedRequest) = (true, null);
+            isEmpty = true;
+            nextPackedRequest = null;
 
             if (propose is not null) inputs.OnNext(propose);
             if (read is not null) inputs.OnNext(read);
@@ -100,11 +101,18 @@ internal sealed class RequestQueue
         var isPacked = MemoryMarshal.TryGetArray(command, out var bytes) && bytes.Count <= MaxPackedBytes
             && request is not null && request == nextPackedRequest
             && (packedStarts.Count == 0 || (bytes.Array == lastPacked.Array && bytes.Offset == PackedEnd));
-        if (isPacked) packedStarts.Add((lastPacked = bytes).Offset); else EndPacked();
+        if (isPacked) AddPacked(bytes);
+        else EndPacked();
 
         nextPackedRequest = request is var (session, sequence) ? new(session, sequence + 1) : null;
         isEmpty = false;
         return isPacked;
+    }
+
+    private void AddPacked(ArraySegment<byte> bytes)
+    {
+        packedStarts.Add(bytes.Offset);
+        lastPacked = bytes;
     }
 
     private void EndPacked()
@@ -117,7 +125,12 @@ internal sealed class RequestQueue
 
     private ReadOnlyMemory<byte> CopyToBlock(ReadOnlySpan<byte> command)
     {
-        if (command.Length > block.Length - blockLength) (block, blockLength) = (GC.AllocateUninitializedArray<byte>(BlockSize), 0);
+        if (command.Length > block.Length - blockLength)
+        {
+            block = GC.AllocateUninitializedArray<byte>(BlockSize);
+            blockLength = 0;
+        }
+
         command.CopyTo(block.AsSpan(blockLength));
         blockLength += command.Length;
         return new(block, blockLength - command.Length, command.Length);

@@ -35,7 +35,8 @@ internal sealed class MessageWriter(int maximum)
                 TryWrite(Kind.AppendEntriesReply, ToProto(reply), buffer, start, 0, 0),
             _ => TryWrite(ControlMessageWriter.GetKind(message), ControlMessageWriter.ToProto(message), buffer, start, 0, 0),
         };
-        if (fits) WriteAttachment(message, buffer); else buffer.Truncate(start);
+        if (fits) WriteAttachment(message, buffer);
+        else buffer.Truncate(start);
         return fits;
     }
 

@@ -87,7 +87,8 @@ internal ref struct PayloadReader
             var (kind, term) = (columns.RunKind[run], new Term(columns.RunTerm[run]));
             for (var end = read + (int)columns.RunLength[run]; read < end;)
             {
-                var first = new LogEntry(new(term, after + ++read), ReadNext(kind));
+                read++;
+                var first = new LogEntry(new(term, after + read), ReadNext(kind));
                 var packed = (Kind)kind == Kind.Command ? ReadPacked((Payload.Command)first.Payload, end - read) : null;
                 entries = entries.AddCompact(new(first, packed));
                 read += packed?.Count ?? 0;
@@ -157,18 +158,25 @@ internal ref struct PayloadReader
     /// <summary>Reads the next commands as long as they can be packed behind the first one; null if none can.</summary>
     private PackedCommands? ReadPacked(Payload.Command first, int maxCount)
     {
-        var (lengths, count, free) = (commandLengths, 0, (uint)(commandBuffer.Length - commandBufferOffset));
-        for (; count < maxCount && lengths.Peek() <= free && firstUnanswered.Peek() == first.FirstUnanswered
-            && new RequestId(new(sessions.Peek()), sequences.Peek()) == PackedCommands.GetRequest(first, count); count++)
+        var lengths = commandLengths;           // a copy, because the lengths are read again below
+        var free = (uint)(commandBuffer.Length - commandBufferOffset);
+        var count = 0;
+        while (count < maxCount && lengths.Peek() <= free && firstUnanswered.Peek() == first.FirstUnanswered
+            && new RequestId(new(sessions.Peek()), sequences.Peek()) == PackedCommands.GetRequest(first, count))
         {
             free -= lengths.Next();
-            _ = (sessions.Next(), sequences.Next(), firstUnanswered.Next());
+            sessions.Next();
+            sequences.Next();
+            firstUnanswered.Next();
+            count++;
         }
+
         if (count == 0) return null;
 
         var boundaries = new int[count + 1];
         boundaries[0] = commandBufferOffset;
-        for (var i = 1; i <= count; i++) boundaries[i] = commandBufferOffset += (int)commandLengths.Next();
+        for (var i = 1; i <= count; i++) boundaries[i] = boundaries[i - 1] + (int)commandLengths.Next();
+        commandBufferOffset = boundaries[count];
         commandsLeft -= count;
         return new(commandBuffer, boundaries);
     }

@@ -18,7 +18,7 @@ internal sealed class EffectInterpreter(
     public static readonly IObservable<Input> Completed = Observable.Empty<Input>();
 
     /// <summary>
-    /// Performs one effect and returns the inputs that it produces. Called when it is the effect's turn. The caller subscribes at once.
+    /// Performs one effect and returns the inputs that it produces. Called when the effect may start. The caller subscribes at once.
     /// </summary>
     public IObservable<Input> Perform(Effect effect) => effect switch
     {

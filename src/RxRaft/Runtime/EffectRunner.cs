@@ -62,7 +62,8 @@ internal sealed class EffectRunner : IDisposable
         for (var i = 0; i < effects.Count; i++)
         {
             var effect = effects[i];
-            if (effect.CanPrecedePersist) RunUnorderedEffect(effect); else RunOrEnqueue(effect);
+            if (effect.CanPrecedePersist) RunUnorderedEffect(effect);
+            else RunOrEnqueue(effect);
         }
     }
 
@@ -71,7 +72,8 @@ internal sealed class EffectRunner : IDisposable
         var canOvertakeQueue = effect.DependsOnlyOnCommit && stateMachineEffectCount == 0;
         var canStart = canOvertakeQueue || (orderedEffectCount == 0 && queuedEffects.Count == 0 && effect is not Effect.Persist);
         if (IsForStateMachine(effect)) stateMachineEffectCount++;
-        if (canStart) RunOrderedEffect(effect); else queuedEffects.Enqueue(effect);
+        if (canStart) RunOrderedEffect(effect);
+        else queuedEffects.Enqueue(effect);
     }
 
     private void RunQueuedEffects()
@@ -174,7 +176,8 @@ internal sealed class EffectRunner : IDisposable
 
         public void OnSubscribed()
         {
-            if (Volatile.Read(ref remainingSignals) == 2) runner.runningEffects.Add(this); else Dispose();
+            if (Volatile.Read(ref remainingSignals) == 2) runner.runningEffects.Add(this);
+            else Dispose();
             if (Interlocked.Decrement(ref remainingSignals) > 0) return;
 
             runner.runningEffects.Remove(this);

@@ -21,7 +21,8 @@ internal sealed class NodeRuntime : IDisposable
     public NodeRuntime(RaftNodeOptions options, int maxFeatureLevel = 1)
     {
         NodeOptionsValidation.Validate(options);
-        Options = options = NodeBoot.WithSeed(options);
+        options = NodeBoot.WithSeed(options);
+        Options = options;
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = NodeBoot.DrawStartId(options, recovered);

@@ -28,7 +28,7 @@ namespace RxRaft;
 internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDisposable
 {
     /// <summary>After this many clients, the node processes what they have requested, so that the other nodes have work, too.</summary>
-    private const int MaxContinuationsPerTurn = 512;
+    private const int MaxContinuationsPerBatch = 512;
 
     /// <summary>No reader is borrowed for this many checks after one has stalled.</summary>
     private const int ReaderPauseChecks = 20;
@@ -161,7 +161,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private void FlushRequests()
     {
         // From within the input queue, so that the step starts only after the flush has released its lock.
-        if (InputQueue is InputQueue queue) queue.RunExclusively(flushRequests); else requests.Flush();
+        if (InputQueue is InputQueue queue) queue.RunExclusively(flushRequests);
+        else requests.Flush();
     }
 
     private void FlushInPool(object? state)
@@ -185,7 +186,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private void RunOnContinuationThread()
     {
         var startedAt = Stopwatch.GetTimestamp();
-        for (var count = 1; count <= MaxContinuationsPerTurn && continuations.TryDequeue(out var continuation); count++)
+        for (var count = 1; count <= MaxContinuationsPerBatch && continuations.TryDequeue(out var continuation); count++)
         {
             continuation.Execute();
             continuationProgress.Add(1);
@@ -211,9 +212,10 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private bool CheckForStalls()
     {
         var before = progressAtLastCheck;
-        var now = progressAtLastCheck = (
+        (long? Reader, long? Continuations) now = (
             Reader: Volatile.Read(ref borrowedReader) is null ? null : Volatile.Read(ref readerProgress),
             Continuations: continuations.IsEmpty ? null : continuationProgress.Value);
+        progressAtLastCheck = now;
 
         if (remainingReaderPause > 0) remainingReaderPause--;
         if (now.Reader is not null && now.Reader == before.Reader)

@@ -65,7 +65,8 @@ internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublish
     /// <summary>Completes the observers, or fails them with the reason if there is one.</summary>
     public void Complete(Exception? reason = null)
     {
-        if (reason is null) subject.OnCompleted(); else subject.OnError(reason);
+        if (reason is null) subject.OnCompleted();
+        else subject.OnError(reason);
     }
 
     private static ReplaySubject<T> CreateSubject(T initialValue)

@@ -34,7 +34,8 @@ internal sealed class SingleSubscriberBuffer<T> : IObservable<T>, IObserver<T>
     {
         lock (gate)
         {
-            if (subscriber.Case is IObserver<T> observer) observer.OnNext(value); else buffered = buffered.Add(value);
+            if (subscriber.Case is IObserver<T> observer) observer.OnNext(value);
+            else buffered = buffered.Add(value);
         }
     }
 

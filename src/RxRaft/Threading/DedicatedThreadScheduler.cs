@@ -78,7 +78,8 @@ internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootT
             if (disposed) return;
 
             disposed = true;
-            if (thread is null) Complete(); else WakeAt(TimeSpan.Zero);
+            if (thread is null) Complete();
+            else WakeAt(TimeSpan.Zero);
         }
     }
 
@@ -88,7 +89,8 @@ internal sealed class DedicatedThreadScheduler(string name, BootTimeTimer? bootT
     private void WakeAt(TimeSpan due)
     {
         asleepUntil = due;
-        if (bootTimer is null) Monitor.Pulse(gate); else bootTimer.Set(due);
+        if (bootTimer is null) Monitor.Pulse(gate);
+        else bootTimer.Set(due);
     }
 
     private void Cancel(ScheduledItem<TimeSpan> item)

@@ -31,7 +31,8 @@ internal sealed class WorkerThread(string name, Action work) : IDisposable
     {
         while (!isDisposed)
         {
-            if (Interlocked.Exchange(ref isWoken, false)) work(); else signal.WaitOne();
+            if (Interlocked.Exchange(ref isWoken, false)) work();
+            else signal.WaitOne();
         }
     }
 }

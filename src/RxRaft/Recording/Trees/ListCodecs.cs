@@ -86,7 +86,7 @@ internal sealed class PairCodec<TFirst, TSecond> : TreeCodec
     }
 }
 
-/// <summary>Writes a map as keys and values in turn, in the order of the keys.</summary>
+/// <summary>Writes a map as a list in which each key is followed by its value, in the order of the keys.</summary>
 internal sealed class MapCodec<TKey, TValue> : TreeCodec
 {
     public override Tree Write(object? value)

@@ -179,7 +179,8 @@ internal sealed class RealFileSystem : IFileSystem
 
         public void Sync()
         {
-            if (IsUnix) Libc.Sync(handle, path); else RandomAccess.FlushToDisk(handle);
+            if (IsUnix) Libc.Sync(handle, path);
+            else RandomAccess.FlushToDisk(handle);
         }
 
         public void Dispose() => handle.Dispose();

@@ -4,7 +4,7 @@ using System.Threading;
 
 namespace RxRaft.Transport;
 
-/// <summary>Selects the address for each attempt to connect to one peer: the one that worked last, then all in turn. Thread-safe.</summary>
+/// <summary>Selects the address for each attempt to connect to one peer: the one that worked last, then round-robin. Thread-safe.</summary>
 internal sealed class AddressRotation(EndPoint first)
 {
     private readonly Lock gate = new();

@@ -120,9 +120,11 @@ internal sealed class PeerConnector(
     private Task<IPAddress[]> ResolveAsync(DnsEndPoint name)
     {
         ForgetLookups(expiredAt: clock.Elapsed);
-        if (!lookups.TryGetValue(name, out var lookup))
-            lookups[name] = lookup = (options.Platform.Resolve(name), clock.Elapsed + options.MaxReconnectDelay);
-        return lookup.Result;
+        if (lookups.TryGetValue(name, out var lookup)) return lookup.Result;
+
+        var result = options.Platform.Resolve(name);
+        lookups[name] = (result, clock.Elapsed + options.MaxReconnectDelay);
+        return result;
     }
 
     private void ForgetLookups(TimeSpan expiredAt)
