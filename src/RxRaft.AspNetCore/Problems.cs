@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Http;
 using static Microsoft.AspNetCore.Http.StatusCodes;
@@ -23,7 +24,9 @@ internal static class Problems
         }
         catch (RaftOperationException failure) when (!context.HttpContext.Response.HasStarted)
         {
-            return Create(GetStatus(failure.Failure), failure.Message);
+            var extensions = new Dictionary<string, object?>();
+            if (failure.Cause is { } cause) extensions["cause"] = cause.ToString();
+            return Results.Problem(failure.Message, statusCode: GetStatus(failure.Failure), extensions: extensions);
         }
     }
 

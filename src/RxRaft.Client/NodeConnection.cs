@@ -11,7 +11,6 @@ namespace RxRaft.Client;
 /// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
 internal sealed class NodeConnection(Stream stream, MessageStream messages, Proto.Welcome welcome) : IDisposable
 {
-    private const uint Version = 2;
     private const int PingsPerSilenceTimeout = 4;
 
     private readonly Channel<Request> requests = Channel.CreateUnbounded<Request>(new() { SingleReader = true });
@@ -37,7 +36,8 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (tls is not null) stream = await tls.AuthenticateAsClientAsync(stream, peer: null, cancellationToken).ConfigureAwait(false);
 
-            var hello = new Proto.Hello { MinVersion = Version, MaxVersion = Version, Cluster = cluster.Name, IsClient = true };
+            var hello = Handshake.CreateHello(cluster, self: default, peer: default);
+            hello.IsClient = true;
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
             await ReadPrefaceAsync(stream, tls, cancellationToken).ConfigureAwait(false);
 
@@ -47,11 +47,9 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
             if (stream is SslStream encrypted) tls!.RequireCertificateOf(encrypted, new(welcome.Node));
             return new(stream, messages, welcome);
         }
-        catch (Exception failure)
+        catch
         {
             socket.Dispose();
-            if (failure is ConnectionRejectedException { Reason: ConnectionRejectionReason.WrongTarget })
-                throw new IOException("The node's version of RxRaft knows no remote clients: update it", failure);
             throw;
         }
     }
@@ -65,7 +63,8 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
         copy.Id = Interlocked.Increment(ref lastId);
         if (FrameHeader.HeaderLength + copy.CalculateSize() is var length && length > MaxFrameBytes)
         {
-            onReply(new() { Rejected = $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}" });
+            onReply(Rejections.CreateReply(
+                RejectionCause.TooLarge, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}"));
             return Disposable.Empty;
         }
 

@@ -35,7 +35,7 @@ internal sealed class RequestSender(RemoteClientOptions options) : IAsyncDisposa
 
             // The node that has refused this attempt may not have seen an earlier one.
             var refusal = reply.SessionExpired is not null ? "The cluster has dropped the session"
-                : reply.HasRejected ? $"A retry was rejected: {reply.Rejected}" : null;
+                : reply.Rejected is not null ? $"A retry was rejected: {reply.Rejected.Reason}" : null;
             if (mayBeApplied && refusal is not null)
                 throw new RaftRequestException(new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. {refusal}");
             if (reply.SessionExpired is null) return RequireValue(reply);
@@ -92,8 +92,8 @@ internal sealed class RequestSender(RemoteClientOptions options) : IAsyncDisposa
         _ => throw CreateException(reply),
     };
 
-    private static RaftRequestException CreateException(Reply reply) => reply.HasRejected
-        ? new(new RequestOutcome.Rejected(reply.Rejected))
+    private static RaftRequestException CreateException(Reply reply) => reply.Rejected is not null
+        ? new(reply.Rejected.ToOutcome())
         : new(new RequestOutcome.Unknown(), "The node has sent a reply that this client does not know: update RxRaft.Client");
 
     /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>

@@ -13,33 +13,22 @@ public static class Raft
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
     /// <param name="maxFeatureLevel">The highest feature level that the node's state machine supports.</param>
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
+    /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId,
-        int maxFeatureLevel = 1, string? address = null)
+        int maxFeatureLevel = 1, string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel)
     {
-        Require(recovered.Log.Configuration.Metadata.LibraryLevel <= ClusterMetadata.MaxLibraryLevel,
+        Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
-        Require(recovered.Metadata is not null || recovered.Log.Configuration.Metadata.IsEmpty,
+        Require(recovered.Metadata is not null || recovered.Log.Configuration.IsEmpty,
             "a storage keeps the Metadata of its writes; this one has returned a log without it");
 
-        var state = NodeState.Boot(self, ClusterConfiguration.Empty, settings, recovered) with { Failover = FailoverState.Initial };
-        return ReportStart(state)
-            .Then(now => Identification.OnStart(now, listedMembers, recovered.Metadata, startId, maxFeatureLevel, address))
-            .WithDerivedEffects(before: GetRecoveredState(state, recovered));
-    }
-
-    /// <summary>Creates the first state of a node at library level 1: plain Raft, for models and tests.</summary>
-    /// <remarks>
-    /// The node trusts its configuration, its settings and every sender. It does not detect other clusters, lost storage or different
-    /// timeouts, so use the overload with a start id in production.
-    /// </remarks>
-    /// <inheritdoc cref="NodeState.Boot"/>
-    public static Transition Boot(
-        NodeId self, ClusterConfiguration configuration, ProtocolSettings settings, PersistentState recovered)
-    {
-        var state = NodeState.Boot(self, configuration, settings, recovered);
-        return ReportStart(state).WithDerivedEffects(before: GetRecoveredState(state, recovered));
+        var stored = Recover(self, listedMembers, settings, recovered, newDisk: new(startId));
+        var started = stored.ResetElectionDeadline() with { CommitIndex = stored.Snapshot.LastIncluded.Index };
+        return ReportStart(started)
+            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, maxFeatureLevel, address))
+            .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot
     }
 
     /// <summary>Processes one input. This is a pure function, defined for every state and input.</summary>
@@ -62,9 +51,9 @@ public static class Raft
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }
-        catch (InvariantViolationException violation) when (violation.Input is null)
+        catch (InvariantViolationException violation)
         {
-            throw violation.WithContext(state, input);
+            throw new InvariantViolationException(violation, $"at {state.Self} ({state.Role.Name} in {state.CurrentTerm}) on {input}");
         }
     }
 
@@ -75,13 +64,20 @@ public static class Raft
         return new(state, [], started.Cons(warnings).Strict());
     }
 
-    /// <summary>Returns the state before the start: the log as it is in storage, and nothing applied.</summary>
-    /// <remarks>
-    /// The difference between this state and the first one yields the effects that write the initial configuration and
-    /// restore the snapshot.
-    /// </remarks>
-    private static NodeState GetRecoveredState(NodeState state, PersistentState recovered) =>
-        state with { Log = recovered.Log, CommitIndex = LogIndex.Zero };
+    /// <summary>Returns the state before the start: a follower with what is in its storage, and nothing committed.</summary>
+    private static NodeState Recover(
+        NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, DiskId newDisk)
+    {
+        var log = recovered.Log;
+        var metadata = recovered.Metadata ?? NodeMetadata.CreateBlank(newDisk);
+        var identity = new IdentityState(metadata, new(listedMembers, Deadline: MonotonicTime.Zero), PromiseEnd: MonotonicTime.Zero);
+        return new(
+            self, recovered.CurrentTerm, recovered.VotedFor, log, CommitIndex: LogIndex.Zero, LastApplied: LogIndex.Zero,
+            AppliedSize: log.GetSizeUpTo(log.Base.Index), DurableIndex: log.LastIndex, new Role.Follower(None), Now: MonotonicTime.Zero,
+            LastLeaderContact: MonotonicTime.Zero, LastLeaderTerm: Term.Zero, LastLeaderRound: Round.Zero,
+            ElectionDeadline: MonotonicTime.Zero, Round.Zero, CompactionState.Idle, ForwardedRequests.Empty,
+            Randomness.For(settings.Seed ?? 0, self), settings, identity);
+    }
 
     private static Transition ApplyInput(NodeState state, Input input) => input switch
     {
@@ -120,7 +116,7 @@ public static class Raft
 
     private static Transition OnDeadline(NodeState state) => state.Role switch
     {
-        Role.Leader when state.Now >= LeaseHandover.GetDeadline(state) => LeaseHandover.OnDeadline(state).Then(OnTick),
+        Role.Leader when state.Now >= state.Failover.AwaitedLeases.Deadline => LeaseHandover.OnDeadline(state).Then(OnTick),
         Role.Leader leader when state.HasLostQuorum(leader) && MembershipRollback.IsAllowed(state, leader) =>
             MembershipRollback.RollBack(state, leader).Then(OnTick),    // steps down unless the old quorum has answered
         Role.Leader leader when state.HasLostQuorum(leader) => LeaderLifecycle.StepDownWithoutQuorum(state, leader),
@@ -140,7 +136,6 @@ public static class Raft
         Require(message.Term.Value < ulong.MaxValue, "a term is below the largest 64-bit number");
 
         state = EarlyElection.ObserveSender(state, from, message);
-        if (state.Identity is null && message.IsAboutIdentity) return state.ToTransition();             // unknown at library level 1
         if (message is RaftMessage.Discover discover) return Discovery.OnDiscover(state, from, discover);
         if (message is RaftMessage.DiscoverReply discovered) return Discovery.OnDiscoverReply(state, from, discovered);
 

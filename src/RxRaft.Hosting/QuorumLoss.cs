@@ -25,5 +25,5 @@ internal static class QuorumLoss
     }
 
     private static bool IsRejected(NodeState state, NodeId voter) =>
-        state.Identity?.ReportedRejections.Find(voter).Exists(at => state.Now < at + RejectionLifetime) ?? false;
+        state.Identity.ReportedRejections.Find(voter).Exists(at => state.Now < at + RejectionLifetime);
 }

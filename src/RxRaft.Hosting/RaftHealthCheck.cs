@@ -64,7 +64,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
         if (!state.Alarms.IsEmpty) return string.Join("; ", state.Alarms.Map(alarm => alarm.DescribeForClients()));
 
         var unappliedEntries = NodeGauges.CountUnappliedEntries(state);
-        var joinProblem = state.Identity?.Discovery.Problem is { Length: > 0 } problem ? $": {problem}" : "";
+        var joinProblem = state.Identity.Discovery.Problem is { Length: > 0 } problem ? $": {problem}" : "";
         return !state.IsVoter ? $"{state.Self} is a learner, and counts in no quorum{joinProblem}"
             : unappliedEntries > options.MaxUnappliedEntries
                 ? TextFormat.Invariant(
@@ -80,7 +80,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
         var data = new Dictionary<string, object>
         {
             ["node"]                = state.Self.Value,
-            ["role"]                = TextFormat.Name(state.Role),
+            ["role"]                = state.Role.Name,
             ["term"]                = state.CurrentTerm.Value,
             ["commitIndex"]         = state.CommitIndex.Value,
             ["appliedIndex"]        = state.LastApplied.Value,

@@ -138,16 +138,17 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     private static async Task<ToolException> ReadProblemAsync(
         HttpRequestMessage request, HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var detail = response.Content.Headers.ContentType?.MediaType == "application/problem+json"
-            ? (await ReadJsonAsync<Problem>(response, cancellationToken)).Detail
-            : null;
+        var (detail, cause) = response.Content.Headers.ContentType?.MediaType == "application/problem+json"
+            ? await ReadJsonAsync<Problem>(response, cancellationToken)
+            : new Problem();
         return (response.StatusCode, detail) switch
         {
             (HttpStatusCode.Unauthorized, _) =>
                 new(ExitCode.NotAllowed, "The token is missing or wrong: set RXRAFT_TOKEN, or give --token-file"),
             (HttpStatusCode.Forbidden, _) => new(ExitCode.NotAllowed, detail ?? "The token does not allow this: use that of an operator"),
             (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge, not null) => new(ExitCode.Usage, detail),
-            (HttpStatusCode.NotFound or HttpStatusCode.Conflict, not null) => new(ExitCode.Refused, detail),
+            (HttpStatusCode.NotFound or HttpStatusCode.Conflict, not null) =>
+                new(ExitCode.Refused, detail) { Cause = Enum.TryParse<RejectionCause>(cause, out var known) ? known : null },
             (HttpStatusCode.ServiceUnavailable, not null) => new(ExitCode.Unavailable, detail),
             (HttpStatusCode.GatewayTimeout, not null) => new(ExitCode.Unknown, detail),
             (HttpStatusCode.NotFound, _) => CreateFailure(request, $"has no {request.RequestUri!.AbsolutePath}, which MapRaft adds"),
@@ -160,5 +161,5 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         ? new(ExitCode.Unavailable, $"{request.RequestUri!.Authority} {what}")
         : new(ExitCode.Unknown, $"{request.RequestUri!.Authority} {what}, so the outcome is unknown: look at rxraft status");
 
-    private sealed record Problem(string? Detail = null);
+    private sealed record Problem(string? Detail = null, string? Cause = null);
 }

@@ -18,6 +18,9 @@ internal enum ExitCode
 internal sealed class ToolException(ExitCode code, string message) : Exception(message)
 {
     public ExitCode Code => code;
+
+    /// <summary>The cause, if the cluster has rejected a request and named one that this version knows.</summary>
+    public RejectionCause? Cause { get; init; }
 }
 
 /// <summary>Explains and chooses exit codes.</summary>

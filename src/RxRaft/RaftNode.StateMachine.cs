@@ -147,7 +147,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         Runtime.View.ThrowIfStopped(CancellationToken.None);
         return states.Latest is { Index.Value: > 0 } latest
             ? latest
-            : throw new RaftRequestException(new RequestOutcome.Rejected($"{Id} has applied nothing since its start; use another node"));
+            : throw new RaftRequestException(
+                new RequestOutcome.Rejected(RejectionCause.NoState, $"{Id} has applied nothing since its start; use another node"));
     }
 
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>

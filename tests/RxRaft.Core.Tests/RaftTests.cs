@@ -34,7 +34,7 @@ public class RaftTests
             foreach (var message in CreateMessagesAroundTerm(node).Where(message => !IsFromSecondLeader(node, message)))
                 foreach (var from in new[] { S2, S3, S9 })
                 {
-                    var input = new Input.Receive(from, message) { At = node.Now + Ms(1) };
+                    var input = node.CreateReceive(from, message) with { At = node.Now + Ms(1) };
 
                     Assert.True(Raft.Step(node, input).Sends().Count(IsReply) <= 1, $"{input}");
                     count++;
@@ -62,7 +62,7 @@ public class RaftTests
     public void Message_of_the_largest_possible_term_violates_an_invariant()
     {
         foreach (var node in CreateNodes())
-            foreach (var message in Samples.Messages(term: ulong.MaxValue))
+            foreach (var message in Samples.Messages(term: ulong.MaxValue).Where(message => message is not SenderRejected))
                 Assert.Equal("a term is below the largest 64-bit number",
                     Assert.Throws<InvariantViolationException>(() => node.Receive(S2, message)).Rule);
     }
@@ -138,8 +138,8 @@ public class RaftTests
     [Fact]
     public void Different_seeds_give_different_election_timeouts()
     {
-        var first = NodeState.Boot(S1, ClusterOf(3), Given.Settings with { Seed = 1 }, PersistentState.Empty);
-        var second = NodeState.Boot(S1, ClusterOf(3), Given.Settings with { Seed = 2 }, PersistentState.Empty);
+        var first = FoundedCluster.Boot(S1, ClusterOf(3), Given.Settings with { Seed = 1 }).State;
+        var second = FoundedCluster.Boot(S1, ClusterOf(3), Given.Settings with { Seed = 2 }).State;
 
         Assert.NotEqual(first.ElectionDeadline, second.ElectionDeadline);
     }

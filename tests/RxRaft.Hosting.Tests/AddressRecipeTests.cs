@@ -126,7 +126,7 @@ public sealed class AddressRecipeTests : IDisposable
 
         var outcome = await hosts[S1].ChangeMembershipAsync(new MembershipChange.Add(S4) { Address = given });
 
-        Assert.Equal(new RequestOutcome.Rejected(expected), outcome);
+        Assert.Equal(new RequestOutcome.Rejected(RejectionCause.InvalidRequest, expected), outcome);
     }
 
     public void Dispose() => hosts.Dispose();

@@ -147,14 +147,14 @@ public sealed class RaftHealthCheckTests
     public void Learner_is_degraded()
     {
         var members = new ClusterConfiguration.Simple(Set(new NodeId(2)), Set(new NodeId(1)));
-        var learner = Raft.Boot(new NodeId(1), members, ProtocolSettings.Paper, PersistentState.Empty).State;
+        var learner = FoundedCluster.Boot(new NodeId(1), members, ProtocolSettings.Paper).State;
 
         Assert.Equal("S1 is a learner, and counts in no quorum", RaftHealthCheck.FindProblem(learner, TimeSpan.Zero, new()));
     }
 
     /// <summary>Creates the state of S1 with an empty log and S2 as its leader.</summary>
     private static NodeState CreateFollower() =>
-        Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2), ProtocolSettings.Paper, PersistentState.Empty).State with
+        FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2), ProtocolSettings.Paper).State with
         {
             Role = new Role.Follower(new NodeId(2)),
         };

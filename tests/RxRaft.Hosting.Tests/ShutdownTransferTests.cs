@@ -81,7 +81,7 @@ public sealed class ShutdownTransferTests
         {
             targets.Add(target);
             return Task.FromResult<RequestOutcome>(
-                targets.Count == 1 ? new RequestOutcome.Rejected("it lags") : new RequestOutcome.Done());
+                targets.Count == 1 ? new RequestOutcome.Rejected(RejectionCause.NotCaughtUp, "it lags") : new RequestOutcome.Done());
         }).TransferAsync(TestHosts.MaxWait, default);
 
         Assert.Equal([new(2), new(3)], targets);
@@ -156,7 +156,7 @@ public sealed class ShutdownTransferTests
     {
         var configuration = new ClusterConfiguration.Simple(
             toSet(new ulong[] { 1, 2, 3, 4, 5 }.Select(id => new NodeId(id))), Set(new NodeId(6)));
-        return Raft.Boot(new NodeId(1), configuration, ProtocolSettings.Paper, PersistentState.Empty).State with
+        return FoundedCluster.Boot(new NodeId(1), configuration, ProtocolSettings.Paper).State with
         {
             Role = new Role.Leader(
                 toMap(followers.Select(follower => (new NodeId(follower.Id), follower.Progress))), [], MonotonicTime.Zero,

@@ -162,12 +162,15 @@ public sealed class RaftNodeTests
     [Fact]
     public void Restarted_node_has_its_term_and_vote()
     {
-        var storage = new InMemoryStorage();
+        var storage = TestStorage.CreateFounded(new(1), Configuration, NodeHarness.SeededSettings);
         var network = new InMemoryNetwork(Configuration);
         var scheduler = new TestScheduler();
         var firstRun = StartFirstNode(network, storage, scheduler);
         scheduler.AdvanceBy(TimeSpan.FromMilliseconds(160).Ticks);
-        network.Connect(new NodeId(2)).Send(new NodeId(1), new RaftMessage.RequestVote(new Term(8), LogPosition.Zero));
+        network.Connect(new NodeId(2)).Send(new NodeId(1), new RaftMessage.RequestVote(new Term(8), LogPosition.Zero)
+        {
+            Sender = FoundedCluster.GetInfo(new(2), NodeHarness.SeededSettings),
+        });
         scheduler.AdvanceBy(10);
         firstRun.StopImmediately();
 
@@ -183,7 +186,6 @@ public sealed class RaftNodeTests
         {
             Id = new NodeId(1),
             InitialConfiguration = configuration ?? Configuration,
-            IsAtLibraryLevel1 = true,       // the test plays the other nodes, with plain Raft messages
             Transport = network.Connect(new NodeId(1)),
             Storage = storage,
             Settings = NodeHarness.SeededSettings,

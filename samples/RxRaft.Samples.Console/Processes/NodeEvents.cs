@@ -72,7 +72,7 @@ internal static class NodeEvents
             node => $"not done, only the leader can do this: {node}", () => "not done, there is no leader"),
         RequestOutcome.Busy(var limit) => $"not done, a limit is reached: {limit}",
         RequestOutcome.Unknown => "outcome unknown, it may have been done",
-        RequestOutcome.Rejected(var reason) => $"not done, {reason}",
+        RequestOutcome.Rejected(_, var reason) => $"not done, {reason}",
         _ => throw new InvalidOperationException($"Unknown outcome: {outcome}"),
     };
 

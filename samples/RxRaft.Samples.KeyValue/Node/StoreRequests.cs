@@ -26,7 +26,7 @@ internal static class StoreRequests
         {
             return CreateUnknownError($"no answer within {FormatTimeout(node)}");
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var reason))
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(_, var reason))
         {
             return Reply.GenericError($"nothing was written: {reason}");
         }

@@ -90,7 +90,7 @@ public static class RecordingLoader
 
     /// <summary>Asks only the checkpoints, which need no replay. The first one of a new node does not know its cluster yet.</summary>
     private static int CountClusters(List<JournalIndex> files) => files
-        .Select(file => file.Runs[0][0].Transition.State.Identity?.Info.Cluster ?? ClusterIdentity.None)
+        .Select(file => file.Runs[0][0].Transition.State.Identity.Info.Cluster)
         .Where(cluster => cluster != ClusterIdentity.None).Distinct().Count();
 
     /// <summary>Returns the files to show: all journals of nodes, or else one simulation. Adds what the user should know.</summary>

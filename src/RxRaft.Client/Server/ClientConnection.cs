@@ -107,8 +107,12 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         {
             Post(request.Id, () => new()
             {
-                Rejected = $"a client may have {MaxObservations} observations, each with its own id, "
-                    + $"and with {MaxObservationMebibytes} MiB of arguments in total",
+                Rejected = new()
+                {
+                    Cause = (int)RejectionCause.InvalidRequest,
+                    Reason = $"a client may have {MaxObservations} observations, each with its own id, "
+                        + $"and with {MaxObservationMebibytes} MiB of arguments in total",
+                },
             }, cost);
             return;
         }

@@ -57,9 +57,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
             }).ConfigureAwait(false);
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var reason))
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
         {
-            return () => new() { Rejected = reason };
+            return () => Rejections.CreateReply(cause, reason);
         }
     }
 
@@ -67,7 +67,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private static bool IsReady(NodeState state) => !state.IsShuttingDown && !state.HasAlarm(AlarmKind.ApplyStopped);
 
-    private static RaftRequestException Reject(string reason) => new(new RequestOutcome.Rejected(reason));
+    private static RaftRequestException Reject(string reason, RejectionCause cause = RejectionCause.InvalidRequest) =>
+        new(new RequestOutcome.Rejected(cause, reason));
 
     /// <summary>Shortens the message, which may quote a whole request.</summary>
     private static string Describe(Exception failure) => Handshake.SanitizeForLog(failure.Message);
@@ -91,7 +92,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         // The leader checks the size, too. But a follower may be unable to forward the command, and its outcome would stay unknown.
         var prepared = Prepare(command);
         if (node.State.Settings.Limits.MaxCommandBytes is var limit && prepared.Bytes.Length > limit)
-            throw Reject($"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}");
+            throw Reject(
+                $"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}", RejectionCause.TooLarge);
 
         // This node may be behind, and not know the cluster's identity or feature level yet.
         if (session.ClusterIdentity != ClusterIdentity || prepared.FindMissingLevel(node.State) is not null)
@@ -100,7 +102,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             if (read is RequestOutcome<bool>.Unknown) return () => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" };
             if (read is not RequestOutcome<bool>.Applied) return () => CreateReply(read, _ => throw Unreachable.Case(read));
             if (session.ClusterIdentity != ClusterIdentity) return () => new() { SessionExpired = new() };
-            if (prepared.FindMissingLevel(node.State) is { } reason) throw Reject(reason);
+            if (prepared.FindMissingLevel(node.State) is { } reason) throw Reject(reason, RejectionCause.UnsupportedFeatureLevel);
         }
 
         var request = new RequestId(new(session.Id), command.Sequence);
@@ -169,7 +171,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             }
             catch (Exception failure)
             {
-                return new() { Rejected = $"{subject} has failed at {node.Id}: {Describe(failure)}" };
+                return Rejections.CreateReply(RejectionCause.QueryFailed, $"{subject} has failed at {node.Id}: {Describe(failure)}");
             }
         };
     }
@@ -199,8 +201,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         RequestOutcome<T>.Applied(var result) => createSuccess(result),
         RequestOutcome<T>.Failed(var type, var message) => new() { Failed = new() { ExceptionType = type, Message = message } },
-        RequestOutcome<T>.Rejected(var reason) when node.State.HasAlarm(AlarmKind.ApplyStopped) => new() { Retry = reason },
-        RequestOutcome<T>.Rejected(var reason) => new() { Rejected = reason },
+        RequestOutcome<T>.Rejected(RejectionCause.ApplyStopped, var reason) => new() { Retry = reason },
+        RequestOutcome<T>.Rejected(var cause, var reason) => Rejections.CreateReply(cause, reason),
         RequestOutcome<T>.SessionExpired => new() { SessionExpired = new() },
         RequestOutcome<T>.Busy(var limit) => new() { Retry = $"{node.Id} is busy: {limit}" },
         RequestOutcome<T>.NotLeader => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" },

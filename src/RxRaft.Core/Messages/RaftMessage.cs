@@ -10,8 +10,31 @@ public abstract record RaftMessage
     /// <summary>The sender's current term; in a <see cref="PreVoteReply"/>, the newer of both nodes' terms.</summary>
     public Term Term { get; init; }
 
-    /// <summary>The sender's cluster, disk and timeouts; null at library level 1. A transport must deliver it with the message.</summary>
-    public NodeInfo? Sender { get; init; }
+    /// <summary>The sender's cluster, disk and timeouts, as the sending step sets them. A transport must deliver them.</summary>
+    public NodeInfo Sender { get; init; } = NodeInfo.None;
+
+    /// <summary>The name of the kind, such as <c>PreVote reply</c>.</summary>
+    internal string Name => this switch
+    {
+        Discover => "Discover",
+        DiscoverReply => "Discover reply",
+        SenderRejected => "SenderRejected",
+        PreVote => "PreVote",
+        PreVoteReply => "PreVote reply",
+        RequestVote => "RequestVote",
+        RequestVoteReply => "RequestVote reply",
+        AppendEntries => "AppendEntries",
+        AppendEntriesReply => "AppendEntries reply",
+        InstallSnapshot => "InstallSnapshot",
+        InstallSnapshotReply => "InstallSnapshot reply",
+        TimeoutNow => "TimeoutNow",
+        ReportDigest => "ReportDigest",
+        ReadIndex => "ReadIndex",
+        ReadIndexReply => "ReadIndex reply",
+        Forward => "Forward",
+        ForwardReply => "Forward reply",
+        _ => throw Unreachable.Case(this),
+    };
 
     /// <summary>Whether the message may pass between different clusters. Its term then has no meaning for the receiver.</summary>
     internal bool IsAboutIdentity => this is Discover or DiscoverReply or SenderRejected;
@@ -84,8 +107,8 @@ public abstract record RaftMessage
     /// <remarks>§3.4.</remarks>
     public sealed record RequestVoteReply(Term Term, bool VoteGranted) : RaftMessage(Term)
     {
-        /// <summary>The leases that may rely on the voter, if it grants an early request. Null from older versions.</summary>
-        public LeaseReport? Leases { get; init; }
+        /// <summary>The leases that may rely on the voter, if it grants an early request.</summary>
+        public LeaseReport Leases { get; init; }
     }
 
     /// <summary>Replicates log entries. Without entries it is a heartbeat; both are handled alike.</summary>

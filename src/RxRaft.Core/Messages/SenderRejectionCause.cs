@@ -24,4 +24,7 @@ public enum SenderRejectionCause
 
     /// <summary>The node asks to join, but announces the address of a member.</summary>
     AddressInUse = 6,
+
+    /// <summary>The message has no <see cref="RaftMessage.Sender"/>. Only for the receiver's log: a reply would lack it, too.</summary>
+    Anonymous = 7,
 }

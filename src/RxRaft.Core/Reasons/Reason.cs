@@ -27,8 +27,8 @@ public abstract record Reason
     /// <summary>The node rejects another one. Reported at most once a minute for each.</summary>
     public sealed record NodeRejected(NodeId Node, SenderRejectionCause Cause) : Reason;
 
-    /// <summary>The cluster has committed a higher library level. Older versions of RxRaft can no longer be members.</summary>
-    public sealed record LibraryLevelRaised(int Level, ClusterIdentity Identity) : Reason;
+    /// <summary>The cluster has appended a higher library level. Older versions of RxRaft can no longer be members.</summary>
+    public sealed record LibraryLevelRaised(int Level) : Reason;
 
     /// <summary>The leader has appended a configuration with a new address of a member.</summary>
     public sealed record AddressRecorded(NodeId Node, string Address) : Reason;

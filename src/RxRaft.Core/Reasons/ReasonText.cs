@@ -13,7 +13,7 @@ internal static class ReasonText
         Reason.ClusterBootstrapped r => $"Cluster {r.Identity} bootstrapped: {r.Configuration}",
         Reason.WaitingToJoin r => $"Waiting to join a cluster: {r.Problem}",
         Reason.NodeRejected r => $"{r.Node} rejected: {Format(r.Cause)}",
-        Reason.LibraryLevelRaised r => TextFormat.Invariant($"Library level raised to {r.Level}; the cluster's identity is {r.Identity}"),
+        Reason.LibraryLevelRaised r => TextFormat.Invariant($"Library level raised to {r.Level}"),
         Reason.AddressRecorded r => $"The address of {r.Node} is now {r.Address}",
         Reason.FeatureLevelRaised r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
         Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
@@ -42,9 +42,9 @@ internal static class ReasonText
         Reason.VoteRejected r => $"Vote request of {r.Candidate} in {r.Term} rejected: {r.Cause}",
         Reason.PreVoteGranted r => $"Pre-vote for {r.Candidate} in {r.NextTerm} granted",
         Reason.PreVoteRejected r => $"Pre-vote request of {r.Candidate} for {r.NextTerm} rejected: {r.Cause}",
-        Reason.MessageIgnored r => $"{TextFormat.Name(r.Message)} of {r.Message.Term} from {r.From} ignored: {Format(r.Cause)}",
+        Reason.MessageIgnored r => $"{r.Message.Name} of {r.Message.Term} from {r.From} ignored: {Format(r.Cause)}",
         Reason.StaleRequestRejected r =>
-            $"{TextFormat.Name(r.Message)} of {r.Message.Term} from {r.From} rejected: the current term is {r.CurrentTerm}",
+            $"{r.Message.Name} of {r.Message.Term} from {r.From} rejected: the current term is {r.CurrentTerm}",
         Reason.AppendConflicted r =>
             $"Append from {r.Leader} rejected: entry {r.PrevLog} is not in this log; the logs may match up to {r.Hint}",
         Reason.EntriesDeleted r =>
@@ -119,7 +119,8 @@ internal static class ReasonText
         SenderRejectionCause.AddressInUse =>
             "it announces the address of another member: correct its id or its own entry in Peers, or remove that member",
         SenderRejectionCause.OldVersion =>
-            "it is below the cluster's library level; update its version of RxRaft, or let its transport deliver RaftMessage.Sender",
+            "it is below the cluster's library level; update its version of RxRaft",
+        SenderRejectionCause.Anonymous => "its messages do not say who sent them; let the transport deliver RaftMessage.Sender",
         _ => throw Unreachable.Case(cause),
     };
 

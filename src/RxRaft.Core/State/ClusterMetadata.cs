@@ -14,16 +14,14 @@ public sealed record ClusterMetadata(
     int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<NodeId, DiskId> Disks, Set<NodeId> Removed)
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
-    public const int MaxLibraryLevel = 4;
+    /// <remarks>
+    /// A version that adds a kind of entry raises this number, and appends such an entry only if the configuration has the new level.
+    /// The leader records that level when all members run the new version.
+    /// </remarks>
+    public const int MaxLibraryLevel = 1;
 
-    /// <summary>The library level that has feature levels, elapsed time and idempotency keys.</summary>
-    internal const int ApplyContextLevel = 3;
-
-    /// <summary>The library level that has addresses. Older versions would drop them from the configurations that they store.</summary>
-    internal const int AddressLevel = 4;
-
-    /// <summary>The metadata of library level 1, which has no identity, agreed timeouts or disks.</summary>
-    public static readonly ClusterMetadata Empty = new(LibraryLevel: 1, ClusterIdentity.None, default, [], []);
+    /// <summary>The metadata of a mere list of members, and of a node that has not joined a cluster.</summary>
+    public static readonly ClusterMetadata Empty = new(LibraryLevel: 0, ClusterIdentity.None, default, [], []);
 
     /// <summary>The <see cref="ApplyContext.FeatureLevel"/> of the commands after this configuration.</summary>
     public int FeatureLevel { get; init; } = 1;
@@ -34,8 +32,8 @@ public sealed record ClusterMetadata(
     /// <summary>The members whose address has changed, or was set by an operator.</summary>
     public Map<NodeId, AddressChange> AddressChanges { get; init; } = [];
 
-    /// <summary>Whether the library level is 1, so that the other properties have no meaning.</summary>
-    public bool IsEmpty => LibraryLevel == 1;
+    /// <summary>Whether there is no cluster yet, so that the other properties have no meaning.</summary>
+    public bool IsEmpty => LibraryLevel == 0;
 
     /// <summary>The approximate size in bytes.</summary>
     internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count
@@ -55,7 +53,7 @@ public sealed record AddressChange(string Previous, string Announced);
 /// <param name="Value">0 if there is none yet.</param>
 public readonly record struct ClusterIdentity(ulong Value)
 {
-    /// <summary>The identity of blank storage, and of a cluster at library level 1.</summary>
+    /// <summary>The identity of blank storage.</summary>
     public static readonly ClusterIdentity None;
 
     /// <summary>Returns 16 hexadecimal digits, or <c>none</c>.</summary>

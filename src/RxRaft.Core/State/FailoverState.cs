@@ -11,6 +11,12 @@ public sealed record FailoverState(
 {
     /// <summary>The state after a start. The node may have answered any leader just before.</summary>
     public static readonly FailoverState Initial = new(None, MonotonicTime.Zero, LeaderServesLeaseReads: true, default, default);
+
+    /// <summary>Whether the lease of a leader cannot start yet.</summary>
+    internal bool DelaysLease => AwaitedLeases.All != MonotonicTime.Zero;
+
+    /// <summary>Whether a leader must not commit yet, because a lease read at an old leader would miss the entries.</summary>
+    internal bool DelaysCommit => AwaitedLeases.WithReads != MonotonicTime.Zero;
 }
 
 /// <summary>When some leases have certainly ended, on this node's clock; <see cref="MonotonicTime.Zero"/> if there are none.</summary>

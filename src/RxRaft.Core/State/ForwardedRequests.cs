@@ -25,4 +25,13 @@ public sealed record ForwardedRequests(
     /// target and waits to see whether it becomes leader.
     /// </summary>
     public Option<(RequestId Request, NodeId Target)> UnresolvedTransfer { get; init; }
+
+    /// <summary>Removes a proposal, if it is pending.</summary>
+    internal ForwardedRequests RemoveProposal(RequestId request) =>
+        Proposals.ContainsKey(request) ? this with { Proposals = Proposals.Remove(request) } : this;
+
+    /// <summary>Removes the proposals among newly committed entries, because the state machine completes them.</summary>
+    internal ForwardedRequests RemoveCommitted(LogEntries entries) => Proposals.IsEmpty
+        ? this
+        : entries.Fold(this, (remaining, entry) => entry.Payload.RequestId.Match(remaining.RemoveProposal, remaining));
 }

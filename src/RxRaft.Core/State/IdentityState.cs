@@ -49,15 +49,3 @@ public sealed record DiscoveryState(ClusterConfiguration ListedMembers, Monotoni
 /// <param name="ListedMembers">The members with which it was started.</param>
 /// <param name="At">When the reply arrived.</param>
 public sealed record DiscoveredNode(NodeInfo Info, bool IsBlank, ClusterConfiguration ListedMembers, MonotonicTime At);
-
-/// <summary>Changes parts of <see cref="NodeState.Identity"/>, which must not be null.</summary>
-internal static class IdentityStateExtensions
-{
-    public static NodeState WithStored(this NodeState state, NodeMetadata stored) =>
-        state with { Identity = state.Identity! with { Stored = stored } };
-
-    public static NodeState WithInfo(this NodeState state, NodeInfo info) => state.WithStored(state.Identity!.Stored with { Info = info });
-
-    public static NodeState WithDiscovery(this NodeState state, DiscoveryState discovery) =>
-        state with { Identity = state.Identity! with { Discovery = discovery } };
-}

@@ -11,14 +11,17 @@ namespace RxRaft.Protocol;
 public sealed record NodeInfo(
     ClusterIdentity Cluster, DiskId Disk, ulong StartCount, ulong StartId, int LibraryLevel, Timeouts ConfiguredTimeouts, Timeouts Timeouts)
 {
+    /// <summary>No node: the <see cref="RaftMessage.Sender"/> of a message that has not been sent. A receiver rejects it.</summary>
+    public static readonly NodeInfo None = new(ClusterIdentity.None, default, StartCount: 0, StartId: 0, LibraryLevel: 0, default, default);
+
     /// <summary>The highest feature level that the node's state machine supports.</summary>
     public int MaxFeatureLevel { get; init; } = 1;
 
     /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }
 
-    /// <summary>The node's <see cref="ProtocolSettings.LeaseReads"/>; null from versions without early elections.</summary>
-    public bool? ServesLeaseReads { get; init; }
+    /// <summary>The node's <see cref="ProtocolSettings.LeaseReads"/>.</summary>
+    public bool ServesLeaseReads { get; init; }
 
     /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
     public string? Address { get; init; }
@@ -42,4 +45,8 @@ public sealed record NodeMetadata(
 {
     /// <summary>The disk id that the node gave up when a peer proved its storage to be an old copy.</summary>
     public Option<DiskId> AbandonedDisk { get; init; }
+
+    /// <summary>Creates the metadata of a disk on which no node has started yet.</summary>
+    internal static NodeMetadata CreateBlank(DiskId disk) =>
+        new(NodeInfo.None with { Disk = disk }, Peers: [], PromisedTimeout: TimeSpan.Zero, ClusterConfiguration.Empty);
 }

@@ -44,10 +44,10 @@ public abstract record Payload
     /// <remarks>§6.3.</remarks>
     public sealed record Command(RequestId Request, ulong FirstUnanswered, ReadOnlyMemory<byte> Bytes) : Payload
     {
-        /// <summary>The time that the leader has measured since the previous command; 0 in a proposal. Needs library level 3.</summary>
+        /// <summary>The time that the leader has measured since the previous command; 0 in a proposal.</summary>
         public TimeSpan TimeSincePrevious { get; init; }
 
-        /// <summary>Identifies the request at all nodes; null if its caller gave no key. Needs library level 3.</summary>
+        /// <summary>Identifies the request at all nodes; null if its caller gave no key.</summary>
         public IdempotencyKey? Key { get; init; }
 
         /// <inheritdoc/>
@@ -88,7 +88,7 @@ public abstract record Payload
         public override int GetHashCode() => Configuration.GetHashCode();
     }
 
-    /// <summary>Marks the index at which all members compare their states. Needs library level 2.</summary>
+    /// <summary>Marks the index at which all members compare their states.</summary>
     public sealed record CheckState : Payload
     {
         /// <summary>The shared instance.</summary>

@@ -9,16 +9,6 @@ public sealed record PersistentState(Term CurrentTerm, Option<NodeId> VotedFor, 
     /// <summary>The state of unused storage: term 0, no vote, no entries, and an empty configuration.</summary>
     public static readonly PersistentState Empty = new(Term.Zero, None, RaftLog.Empty);
 
-    /// <summary>The node's cluster, disk id and peers; null if the storage is new, or was written at library level 1.</summary>
+    /// <summary>The node's cluster, disk id and peers; null if the storage is new.</summary>
     public NodeMetadata? Metadata { get; init; }
-
-    /// <summary>Returns the state after a complete write.</summary>
-    public PersistentState Apply(Effect.Persist write)
-    {
-        var log = write.Snapshot.Case is Snapshot snapshot ? Log.WithSnapshot(snapshot, write.Base) : Log;
-        return new(write.CurrentTerm, write.VotedFor, log.TruncateAfter(write.LastKeptIndex).Append(write.Entries))
-        {
-            Metadata = write.Metadata ?? Metadata,
-        };
-    }
 }

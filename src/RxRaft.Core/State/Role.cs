@@ -6,6 +6,16 @@ public abstract record Role
 {
     private Role() { }
 
+    /// <summary>The name in lower case, such as <c>pre-candidate</c>.</summary>
+    internal string Name => this switch
+    {
+        Follower => "follower",
+        PreCandidate => "pre-candidate",
+        Candidate => "candidate",
+        Leader => "leader",
+        _ => throw Unreachable.Case(this),
+    };
+
     /// <summary>A node that follows the leader of the current term, or waits for one.</summary>
     /// <param name="LeaderId">The leader of the current term; none before its first message.</param>
     public sealed record Follower(Option<NodeId> LeaderId) : Role;
@@ -86,5 +96,12 @@ public abstract record Role
 
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
         public Map<NodeId, CatchUpProgress> CatchUps { get; init; } = [];
+
+        /// <summary>Whether a condition holds for the progress of any follower.</summary>
+        /// <remarks>The argument is passed through the fold, because a closure would be allocated in nearly every step.</remarks>
+        internal bool AnyFollower<T>(T argument, Func<T, FollowerProgress, bool> condition) => Followers.Fold(
+            (Argument: argument, Condition: condition, IsFound: false),
+            static (search, _, progress) =>
+                search with { IsFound = search.IsFound || search.Condition(search.Argument, progress) }).IsFound;
     }
 }

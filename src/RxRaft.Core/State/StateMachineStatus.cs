@@ -17,7 +17,7 @@ public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated,
 /// <param name="Description">An English noun phrase for the log, such as <c>the command at #7 (Add 5)</c>.</param>
 public sealed record StalledWork(LogIndex Index, string Description);
 
-/// <summary>What a follower reports about its state machine. The default value stands for no report, as from an older version.</summary>
+/// <summary>What a follower reports about its state machine.</summary>
 /// <param name="LastApplied">Inclusive: the last index that it has applied.</param>
 /// <param name="Load">Its load.</param>
 public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load);

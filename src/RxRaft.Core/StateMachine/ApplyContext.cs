@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <param name="ElapsedTime">
 /// The replicated clock when the leader appended the command. Only differences have a meaning. Leaders measure it with their monotonic
 /// clocks, so it never goes back and never runs faster than those. It falls behind when leaders change or restart. A lock that ends at
-/// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early. It does not advance below library level 3.
+/// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early.
 /// </param>
 /// <param name="Index">The index of the command's entry. It grows with each command, so it can serve as a fencing token.</param>
 public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index)

@@ -148,7 +148,7 @@ public static class ReplicatedState
 
         // To make room, an old key would have to be removed early, and its command could then be applied twice.
         if (builder.KeyedResults.ByKey.Count >= key.MaxKeys)
-            return new RequestOutcome<TResult>.Rejected(TextFormat.Invariant(
+            return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys, TextFormat.Invariant(
                 $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));
 
         var outcome = ApplyCommand(stateMachine, builder, command);

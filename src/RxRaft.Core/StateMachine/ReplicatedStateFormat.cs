@@ -9,18 +9,19 @@ namespace RxRaft.Protocol;
 /// All numbers have 8 bytes, little-endian; times are in units of 100 ns; a block is a length and as many bytes.
 /// <code>
 /// version, last applied index
-/// since version 2:   feature level, elapsed time, number of idempotency keys
-///   for each key:    upper and lower half of the hash, expiration time, outcome
+/// feature level, elapsed time, number of idempotency keys
+/// for each key:      upper and lower half of the hash, expiration time, outcome
 /// number of sessions
 /// for each session:  id, last used index, first unanswered sequence number, number of outcomes
 ///   for each of these: sequence number, outcome
 /// a block with the state machine's state
 /// </code>
-/// An outcome is a block with the result. Since version 2 it can also be -1 and blocks with the type and message of an exception, or -2 and
-/// a block with the reason of a rejection, in UTF-8. Version 1 is written while it suffices, so that older nodes can read the snapshot.
+/// An outcome is a block with the result; or -1 and blocks with the type and message of an exception; or -2, the cause of a rejection
+/// and a block with its reason. Texts are in UTF-8.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
+    private const ulong Version = 3;
     private const ulong FailedMarker = ulong.MaxValue, RejectedMarker = ulong.MaxValue - 1;
 
     /// <summary>Writes a snapshot.</summary>
@@ -31,21 +32,18 @@ internal static class ReplicatedStateFormat
         Action<TState, ReadOnlyMemory<byte>>? verifyState = null, Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        var version = FitsVersion1(replica) ? 1UL : 2UL;
-        WriteNumber(writer, version);
+        WriteNumber(writer, Version);
         WriteNumber(writer, replica.LastApplied.Value);
-        if (version == 2)
+        WriteNumber(writer, (ulong)replica.FeatureLevel);
+        WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
+
+        WriteNumber(writer, (ulong)replica.KeyedResults.ByKey.Count);
+        foreach (var (expiresAt, key) in replica.KeyedResults.Expirations)
         {
-            WriteNumber(writer, (ulong)replica.FeatureLevel);
-            WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
-            WriteNumber(writer, (ulong)replica.KeyedResults.ByKey.Count);
-            foreach (var (expiresAt, key) in replica.KeyedResults.Expirations)
-            {
-                WriteNumber(writer, (ulong)(key >> 64));
-                WriteNumber(writer, unchecked((ulong)key));
-                WriteNumber(writer, (ulong)expiresAt.Ticks);
-                WriteOutcome(writer, buffer, stateMachine.ResultSerializer, replica.KeyedResults.ByKey[key], verifyResult);
-            }
+            WriteNumber(writer, (ulong)(key >> 64));
+            WriteNumber(writer, unchecked((ulong)key));
+            WriteNumber(writer, (ulong)expiresAt.Ticks);
+            WriteOutcome(writer, buffer, stateMachine.ResultSerializer, replica.KeyedResults.ByKey[key], verifyResult);
         }
 
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
@@ -72,13 +70,14 @@ internal static class ReplicatedStateFormat
         IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlyMemory<byte> bytes)
     {
         var version = ReadNumber(ref bytes);
-        Require(version is 1 or 2, "the format version of a snapshot is 1 or 2");
+        Require(version == Version, $"a snapshot has format {Version}; this one has {version}, and needs another version of RxRaft");
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
-        var (level, elapsed) = version == 1 ? (1, TimeSpan.Zero) : ((int)ReadNumber(ref bytes), new TimeSpan((long)ReadNumber(ref bytes)));
+        var level = (int)ReadNumber(ref bytes);
+        var elapsed = new TimeSpan((long)ReadNumber(ref bytes));
         stateMachine.RequireFeatureLevel(level);
 
         var keyed = KeyedResults<TResult>.Empty;
-        for (var count = version == 1 ? 0 : ReadNumber(ref bytes); count > 0; count--)
+        for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
             var key = new UInt128(ReadNumber(ref bytes), ReadNumber(ref bytes));
             keyed = keyed.Add(key, new((long)ReadNumber(ref bytes)), ReadOutcome(stateMachine.ResultSerializer, ref bytes));
@@ -96,29 +95,34 @@ internal static class ReplicatedStateFormat
         return new(lastApplied, state, new(sessions)) { FeatureLevel = level, ElapsedTime = elapsed, KeyedResults = keyed };
     }
 
-    private static bool FitsVersion1<TState, TResult>(ReplicatedState<TState, TResult> replica) =>
-        replica is { FeatureLevel: 1, ElapsedTime.Ticks: 0, KeyedResults.ByKey.IsEmpty: true }
-        && replica.Sessions.ById.Values.ForAll(session =>
-            System.Array.TrueForAll(session.Results.ToSortedArray(), stored => stored.Outcome is RequestOutcome<TResult>.Applied));
-
     private static void WriteOutcome<TResult>(
         IBufferWriter<byte> writer, ArrayBufferWriter<byte> buffer, ISerializer<TResult> serializer, RequestOutcome<TResult> outcome,
         Action<TResult, ReadOnlyMemory<byte>>? verify)
     {
-        if (outcome is RequestOutcome<TResult>.Applied(var result)) WriteBlock(writer, buffer, serializer, result, verify);
-        else if (outcome is RequestOutcome<TResult>.Failed(var type, var message)) WriteTexts(writer, FailedMarker, type, message);
-        else WriteTexts(writer, RejectedMarker, ((RequestOutcome<TResult>.Rejected)outcome).Reason);
+        if (outcome is RequestOutcome<TResult>.Applied(var result))
+        {
+            WriteBlock(writer, buffer, serializer, result, verify);
+        }
+        else if (outcome is RequestOutcome<TResult>.Failed(var type, var message))
+        {
+            WriteNumber(writer, FailedMarker);
+            WriteText(writer, type);
+            WriteText(writer, message);
+        }
+        else
+        {
+            var (cause, reason) = (RequestOutcome<TResult>.Rejected)outcome;
+            WriteNumber(writer, RejectedMarker);
+            WriteNumber(writer, (ulong)cause);
+            WriteText(writer, reason);
+        }
     }
 
-    private static void WriteTexts(IBufferWriter<byte> writer, ulong marker, params ReadOnlySpan<string> texts)
+    private static void WriteText(IBufferWriter<byte> writer, string text)
     {
-        WriteNumber(writer, marker);
-        foreach (var text in texts)
-        {
-            var bytes = Encoding.UTF8.GetBytes(text);
-            WriteNumber(writer, (ulong)bytes.Length);
-            writer.Write(bytes);
-        }
+        var bytes = Encoding.UTF8.GetBytes(text);
+        WriteNumber(writer, (ulong)bytes.Length);
+        writer.Write(bytes);
     }
 
     private static RequestOutcome<TResult> ReadOutcome<TResult>(ISerializer<TResult> serializer, ref ReadOnlyMemory<byte> bytes)
@@ -130,7 +134,7 @@ internal static class ReplicatedStateFormat
         bytes = afterMarker;
         return marker == FailedMarker
             ? new RequestOutcome<TResult>.Failed(ReadText(ref bytes), ReadText(ref bytes))
-            : new RequestOutcome<TResult>.Rejected(ReadText(ref bytes));
+            : new RequestOutcome<TResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
     }
 
     private static string ReadText(ref ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(ReadBlock(ref bytes).Span);

@@ -44,8 +44,9 @@ public abstract record RequestOutcome
     }
 
     /// <summary>The request is not possible. It had no effect.</summary>
-    /// <param name="Reason">Why, with the values that are wrong.</param>
-    public sealed record Rejected(string Reason) : RequestOutcome;
+    /// <param name="Cause">Why, for programs.</param>
+    /// <param name="Reason">Why, in English, with the values that are wrong. The wording may change.</param>
+    public sealed record Rejected(RejectionCause Cause, string Reason) : RequestOutcome;
 }
 
 /// <summary>The outcome of a command.</summary>
@@ -91,7 +92,10 @@ public abstract record RequestOutcome<TResult>
     }
 
     /// <inheritdoc cref="RequestOutcome.Rejected"/>
-    public sealed record Rejected(string Reason) : RequestOutcome<TResult>;
+    public sealed record Rejected(RejectionCause Cause, string Reason) : RequestOutcome<TResult>
+    {
+        internal RequestOutcome.Rejected WithoutResultType() => new(Cause, Reason);
+    }
 
     /// <summary>
     /// The cluster has removed the session. This attempt had no effect, but an earlier attempt of the same command may have had
@@ -108,7 +112,7 @@ public abstract record RequestOutcome<TResult>
         NotLeader(var leader) => new RequestOutcome<TOther>.NotLeader(leader),
         Busy(var limit) => new RequestOutcome<TOther>.Busy(limit),
         Unknown unknown => new RequestOutcome<TOther>.Unknown { TimeoutCause = unknown.TimeoutCause },
-        Rejected(var reason) => new RequestOutcome<TOther>.Rejected(reason),
+        Rejected(var cause, var reason) => new RequestOutcome<TOther>.Rejected(cause, reason),
         SessionExpired(var session) => new RequestOutcome<TOther>.SessionExpired(session),
         _ => throw Unreachable.Case(this),
     };
@@ -119,7 +123,7 @@ public abstract record RequestOutcome<TResult>
         RequestOutcome.NotLeader(var leader) => new NotLeader(leader),
         RequestOutcome.Busy(var limit) => new Busy(limit),
         RequestOutcome.Unknown unknown => new Unknown { TimeoutCause = unknown.TimeoutCause },
-        RequestOutcome.Rejected(var reason) => new Rejected(reason),
+        RequestOutcome.Rejected(var cause, var reason) => new Rejected(cause, reason),
         RequestOutcome.Done => throw Unreachable.Case(outcome),        // only for requests of operators
         _ => throw Unreachable.Case(outcome),
     };

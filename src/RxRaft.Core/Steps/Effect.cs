@@ -87,7 +87,7 @@ public abstract record Effect
         NodeId To, Term Term, Round Round, Snapshot Snapshot, long Offset, int Length) : Effect
     {
         /// <summary>The <see cref="RaftMessage.Sender"/> of the message.</summary>
-        public NodeInfo? Sender { get; init; }
+        public NodeInfo Sender { get; init; } = NodeInfo.None;
 
         /// <summary>Creates the message from the bytes that were read.</summary>
         public RaftMessage.InstallSnapshot ToMessage(ReadOnlyMemory<byte> data) =>

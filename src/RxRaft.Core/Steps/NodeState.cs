@@ -29,6 +29,7 @@ namespace RxRaft.Protocol;
 /// <param name="ForwardedRequests">The pending requests of this node's clients that need the leader.</param>
 /// <param name="Randomness">The random number generator, mainly for election timeouts.</param>
 /// <param name="Settings">The operator's settings, with the timeouts that the cluster has agreed on.</param>
+/// <param name="Identity">The node's cluster, disk and peers.</param>
 public sealed record NodeState(
     NodeId Self,
     Term CurrentTerm,
@@ -48,33 +49,9 @@ public sealed record NodeState(
     CompactionState Compaction,
     ForwardedRequests ForwardedRequests,
     Randomness Randomness,
-    ProtocolSettings Settings)
+    ProtocolSettings Settings,
+    IdentityState Identity)
 {
-    /// <summary>Creates the state of a node that starts or restarts. It is a follower with the state from its storage.</summary>
-    /// <param name="self">The id of this node.</param>
-    /// <param name="configuration">
-    /// The first members of the cluster. Ignored if the storage already contains a configuration.
-    /// </param>
-    /// <param name="settings">
-    /// Must be valid, see <see cref="ProtocolSettings.FindProblems(NodeId, ClusterConfiguration)"/>.
-    /// </param>
-    /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
-    internal static NodeState Boot(
-        NodeId self, ClusterConfiguration configuration, ProtocolSettings settings, PersistentState recovered)
-    {
-        var log = recovered.Log.Configuration.IsEmpty && !configuration.IsEmpty
-            ? recovered.Log.WithSnapshot(Snapshot.CreateInitial(configuration), LogPosition.Zero)
-            : recovered.Log;
-
-        return new NodeState(
-            self, recovered.CurrentTerm, recovered.VotedFor, log,
-            CommitIndex: log.Snapshot.LastIncluded.Index, LastApplied: LogIndex.Zero,
-            AppliedSize: log.GetSizeUpTo(log.Base.Index), DurableIndex: log.LastIndex,
-            new Role.Follower(None), MonotonicTime.Zero, MonotonicTime.Zero, Term.Zero, Round.Zero, MonotonicTime.Zero, Round.Zero,
-            CompactionState.Idle, ForwardedRequests.Empty, Randomness.For(settings.Seed ?? 0, self), settings)
-            .ResetElectionDeadline();
-    }
-
     /// <summary>The results of comparing the state machine's state with those of the other members.</summary>
     public StateCheckState StateCheck { get; init; } = StateCheckState.Initial;
 
@@ -99,11 +76,8 @@ public sealed record NodeState(
     /// <summary>The snapshot that replaces the beginning of the log.</summary>
     public Snapshot Snapshot => Log.Snapshot;
 
-    /// <summary>The node's cluster, disk and peers; null if it was started at library level 1.</summary>
-    public IdentityState? Identity { get; init; }
-
-    /// <summary>The state for early elections; null if the node takes no part in them, as at library level 1.</summary>
-    public FailoverState? Failover { get; init; }
+    /// <summary>The state for early elections.</summary>
+    public FailoverState Failover { get; init; } = FailoverState.Initial;
 
     /// <summary>Whether the node's process is about to stop. The node still votes and replicates, but does not campaign.</summary>
     public bool IsShuttingDown { get; init; }
@@ -150,7 +124,7 @@ public sealed record NodeState(
     };
 
     /// <summary>The time at which the node needs its next <see cref="Input.Tick"/>.</summary>
-    public MonotonicTime NextDeadline => MonotonicTime.Min(RoleDeadline, Identity?.NextDeadline ?? MonotonicTime.Never);
+    public MonotonicTime NextDeadline => MonotonicTime.Min(RoleDeadline, Identity.NextDeadline);
 
     /// <summary>The next deadline of the node's role.</summary>
     internal MonotonicTime RoleDeadline => Role switch
@@ -159,7 +133,7 @@ public sealed record NodeState(
         Role.PreCandidate preCandidate => MonotonicTime.Min(ElectionDeadline, preCandidate.RetryDeadline),
         Role.Candidate candidate => MonotonicTime.Min(ElectionDeadline, candidate.RetryDeadline),
         Role.Leader leader => MonotonicTime.Min(
-            MonotonicTime.Min(leader.DeferralDeadline, LeaseHandover.GetDeadline(this)),
+            MonotonicTime.Min(leader.DeferralDeadline, Failover.AwaitedLeases.Deadline),
             MonotonicTime.Min(leader.HeartbeatDeadline, GetQuorumDeadline(leader))),
         _ => throw Unreachable.Case(Role),
     };
@@ -181,7 +155,7 @@ public sealed record NodeState(
     /// </para>
     /// </remarks>
     public Option<MonotonicTime> LeaseEnd =>
-        Role is Role.Leader { IsConfirmed: true } leader && !LeaseHandover.DelaysLease(this)
+        Role is Role.Leader { IsConfirmed: true } leader && !Failover.DelaysLease
         && (leader.Requests.LastTransferRound == Round.Zero || GetQuorumRound(leader) > leader.Requests.LastTransferRound)
             ? Some(leader.LastQuorumContact + GetLeaseDuration(leader))
             : None;
@@ -217,7 +191,7 @@ public sealed record NodeState(
     internal bool WithholdsVote => Role is Role.Leader || Now < WithholdingEnd;
 
     /// <summary>When no lease relies on the node's last contact with a leader any more.</summary>
-    internal MonotonicTime WithholdingEnd => MonotonicTime.Max(LastLeaderContact + Settings.MinElectionTimeout, PromiseEnd);
+    internal MonotonicTime WithholdingEnd => MonotonicTime.Max(LastLeaderContact + Settings.MinElectionTimeout, Identity.PromiseEnd);
 
     /// <summary>
     /// Whether the request belongs to a leadership transfer that the leader has not aborted. If so, the node may vote although
@@ -241,7 +215,7 @@ public sealed record NodeState(
     /// Whether the node started less than the minimum election timeout ago. A leader may then still hold a lease that depends on
     /// a reply from before the start.
     /// </summary>
-    internal bool HasJustStarted => Now < MonotonicTime.Zero + Settings.MinElectionTimeout || Now < PromiseEnd;
+    internal bool HasJustStarted => Now < MonotonicTime.Zero + Settings.MinElectionTimeout || Now < Identity.PromiseEnd;
 
     /// <summary>
     /// Whether the node has received no message from a leader since it started. <see cref="LastLeaderContact"/> is then the
@@ -264,14 +238,12 @@ public sealed record NodeState(
         var (timeout, next) = Randomness.NextBetween(Settings.MinElectionTimeout, Settings.MaxElectionTimeout);
 
         // A candidate votes for itself, so it has to keep its promise, too.
-        return (MonotonicTime.Max(Now + timeout, PromiseEnd + (timeout - Settings.MinElectionTimeout)), next);
+        return (MonotonicTime.Max(Now + timeout, Identity.PromiseEnd + (timeout - Settings.MinElectionTimeout)), next);
     }
 
-    private MonotonicTime PromiseEnd => Identity?.PromiseEnd ?? MonotonicTime.Zero;
-
     private TimeSpan GetLeaseDuration(Role.Leader leader) =>
-        Identity is { TimeoutChange: var change } && leader.LastQuorumContact <= change.At ? change.LeaseDuration : Settings.LeaseDuration;
+        leader.LastQuorumContact <= Identity.TimeoutChange.At ? Identity.TimeoutChange.LeaseDuration : Settings.LeaseDuration;
 
     private bool IsVoterIn(ClusterConfiguration configuration) =>
-        configuration.IsVoter(Self) && (Identity is null || !configuration.Metadata.HasOtherDisk(Self, Identity.Info.Disk));
+        configuration.IsVoter(Self) && !configuration.Metadata.HasOtherDisk(Self, Identity.Info.Disk);
 }

@@ -37,13 +37,13 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     /// </remarks>
     internal Transition WithDerivedEffects(NodeState before)
     {
-        var effects = State.Identity is { } identity ? AddSender(Effects, identity.Info) : Effects;
+        var effects = AddSender(Effects, State.Identity.Info);
         var persist = CreatePersist(before);
         var committed = GetCommittedEntries(before);
         var restore = State.Snapshot.LastIncluded.Index > before.CommitIndex ? new Effect.RestoreSnapshot(State.Snapshot) : null;
         if (persist.IsNone && restore is null && committed.IsEmpty) return this with { Effects = effects };
 
-        var forwarded = Protocol.Proposals.RemoveApplied(State.ForwardedRequests, committed);
+        var forwarded = State.ForwardedRequests.RemoveCommitted(committed);
         return new(
             ReferenceEquals(forwarded, State.ForwardedRequests) ? State : State with { ForwardedRequests = forwarded },
             SortByStage(effects, persist, restore, committed),
@@ -56,7 +56,7 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         Effect[]? changed = null;
         for (var i = 0; i < effects.Count; i++)
         {
-            if (effects[i] is Effect.Send { Message.Sender: null } send)
+            if (effects[i] is Effect.Send send && ReferenceEquals(send.Message.Sender, NodeInfo.None))
                 (changed ??= [.. effects])[i] = send with { Message = send.Message with { Sender = sender } };
             else if (effects[i] is Effect.SendSnapshotChunk chunk)
                 (changed ??= [.. effects])[i] = chunk with { Sender = sender };
@@ -88,7 +88,7 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     private Option<Effect> CreatePersist(NodeState before)
     {
         var sameLog = ReferenceEquals(State.Log, before.Log);
-        var metadata = ReferenceEquals(State.Identity?.Stored, before.Identity?.Stored) ? null : State.Identity?.Stored;
+        var metadata = ReferenceEquals(State.Identity.Stored, before.Identity.Stored) ? null : State.Identity.Stored;
         var sameVote = State.CurrentTerm == before.CurrentTerm && State.VotedFor.IsSameAs(before.VotedFor);
         if (sameLog && sameVote && metadata is null) return None;
 

@@ -16,6 +16,10 @@ internal static class TransitionExtensions
     public static Transition Answer(this NodeState state, RequestId request, RequestOutcome outcome) =>
         new(state, Seq1<Effect>(new Effect.Answer(request, outcome)), []);
 
+    /// <summary>Creates a transition that rejects one request.</summary>
+    public static Transition Reject(this NodeState state, RequestId request, RejectionCause cause, string reason) =>
+        state.Answer(request, new RequestOutcome.Rejected(cause, reason));
+
     /// <summary>Creates a transition that completes several client requests with the same outcome.</summary>
     public static Transition Answer(this NodeState state, Seq<RequestId> requests, RequestOutcome outcome) =>
         new(state, requests.Map(Effect (request) => new Effect.Answer(request, outcome)).Strict(), []);

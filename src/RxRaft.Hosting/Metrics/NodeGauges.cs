@@ -66,7 +66,7 @@ internal static class NodeGauges
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {
-        var currentRole = TextFormat.Name(state.Role).Replace('-', '_');
+        var currentRole = state.Role.Name.Replace('-', '_');
         return Roles.Select(role => new Measurement<long>(role == currentRole ? 1 : 0, RaftMetrics.Tag("rxraft.role", role)));
     }
 

@@ -9,7 +9,7 @@ namespace RxRaft.Hosting;
 /// <param name="Node">The node to add, to remove, or to make the leader. Null lets the leader choose the target of a transfer.</param>
 /// <param name="Address">The address of a node to add.</param>
 /// <param name="Term">A change is executed only by the leader of this term.</param>
-/// <param name="WithHistory">Whether the reply with the status shall also contain the node's history. Older versions ignore it.</param>
+/// <param name="WithHistory">Whether the reply with the status shall also contain the node's history.</param>
 internal sealed record OperatorRequest(
     string Operation, ulong? Node = null, string? Address = null, ulong Term = 0, bool WithHistory = false)
 {
@@ -34,13 +34,15 @@ internal sealed record OperatorRequest(
 /// <param name="Message">Explains the failure.</param>
 /// <param name="Status">The sender's own view, in the reply to a request for it.</param>
 /// <param name="History">The sender's history, if it was requested.</param>
+/// <param name="Cause">The cause, if the leader has rejected the request.</param>
 internal sealed record OperatorReply(
-    RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null, HistoryReport? History = null)
+    RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null, HistoryReport? History = null,
+    RejectionCause? Cause = null)
 {
     public static OperatorReply From(RequestOutcome outcome) => outcome switch
     {
         RequestOutcome.Done => new(),
-        RequestOutcome.Rejected(var reason) => new(RaftOperationFailure.Rejected, $"Rejected: {reason}"),
+        RequestOutcome.Rejected(var cause, var reason) => new(RaftOperationFailure.Rejected, $"Rejected: {reason}", Cause: cause),
         RequestOutcome.NotLeader => new(RaftOperationFailure.Unavailable, "The leader has changed: try again"),
         RequestOutcome.Busy(var limit) => new(RaftOperationFailure.Unavailable, $"The node has reached {limit}: try again"),
         RequestOutcome.Unknown => CreateUnknown("The request was interrupted or not confirmed in time"),
@@ -52,6 +54,6 @@ internal sealed record OperatorReply(
 
     public void ThrowIfFailed()
     {
-        if (Failure is { } failure) throw new RaftOperationException(failure, Message ?? $"{failure}");
+        if (Failure is { } failure) throw new RaftOperationException(failure, Message ?? $"{failure}") { Cause = Cause };
     }
 }

@@ -78,7 +78,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
     private async Task<OperatorReply> ChangeAsync(MembershipChange change)
     {
         var outcome = await node.ChangeMembershipAsync(change).ConfigureAwait(false);
-        return outcome is RequestOutcome.Rejected(var reason) && reason.Contains(Membership.InProgress, StringComparison.Ordinal)
+        return outcome is RequestOutcome.Rejected(RejectionCause.ChangeInProgress, var reason)
             ? new(RaftOperationFailure.Unavailable, $"The leader is busy, so try again: {reason}")
             : OperatorReply.From(outcome);
     }

@@ -7,6 +7,9 @@ public sealed class RaftOperationException(RaftOperationFailure failure, string 
 {
     /// <summary>The kind of failure. It says whether the request can be repeated.</summary>
     public RaftOperationFailure Failure { get; } = failure;
+
+    /// <summary>Why the algorithm has rejected the request; null if the request has failed in another way.</summary>
+    public RejectionCause? Cause { get; init; }
 }
 
 /// <summary>Why a request of an operator has failed. The numbers are part of the wire format.</summary>

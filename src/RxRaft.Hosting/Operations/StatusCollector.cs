@@ -105,9 +105,9 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     private RaftNodeStatus DescribeNode(NodeState state) => new()
     {
         Id = state.Self.Value,
-        Role = TextFormat.Name(state.Role),
+        Role = state.Role.Name,
         CanVote = state.IsVoter,
-        ClusterIdentity = $"{state.Identity!.Info.Cluster}",
+        ClusterIdentity = $"{state.Identity.Info.Cluster}",
         DiskId = $"{state.Identity.Info.Disk}",
         LastTerm = state.LastLog.Term.Value,
         LastIndex = state.LastLog.Index.Value,
@@ -129,7 +129,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     };
 
     /// <summary>Whether the node is a learner that does not ask to become a voter.</summary>
-    private static bool IsIntendedLearner(NodeState state) => !state.IsVoter && state.Identity!.Discovery.Deadline == MonotonicTime.Never;
+    private static bool IsIntendedLearner(NodeState state) => !state.IsVoter && state.Identity.Discovery.Deadline == MonotonicTime.Never;
 
     private static string GetVersion(Assembly? assembly) =>
         assembly?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";

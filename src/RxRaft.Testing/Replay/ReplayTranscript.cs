@@ -92,7 +92,7 @@ public static class ReplayTranscript
     }
 
     private static string Describe(NodeState state) =>
-        $"a {TextFormat.Name(state.Role)} in {state.CurrentTerm}, last log entry {state.LastLog}";
+        $"a {state.Role.Name} in {state.CurrentTerm}, last log entry {state.LastLog}";
 
     private static string FormatLine(ReplayEvent replayEvent, MonotonicTime at, string text) =>
         TextFormat.Invariant($"{replayEvent.Number,8}{Transcript.FormatTime(at.SinceStart),14}  {text}");

@@ -44,11 +44,7 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
     /// </summary>
     private static bool HasQuorum(ScheduleRunner runner, ClusterConfiguration configuration) =>
         configuration.IsEmpty || configuration.CountVotes(toMap(
-            runner.Nodes.Filter(node => CanVote(runner, node, configuration)).Map(node => (node, true)))) is VoteResult.Won;
-
-    // A part of a schedule may upgrade a node before its first write. It is then blank, as if it had lost its storage.
-    private static bool CanVote(ScheduleRunner runner, NodeId node, ClusterConfiguration configuration) =>
-        !runner.HasLostStorage(node) && !(configuration.Metadata.IsEmpty && runner.FindState(node).Exists(state => state.IsBlank));
+            runner.Nodes.Filter(node => !runner.HasLostStorage(node)).Map(node => (node, true)))) is VoteResult.Won;
 
     /// <summary>Delivers all messages, then completes the timers, writes and state machine work of every node.</summary>
     private static void AdvanceTo(ScheduleRunner runner, TimeSpan at)

@@ -84,14 +84,11 @@ public sealed class RunRecorder
         var preparedState = ReferenceEquals(persistentState, node.PersistentState) ? Option<PersistentState>.None : persistentState;
         int? backupNumber = preparedState.IsSome && node.Backups.TryGetValue(new(persistentState), out var number) ? number : null;
         if (node.PersistentState.Metadata is not null) node.Backups[new(node.PersistentState)] = NextEventNumber;
-        if (state.Identity is { } identity) node.InitialConfiguration = identity.Discovery.ListedMembers;
-        else if (persistentState.Log.Configuration.IsEmpty)                        // otherwise the node uses the persisted configuration
-            node.InitialConfiguration = state.HasNeverJoined ? None : Some(state.Configuration);
         node.PersistentState    = persistentState;
         node.CurrentEventNumber = Add(new ScheduleEvent.NodeStart(
-            NextEventNumber, started.At, started.Node, node.InitialConfiguration,
-            state.Identity?.Info.ConfiguredTimeouts.ApplyTo(state.Settings) ?? state.Settings, backupNumber is null ? preparedState : None,
-            state.Identity?.Info.StartId, backupNumber, state.Identity?.Info.MaxFeatureLevel ?? 1));
+            NextEventNumber, started.At, started.Node, state.Identity.Discovery.ListedMembers,
+            state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Settings), state.Identity.Info,
+            backupNumber is null ? preparedState : None, backupNumber));
         RecordSentMessages(started.Node, started.Transition);
     }
 
@@ -168,8 +165,6 @@ public sealed class RunRecorder
     private sealed class ObservedNode
     {
         public required PersistentState PersistentState { get; set; }
-
-        public Option<ClusterConfiguration> InitialConfiguration { get; set; }
 
         /// <summary>The content of the storage before each start, with the number of that start.</summary>
         public Dictionary<ReferenceKey, int> Backups { get; } = [];

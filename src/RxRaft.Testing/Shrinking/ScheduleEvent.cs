@@ -19,17 +19,16 @@ public abstract record ScheduleEvent
     public NodeId Node { get; init; }
 
     /// <summary>The node starts.</summary>
-    /// <param name="InitialConfiguration">The first configuration of the cluster; none if the node is to be added later.</param>
+    /// <param name="ListedMembers">The members with which the node is started; empty if it is to be added later.</param>
     /// <param name="Settings">Protocol settings, including the seed of the timeouts.</param>
+    /// <param name="Info">The node in the original run. Its start id and its levels are used again.</param>
     /// <param name="PreparedState">A new content of the node's storage; none to keep the existing one.</param>
-    /// <param name="StartId">The random number of this start; null for a node at library level 1.</param>
     /// <param name="BackupNumber">
     /// The number of an earlier start of the node, if it gets back the storage that it had before that one.
     /// </param>
-    /// <param name="MaxFeatureLevel">The highest feature level of its state machine.</param>
     public sealed record NodeStart(
-        int Number, TimeSpan At, NodeId Node, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
-        Option<PersistentState> PreparedState, ulong? StartId = null, int? BackupNumber = null, int MaxFeatureLevel = 1)
+        int Number, TimeSpan At, NodeId Node, ClusterConfiguration ListedMembers, ProtocolSettings Settings, NodeInfo Info,
+        Option<PersistentState> PreparedState, int? BackupNumber)
         : ScheduleEvent(Number, At, Node);
 
     /// <summary>The node crashes, and loses everything except its persistent state.</summary>

@@ -63,8 +63,8 @@ internal sealed class ScheduleRunner : IClusterView
     /// <summary>Returns whether the node has lost its storage, and has not been added again since.</summary>
     public bool HasLostStorage(NodeId node) =>
         (nodesWithLostStorage.Contains(node) && GetDurableState(node).Log.Configuration.IsEmpty)
-        || FindState(node).Exists(state => state.Identity is { Info.Disk: var disk }
-            && Nodes.Exists(other => GetDurableState(other).Log.Configuration.Metadata.HasOtherDisk(node, disk)));
+        || FindState(node).Exists(state =>
+            Nodes.Exists(other => GetDurableState(other).Log.Configuration.Metadata.HasOtherDisk(node, state.Identity.Info.Disk)));
 
     /// <summary>Creates an event that starts a node as it last started, with its current storage.</summary>
     /// <remarks>A node that has not started yet starts as in the original run.</remarks>
@@ -126,8 +126,8 @@ internal sealed class ScheduleRunner : IClusterView
     private bool IsRestartWithLostStorage(ScheduleEvent.NodeStart start)
     {
         var first = schedule.FirstStarts[start.Node];
-        return start.Number != first.Number && start.InitialConfiguration.IsNone
-            && (first.InitialConfiguration.IsSome
+        return start.Number != first.Number && start.ListedMembers.IsEmpty
+            && (!first.ListedMembers.IsEmpty
                 || start.PreparedState.Exists(persistentState => persistentState.Log.Configuration.IsEmpty));
     }
 

@@ -96,12 +96,12 @@ internal sealed class ScheduledNode(
         var replacement = start.BackupNumber is { } number ? backups.GetValueOrDefault(number) : start.PreparedState.Case;
         if (replacement is PersistentState prepared) ReplaceStorage(prepared);
         (startedAt, inputs, state) = (getNow(), new Subject<Input>(), null);
-        var members = start.InitialConfiguration.IfNone(ClusterConfiguration.Empty);
-        var boot = start.StartId is { } startId
-            ? Raft.Boot(
-                id, members, start.Settings, PersistentState, NodeDeployment.FindPredictedStartId(PersistentState) ?? startId,
-                start.MaxFeatureLevel)
-            : Raft.Boot(id, members, start.Settings, PersistentState);
+
+        // A part of a schedule may lack the upgrade that made the log readable.
+        var boot = Raft.Boot(
+            id, start.ListedMembers, start.Settings, PersistentState,
+            NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId, start.Info.MaxFeatureLevel,
+            maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel));
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
         subscription = System.Reactive.Disposables.Disposable.Empty;

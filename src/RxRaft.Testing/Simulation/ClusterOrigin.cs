@@ -8,10 +8,4 @@ public enum ClusterOrigin
 
     /// <summary>All storage is blank, as in a first deployment. There is no leader before all members have answered.</summary>
     Blank,
-
-    /// <summary>
-    /// Each node runs at library level 1 until <see cref="SimulatedCluster.Upgrade"/>: without a cluster identity, disk ids and agreed
-    /// timeouts.
-    /// </summary>
-    LibraryLevel1,
 }

@@ -47,7 +47,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 break;
 
             case SimulationEvent.Sent(_, var from, var to, var message):
-                if (message.Sender is { } sender) lastSenders[from] = sender;
+                lastSenders[from] = message.Sender;
                 if (message is RaftMessage.RequestVote) CheckOneVotePerTerm(from, message.Term, candidate: from);
                 if (message is RaftMessage.RequestVoteReply { VoteGranted: true })
                     CheckOneVotePerTerm(from, message.Term, candidate: to);
@@ -116,8 +116,8 @@ internal sealed class ClusterProperties(IClusterView cluster)
     /// </summary>
     private void ForgetVotesIfStorageWasReplaced(NodeState started)
     {
-        if (started.Identity?.Info is { } info && lastSenders.TryGetValue(started.Self, out var last)
-            && (info.Disk != last.Disk || info.StartCount <= last.StartCount))
+        var info = started.Identity.Info;
+        if (lastSenders.TryGetValue(started.Self, out var last) && (info.Disk != last.Disk || info.StartCount <= last.StartCount))
             votes = votes.Filter((key, _) => key.Item1 != started.Self);
     }
 
@@ -207,7 +207,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
     }
 
     /// <summary>A leader takes over when it is elected; after an early election, when it stops waiting for old leases.</summary>
-    private static bool HasTakenOver(NodeState node) => node.Role is Role.Leader && !LeaseHandover.DelaysLease(node);
+    private static bool HasTakenOver(NodeState node) => node.Role is Role.Leader && !node.Failover.DelaysLease;
 
     /// <summary>While a leader serves lease reads, nothing is committed in a newer term.</summary>
     private void CheckLeaseReads(NodeState committer)

@@ -29,7 +29,7 @@ internal static class DurabilityCheck
             or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.Forward or RaftMessage.ForwardReply =>
             durable.CurrentTerm >= message.Term,
         RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected =>
-            durable.Metadata?.Info.StartId == message.Sender?.StartId,
+            durable.Metadata?.Info.StartId == message.Sender.StartId,
         RaftMessage.PreVote or RaftMessage.PreVoteReply => true,            // a pre-vote changes no persistent state
         _ => throw Unreachable.Case(message),
     };

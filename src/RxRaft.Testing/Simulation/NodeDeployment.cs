@@ -11,7 +11,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
     /// <summary>Starts the node with its version of the state machine.</summary>
     public Func<RaftNodeOptions, RaftNode> StartNode { get; set; } = options.StartNode;
 
-    public bool IsAtLibraryLevel1 { get; set; } = options.Origin is ClusterOrigin.LibraryLevel1;
+    public int MaxLibraryLevel { get; set; } = ClusterMetadata.MaxLibraryLevel;
 
     /// <summary>How often the node's storage has been replaced.</summary>
     public ulong StorageReplacements { get; set; }

@@ -123,8 +123,11 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void SetFeatureLevelLimit(NodeId node, int? limit) =>
         nodesById[node].Deployment.Settings = nodesById[node].Deployment.Settings with { FeatureLevelLimit = limit };
 
-    /// <summary>Ends <see cref="ClusterOrigin.LibraryLevel1"/> for a node, from its next start on.</summary>
-    public void Upgrade(NodeId node) => nodesById[node].Deployment.IsAtLibraryLevel1 = false;
+    /// <summary>Gives a node a later version of RxRaft, which understands the next library level, from its next start on.</summary>
+    internal void Upgrade(NodeId node) => nodesById[node].Deployment.MaxLibraryLevel = ClusterMetadata.MaxLibraryLevel + 1;
+
+    /// <summary>Undoes <see cref="Upgrade"/>, from the node's next start on.</summary>
+    internal void Downgrade(NodeId node) => nodesById[node].Deployment.MaxLibraryLevel = ClusterMetadata.MaxLibraryLevel;
 
     /// <summary>
     /// Clears the storage of a node that is not running. From then on the node starts without an initial configuration, and

@@ -95,7 +95,8 @@ internal sealed class SimulatedNode
         var run = currentRun = new NodeRun();
         var hooks = new SimulationHooks
         {
-            StartId          = Deployment.IsAtLibraryLevel1 ? settings.Seed : Deployment.GetStartId(Storage.DurableState),
+            StartId          = Deployment.GetStartId(Storage.DurableState),
+            MaxLibraryLevel  = Deployment.MaxLibraryLevel,
             Threads          = requests => new VirtualThreads(clockScheduler, requests) { StateMachine = applyScheduler },
             Step             = options.Step,
             InterceptEffects = perform => effect => PerformEffect(run, perform, effect),
@@ -105,7 +106,6 @@ internal sealed class SimulatedNode
             {
                 Id                   = id,
                 InitialConfiguration = Deployment.ListedMembers,
-                IsAtLibraryLevel1    = Deployment.IsAtLibraryLevel1,
                 Transport            = network.CreateTransport(id),
                 Storage              = Storage,
                 Settings             = settings,
@@ -177,8 +177,10 @@ internal sealed class SimulatedNode
         if (Node is not null) throw new InvalidOperationException($"{id} is already running");
     }
 
-    private NodeState CreateState(ProtocolSettings settings) =>
-        NodeState.Boot(id, ClusterConfiguration.Empty, settings, Storage.Recover());
+    /// <summary>Creates the state that stands for the content of the storage until the node has started.</summary>
+    private NodeState CreateState(ProtocolSettings settings) => Raft.Boot(
+        id, ClusterConfiguration.Empty, settings, Storage.Recover(), Deployment.GetStartId(Storage.DurableState),
+        maxLibraryLevel: Deployment.MaxLibraryLevel).State;
 
     private void OnTransition(Transition transition, bool isFirst)
     {

@@ -25,16 +25,16 @@ public static class Transcript
         DescribeEvent(currentEvent, messages).Map(line => $"{FormatTime(currentEvent.At),14}  {line}").Strict();
 
     /// <summary>Describes a message in one line, such as <c>AppendEntries T4 R12, after T3#7, 2 entries, commit index #7</c>.</summary>
-    public static string Describe(RaftMessage message) => $"{TextFormat.Name(message)} {message.Term}" + message switch
+    public static string Describe(RaftMessage message) => $"{message.Name} {message.Term}" + message switch
     {
         RaftMessage.Discover m => m.ListedMembers.IsEmpty ? ", restarted" : $", listed {m.ListedMembers}",
-        RaftMessage.DiscoverReply m => m.IsBlank ? ", blank" : $", cluster {m.Sender?.Cluster}",
+        RaftMessage.DiscoverReply m => m.IsBlank ? ", blank" : $", cluster {m.Sender.Cluster}",
         RaftMessage.SenderRejected m => $", {m.Cause}",
         RaftMessage.PreVote m => $" {m.Round}, last log entry {m.LastLog}{(m.IsEarly ? ", early" : "")}",
         RaftMessage.PreVoteReply m => $" {m.Round}, {DescribeVote(m.VoteGranted)}",
         RaftMessage.RequestVote m =>
             $", last log entry {m.LastLog}{(m.TransferRound.IsSome ? ", for a leadership transfer" : m.IsEarly ? ", early" : "")}",
-        RaftMessage.RequestVoteReply m => $", {DescribeVote(m.VoteGranted)}{DescribeLeases(m.Leases ?? default)}",
+        RaftMessage.RequestVoteReply m => $", {DescribeVote(m.VoteGranted)}{DescribeLeases(m.Leases)}",
         RaftMessage.AppendEntries m =>
             $" {m.Round}, after {m.PrevLog}, {TextFormat.EntryCount((ulong)m.Entries.Count)}, commit index {m.LeaderCommit}",
         RaftMessage.AppendEntriesReply m => $" {m.Round}, {Describe(m.Result)}",

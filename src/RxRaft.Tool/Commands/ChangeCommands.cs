@@ -104,7 +104,7 @@ internal static class ChangeCommands
             {
                 return await change;
             }
-            catch (ToolException failure) when (failure.Message.EndsWith(Membership.RemainsLearner, StringComparison.Ordinal))
+            catch (ToolException failure) when (failure.Cause is RejectionCause.NotCaughtUp)
             {
                 // A missing report alone proves little: the request for it may wait behind the chunks of a snapshot.
                 var member = await FindMemberAsync(client, id, cancellationToken);

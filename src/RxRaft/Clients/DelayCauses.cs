@@ -18,7 +18,7 @@ internal static class DelayCauses
     {
         var noLeader = TextFormat.Invariant($"no leader for {duration.TotalSeconds:0.#} s");
         if (state.HasLeft) return $"{state.Self} is no longer a member of the cluster";
-        if (state.Identity?.Discovery.Problem is { Length: > 0 } problem) return $"{noLeader}; {problem}";
+        if (state.Identity.Discovery.Problem is { Length: > 0 } problem) return $"{noLeader}; {problem}";
 
         // Only a campaign shows which nodes answer: followers do not contact each other.
         if (((state.Role as Role.PreCandidate)?.Votes ?? (state.Role as Role.Candidate)?.Votes) is not { } votes) return noLeader;

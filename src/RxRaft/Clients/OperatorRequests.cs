@@ -36,8 +36,10 @@ internal sealed class OperatorRequests(
     {
         node.ThrowIfStopped(cancellationToken);
         if (change.NamedMembers.Exists(member => member == default))
-            return new RequestOutcome.Rejected($"{default(NodeId)} cannot be a member: {NodeIdRules.StartAtOne}");
-        if (membership.NormalizeOrReject(ref change) is { } problem) return new RequestOutcome.Rejected(problem);
+            return new RequestOutcome.Rejected(
+                RejectionCause.InvalidRequest, $"{default(NodeId)} cannot be a member: {NodeIdRules.StartAtOne}");
+        if (membership.NormalizeOrReject(ref change) is { } problem)
+            return new RequestOutcome.Rejected(RejectionCause.InvalidRequest, problem);
 
         return await Submit(request => new Input.ChangeMembership(request, change), cancellationToken).ContinueInline();
     }

@@ -47,8 +47,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
 
     /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
     public string? FindMissingLevel(NodeState state) =>
-        FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.FeatureLevel ? FeatureLevels.DescribeInactive(state, FeatureLevel)
-        : Key is not null && state.CommittedMetadata.LibraryLevel < ClusterMetadata.ApplyContextLevel
-            ? "idempotency keys need library level 3: update RxRaft at all members, and remove any FeatureLevelLimit"
-        : null;
+        FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.FeatureLevel
+            ? FeatureLevels.DescribeInactive(state, FeatureLevel)
+            : null;
 }

@@ -106,7 +106,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(
     {
         RequestOutcome<TResult>.Applied(var result) => result,
         RequestOutcome<TResult>.Failed failed => throw new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
-        RequestOutcome<TResult>.Rejected(var reason) => throw new RaftRequestException(new RequestOutcome.Rejected(reason)),
+        RequestOutcome<TResult>.Rejected rejected => throw new RaftRequestException(rejected.WithoutResultType()),
         RequestOutcome<TResult>.Unknown => throw new RaftRequestException(new RequestOutcome.Unknown()),
         _ => throw Unreachable.Case(outcome),
     };
@@ -120,7 +120,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(
             node.ThrowIfStopped(cancellationToken);
             var outcome = await requests.Read(read, deadline, cancellationToken).ContinueInline();
             if (outcome is RequestOutcome<T>.Applied(var result)) return result;
-            if (outcome is RequestOutcome<T>.Rejected(var reason)) throw new RaftRequestException(new RequestOutcome.Rejected(reason));
+            if (outcome is RequestOutcome<T>.Rejected rejected) throw new RaftRequestException(rejected.WithoutResultType());
 
             await WaitBeforeRetry(deadline, cancellationToken).ContinueInline();
         }
@@ -166,7 +166,7 @@ internal sealed class RaftClient<TState, TCommand, TResult>(
         RequestOutcome<TResult>.SessionExpired => new RequestOutcome<TResult>.Unknown(),
 
         // The node that rejected this attempt may not have received the earlier one.
-        RequestOutcome<TResult>.Rejected(var reason) => throw new RaftRequestException(
+        RequestOutcome<TResult>.Rejected(_, var reason) => throw new RaftRequestException(
             new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {reason}"),
         _ => outcome,
     };
@@ -195,7 +195,8 @@ internal sealed class RaftClient<TState, TCommand, TResult>(
         if (state.HasLeft)
             throw new RaftRequestException(mayBeApplied
                 ? new RequestOutcome.Unknown()
-                : new RequestOutcome.Rejected($"{state.Self} is no longer a member of the cluster ({state.Configuration})"));
+                : new RequestOutcome.Rejected(
+                    RejectionCause.NotAMember, $"{state.Self} is no longer a member of the cluster ({state.Configuration})"));
     }
 
     private PreparedCommand Prepare(TCommand command, IdempotencyKey? key) =>
@@ -216,7 +217,8 @@ internal sealed class RaftClient<TState, TCommand, TResult>(
     {
         var read = await requests.Read(static (TState _) => true, command.Deadline, cancellationToken).ContinueInline();
         return read is not RequestOutcome<bool>.Applied ? read.Map<ClientSession>(_ => throw Unreachable.Case(read))
-            : command.FindMissingLevel(node.State) is { } reason ? new RequestOutcome<ClientSession>.Rejected(reason)
+            : command.FindMissingLevel(node.State) is { } reason
+                ? new RequestOutcome<ClientSession>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason)
             : await GetOrOpenSession(command.Deadline, cancellationToken).ContinueInline();
     }
 

@@ -16,7 +16,7 @@ public sealed class RaftRequestException : Exception
 
     private static string CreateMessage(RequestOutcome outcome) => outcome switch
     {
-        RequestOutcome.Rejected(var reason) => $"Rejected: {reason}",
+        RequestOutcome.Rejected(_, var reason) => $"Rejected: {reason}",
         RequestOutcome.Unknown { TimeoutCause: { } cause } => $"The request timed out, and its outcome is unknown: {cause}",
         RequestOutcome.Unknown => "It is unknown whether the command was applied: "
             + "the cluster has dropped the node's session, or removed the node",

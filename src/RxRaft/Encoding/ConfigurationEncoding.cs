@@ -6,7 +6,7 @@ namespace RxRaft.Transport;
 internal static class ConfigurationEncoding
 {
     /// <summary>Returns the members of a configuration. Only a joint configuration has next voters.</summary>
-    public static (Set<NodeId> Voters, Set<NodeId> NextVoters, Set<NodeId> Learners) GetMembers(
+    private static (Set<NodeId> Voters, Set<NodeId> NextVoters, Set<NodeId> Learners) GetMembers(
         ClusterConfiguration configuration) => configuration switch
         {
             ClusterConfiguration.Simple(var voters, var learners) => (voters, Set<NodeId>(), learners),
@@ -16,7 +16,7 @@ internal static class ConfigurationEncoding
 
     /// <summary>Creates a configuration from received members.</summary>
     /// <exception cref="InvalidFrameException">The members do not form a valid configuration.</exception>
-    public static ClusterConfiguration CreateConfiguration(Seq<NodeId> voters, Seq<NodeId> nextVoters, Seq<NodeId> learners) =>
+    private static ClusterConfiguration CreateConfiguration(Seq<NodeId> voters, Seq<NodeId> nextVoters, Seq<NodeId> learners) =>
         (nextVoters.IsEmpty
             ? ConfigurationFactory.CreateSimple(voters, learners)
             : ConfigurationFactory.CreateJoint(voters, nextVoters, learners))
@@ -26,14 +26,6 @@ internal static class ConfigurationEncoding
     public static void WriteNodes(RepeatedField<ulong> destination, Set<NodeId> nodes)
     {
         foreach (var node in nodes) destination.Add(node.Value);
-    }
-
-    /// <summary>Reads a range of node ids.</summary>
-    public static Seq<NodeId> ReadNodes(RepeatedField<ulong> source, int start, int count)
-    {
-        var nodes = new NodeId[count];
-        for (var i = 0; i < count; i++) nodes[i] = new(source[start + i]);
-        return nodes.AsSeq();
     }
 
     /// <summary>Reads a set of node ids. Ignores duplicates.</summary>
@@ -59,6 +51,6 @@ internal static class ConfigurationEncoding
         var members = CreateConfiguration(ReadAll(proto.Voters), ReadAll(proto.NextVoters), ReadAll(proto.Learners));
         return members with { Metadata = MetadataEncoding.FromProto(proto.Metadata) };
 
-        static Seq<NodeId> ReadAll(RepeatedField<ulong> source) => ReadNodes(source, 0, source.Count);
+        static Seq<NodeId> ReadAll(RepeatedField<ulong> source) => toSeq(source).Map(id => new NodeId(id)).Strict();
     }
 }

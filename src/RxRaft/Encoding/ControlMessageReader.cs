@@ -45,6 +45,10 @@ internal static class ControlMessageReader
             throw new InvalidFrameException($"{kind} has an attachment of {attachment.Length} bytes: it must have none");
     }
 
+    /// <summary>Converts the number of a cause, which may come from a later version.</summary>
+    public static RejectionCause ReadRejectionCause(int number) =>
+        Enum.IsDefined((RejectionCause)number) ? (RejectionCause)number : RejectionCause.Other;
+
     private static RaftMessage.Discover FromProto(Proto.Discover proto) => new(
         new(proto.Term), proto.IsBlank, ConfigurationEncoding.FromProto(proto.ListedMembers), ConfigurationEncoding.ReadSet(proto.Reached));
 
@@ -71,8 +75,8 @@ internal static class ControlMessageReader
     private static RaftMessage.RequestVoteReply FromProto(Proto.RequestVoteReply proto) =>
         new(new(proto.Term), proto.VoteGranted) { Leases = ReadLeases(proto.Leases) };
 
-    private static LeaseReport? ReadLeases(Proto.LeaseReport? proto) =>
-        proto is null ? null
+    private static LeaseReport ReadLeases(Proto.LeaseReport? proto) =>
+        proto is null ? default
         : proto.WithReads >= 0 && proto.WithReads <= proto.All && proto.All <= TimeSpan.TicksPerDay
             ? new LeaseReport(new(proto.All), new(proto.WithReads))
             : throw new InvalidFrameException(
@@ -99,7 +103,7 @@ internal static class ControlMessageReader
     }
 
     private static RaftMessage.TimeoutNow FromProto(Proto.TimeoutNow proto) =>
-        new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases) ?? default };
+        new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases) };
 
     private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
         new(new(proto.Term), new(new(proto.Index), proto.Schema, proto.Value));
@@ -115,7 +119,7 @@ internal static class ControlMessageReader
             OutcomeKind.Done => new RequestOutcome.Done(),
             OutcomeKind.NotLeader => new RequestOutcome.NotLeader(proto.HasLeader ? Some(new NodeId(proto.Leader)) : None),
             OutcomeKind.Busy => new RequestOutcome.Busy(proto.Detail),
-            OutcomeKind.Rejected => new RequestOutcome.Rejected(proto.Detail),
+            OutcomeKind.Rejected => new RequestOutcome.Rejected(ReadRejectionCause(proto.Cause), proto.Detail),
             _ => new RequestOutcome.Unknown(),              // safe for every outcome that a later version may send
         });
 

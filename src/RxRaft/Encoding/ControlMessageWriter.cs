@@ -47,7 +47,7 @@ internal static class ControlMessageWriter
         RaftMessage.InstallSnapshot chunk => ToProto(chunk),
         RaftMessage.InstallSnapshotReply reply => ToProto(reply),
         RaftMessage.TimeoutNow(var term, var round) { Leases: var leases } =>
-            new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = leases == default ? null : ToProto(leases) },
+            new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = ToProto(leases) },
         RaftMessage.ReportDigest(var term, var digest) =>
             new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
         RaftMessage.ReadIndex(var term, var round) => new Proto.ReadIndex { Term = term.Value, Round = round.Value },
@@ -57,8 +57,8 @@ internal static class ControlMessageWriter
         _ => throw Unreachable.Case(message),
     };
 
-    private static Proto.LeaseReport? ToProto(LeaseReport? report) =>
-        report is var (all, withReads) ? new() { All = all.Ticks, WithReads = withReads.Ticks } : null;
+    private static Proto.LeaseReport? ToProto(LeaseReport report) =>
+        report == default ? null : new() { All = report.All.Ticks, WithReads = report.WithReads.Ticks };
 
     private static Proto.RequestVote ToProto(RaftMessage.RequestVote request)
     {
@@ -120,6 +120,7 @@ internal static class ControlMessageWriter
             Sequence = reply.Request.Sequence,
             Outcome  = outcome,
             Detail   = detail,
+            Cause    = reply.Outcome is RequestOutcome.Rejected rejected ? (int)rejected.Cause : 0,
         };
         leader.IfSome(node => proto.Leader = node.Value);
         return proto;
@@ -131,7 +132,7 @@ internal static class ControlMessageWriter
         RequestOutcome.NotLeader(var leader) => (OutcomeKind.NotLeader, leader, ""),
         RequestOutcome.Busy(var limit) => (OutcomeKind.Busy, None, limit),
         RequestOutcome.Unknown => (OutcomeKind.Unknown, None, ""),
-        RequestOutcome.Rejected(var reason) => (OutcomeKind.Rejected, None, reason),
+        RequestOutcome.Rejected(_, var reason) => (OutcomeKind.Rejected, None, reason),
         _ => throw Unreachable.Case(outcome),
     };
 

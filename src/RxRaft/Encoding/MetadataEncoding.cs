@@ -6,24 +6,20 @@ namespace RxRaft.Transport;
 /// <remarks>Reading throws <see cref="InvalidFrameException"/> if a value is missing or out of range.</remarks>
 internal static class MetadataEncoding
 {
-    public static Proto.NodeInfo ToProto(NodeInfo info)
+    public static Proto.NodeInfo ToProto(NodeInfo info) => new()
     {
-        var proto = new Proto.NodeInfo
-        {
-            ClusterIdentity    = info.Cluster.Value,
-            Disk               = info.Disk.Value,
-            StartCount         = info.StartCount,
-            StartId            = info.StartId,
-            LibraryLevel       = info.LibraryLevel,
-            ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
-            Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
-            MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
-            FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
-            Address            = info.Address ?? "",
-        };
-        if (info.ServesLeaseReads is { } servesLeaseReads) proto.ServesLeaseReads = servesLeaseReads;
-        return proto;
-    }
+        ClusterIdentity    = info.Cluster.Value,
+        Disk               = info.Disk.Value,
+        StartCount         = info.StartCount,
+        StartId            = info.StartId,
+        LibraryLevel       = info.LibraryLevel,
+        ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
+        Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
+        MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
+        FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
+        Address            = info.Address ?? "",
+        ServesLeaseReads   = info.ServesLeaseReads,
+    };
 
     public static NodeInfo FromProto(Proto.NodeInfo? proto) => proto is null
         ? throw new InvalidFrameException("A NodeInfo is missing")
@@ -33,7 +29,7 @@ internal static class MetadataEncoding
         {
             MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
-            ServesLeaseReads  = proto.HasServesLeaseReads ? proto.ServesLeaseReads : null,
+            ServesLeaseReads  = proto.ServesLeaseReads,
             Address           = proto.Address is "" ? null : proto.Address,
         };
 
@@ -119,5 +115,5 @@ internal static class MetadataEncoding
     }
 
     private static int ReadLevel(int level) =>
-        level >= 2 ? level : throw new InvalidFrameException($"library_level is {level}: it must be at least 2");
+        level >= 1 ? level : throw new InvalidFrameException($"library_level is {level}: it must be at least 1");
 }

@@ -18,9 +18,7 @@ internal ref struct PayloadReader
     private byte[] commandBuffer = [];
     private int commandBufferOffset;
     private int commandsLeft;
-    private int nextNodeCount;
-    private int nextNode;
-    private int nextMetadata;
+    private int nextConfiguration;
     private int nextTime;
     private int nextKey;
 
@@ -67,7 +65,6 @@ internal ref struct PayloadReader
         Kind.Noop => Payload.Noop.Instance,
         Kind.CheckState => Payload.CheckState.Instance,
         Kind.OpenSession => ReadOpenSession(),
-        Kind.ConfigureWithMetadata => new Payload.Configure(ReadConfiguration() with { Metadata = ReadMetadata() }),
         Kind.Configure => new Payload.Configure(ReadConfiguration()),
         _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)Kind.KeyedCommand}"),
     };
@@ -110,9 +107,7 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("first_unanswered", firstUnanswered.ReadCount, columns.FirstUnanswered.Count);
         RequireColumnFullyRead("command_length", commandLengths.ReadCount, columns.CommandLength.Count);
         RequireColumnFullyRead("max_sessions", maxSessions.ReadCount, columns.MaxSessions.Count);
-        RequireColumnFullyRead("node_counts", nextNodeCount, columns.NodeCounts.Count);
-        RequireColumnFullyRead("nodes", nextNode, columns.Nodes.Count);
-        RequireColumnFullyRead("metadata", nextMetadata, columns.Metadata.Count);
+        RequireColumnFullyRead("configurations", nextConfiguration, columns.Configurations.Count);
         RequireColumnFullyRead("time_since_previous", nextTime, columns.TimeSincePrevious.Count);
         RequireColumnFullyRead("keys", nextKey, columns.Keys.Count);
     }
@@ -230,25 +225,7 @@ internal ref struct PayloadReader
             : new(request, (int)maximum);
     }
 
-    private ClusterConfiguration ReadConfiguration() =>
-        ConfigurationEncoding.CreateConfiguration(ReadNodes(), ReadNodes(), ReadNodes());
-
-    private Seq<NodeId> ReadNodes()
-    {
-        if (nextNodeCount == columns.NodeCounts.Count)
-            throw new InvalidFrameException($"Column node_counts has only {nextNodeCount} values, but the configurations need more");
-
-        var count = columns.NodeCounts[nextNodeCount++];
-        if (count > columns.Nodes.Count - nextNode)
-            throw new InvalidFrameException(
-                $"A configuration needs {count} nodes, but column nodes has only {columns.Nodes.Count - nextNode} left");
-
-        var nodes = ConfigurationEncoding.ReadNodes(columns.Nodes, nextNode, (int)count);
-        nextNode += (int)count;
-        return nodes;
-    }
-
-    private ClusterMetadata ReadMetadata() => nextMetadata < columns.Metadata.Count
-        ? MetadataEncoding.FromProto(columns.Metadata[nextMetadata++])
-        : throw new InvalidFrameException($"Column metadata has only {nextMetadata} values, but the configurations need more");
+    private ClusterConfiguration ReadConfiguration() => nextConfiguration < columns.Configurations.Count
+        ? ConfigurationEncoding.FromProto(columns.Configurations[nextConfiguration++])
+        : throw new InvalidFrameException($"Column configurations has only {nextConfiguration} values, but the payloads need more");
 }

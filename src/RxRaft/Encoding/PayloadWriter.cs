@@ -76,9 +76,7 @@ internal ref struct PayloadWriter
         columns.FirstUnanswered.Clear();
         columns.CommandLength.Clear();
         columns.MaxSessions.Clear();
-        columns.NodeCounts.Clear();
-        columns.Nodes.Clear();
-        columns.Metadata.Clear();
+        columns.Configurations.Clear();
         columns.TimeSincePrevious.Clear();
         columns.Keys.Clear();
     }
@@ -114,7 +112,7 @@ internal ref struct PayloadWriter
         AddToRun(GetKind(payload), 1, payloadTerm, withTerm);
         if (payload is Payload.Command command) Add(command);
         else if (payload is Payload.OpenSession openSession) Add(openSession);
-        else if (payload is Payload.Configure configure) Add(configure.Configuration);
+        else if (payload is Payload.Configure configure) columns.Configurations.Add(ConfigurationEncoding.ToProto(configure.Configuration));
         if (packed is null) return;
 
         var first = (Payload.Command)payload;
@@ -130,7 +128,6 @@ internal ref struct PayloadWriter
         Payload.Noop => Kind.Noop,
         Payload.CheckState => Kind.CheckState,
         Payload.OpenSession => Kind.OpenSession,
-        Payload.Configure { Configuration.Metadata.IsEmpty: false } => Kind.ConfigureWithMetadata,
         Payload.Configure => Kind.Configure,
         _ => throw Unreachable.Case(payload),
     };
@@ -156,20 +153,5 @@ internal ref struct PayloadWriter
         sessions.Add(openSession.Request.Session.Value);
         sequences.Add(openSession.Request.Sequence);
         maxSessions.Add((uint)openSession.MaxSessions);
-    }
-
-    private readonly void Add(ClusterConfiguration configuration)
-    {
-        var (voters, nextVoters, learners) = ConfigurationEncoding.GetMembers(configuration);
-        Add(voters);
-        Add(nextVoters);
-        Add(learners);
-        if (!configuration.Metadata.IsEmpty) columns.Metadata.Add(MetadataEncoding.ToProto(configuration.Metadata));
-    }
-
-    private readonly void Add(Set<NodeId> nodes)
-    {
-        columns.NodeCounts.Add((uint)nodes.Count);
-        ConfigurationEncoding.WriteNodes(columns.Nodes, nodes);
     }
 }

@@ -10,15 +10,12 @@ internal static class NewCluster
     /// <summary>A distance between terms that exceeds the number of elections in any cluster.</summary>
     private const ulong TermsAhead = 1_000_000_000;
 
-    /// <summary>The first library level with an identity.</summary>
-    private const int MinLibraryLevel = 2;
-
     public static PersistentState Create(RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now)
     {
         var (identity, disk) = (ClusterIdentity.FromRandom(SegmentHeader.NewSalt()), new DiskId(SegmentHeader.NewSalt()));
         var latest   = old.Configuration.Metadata;
-        var timeouts = latest.IsEmpty ? Timeouts.From(ProtocolSettings.Default) : latest.Timeouts;
-        var metadata = new ClusterMetadata(Math.Max(MinLibraryLevel, latest.LibraryLevel), identity, timeouts, Map((self, disk)), []);
+        var timeouts = latest.Timeouts;
+        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), []);
 
         var snapshot = old.Snapshot with { Configuration = Replace(old.Snapshot.Configuration) };
         LogEntry[] entries = [.. old.EntriesAfter(old.Base.Index)];

@@ -37,7 +37,7 @@ public static class NodeBackups
 
         var state = node.State;
         var log   = allowStale ? state.Log : state.Log.TruncateAfter(state.CommitIndex);
-        if (log.Configuration.IsEmpty) throw CreateRejection($"{node.Id} has not joined a cluster yet");
+        if (log.Configuration.IsEmpty) throw CreateRejection(RejectionCause.NoState, $"{node.Id} has not joined a cluster yet");
 
         // The log is immutable, and fits its own snapshot and every later one. So compaction never makes the backup start again.
         while (true)
@@ -65,8 +65,8 @@ public static class NodeBackups
             node.Runtime.View.ThrowIfStopped(cancellationToken);
             var outcome = await node.TryReadAsync(cancellationToken, deadline).ConfigureAwait(false);
             if (outcome is RequestOutcome<bool>.Applied) return;
-            if (outcome is RequestOutcome<bool>.Rejected(var reason)) throw new RaftRequestException(new RequestOutcome.Rejected(reason));
-            if (node.State.HasLeft) throw CreateRejection($"{node.Id} is no longer a member of the cluster");
+            if (outcome is RequestOutcome<bool>.Rejected rejected) throw new RaftRequestException(rejected.WithoutResultType());
+            if (node.State.HasLeft) throw CreateRejection(RejectionCause.NotAMember, $"{node.Id} is no longer a member of the cluster");
 
             await node.Runtime.Clients.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
         }
@@ -82,6 +82,6 @@ public static class NodeBackups
             .Select(bytes => new PinnedSnapshot(snapshot, bytes)).FirstOrDefaultAsync().ToTask(cancellationToken).ConfigureAwait(false);
     }
 
-    private static RaftRequestException CreateRejection(string reason) =>
-        new(new RequestOutcome.Rejected($"{reason}: take the backup from another node"));
+    private static RaftRequestException CreateRejection(RejectionCause cause, string reason) =>
+        new(new RequestOutcome.Rejected(cause, $"{reason}: take the backup from another node"));
 }

@@ -30,8 +30,8 @@ internal static class NodeBoot
     public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
-        if (options.IsAtLibraryLevel1) return Raft.Boot(options.Id, members, options.Settings, recovered);
-
-        return Raft.Boot(options.Id, members, options.Settings, recovered, startId, maxFeatureLevel, options.Transport.Address);
+        return Raft.Boot(
+            options.Id, members, options.Settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
+            options.Simulation.MaxLibraryLevel);
     }
 }

@@ -50,7 +50,4 @@ public sealed record RaftNodeOptions
 
     /// <summary>What a host adds to the node; null without a host.</summary>
     internal HostHooks? Host { get; init; }
-
-    /// <summary>Whether the node behaves like the first version of RxRaft, for tests of clusters with both versions.</summary>
-    internal bool IsAtLibraryLevel1 { get; init; }
 }

@@ -13,6 +13,9 @@ internal sealed record SimulationHooks
     /// <summary>Wraps the state machine, if a simulation checks it.</summary>
     public IStateMachineDecorator? Decorator { get; init; }
 
+    /// <summary>The highest library level of the node. A higher one imitates a later version of RxRaft.</summary>
+    public int MaxLibraryLevel { get; init; } = ClusterMetadata.MaxLibraryLevel;
+
     /// <summary>The random number of this start, if a simulation draws it.</summary>
     public ulong? StartId { get; init; }
 

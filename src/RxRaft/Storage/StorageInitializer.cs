@@ -27,7 +27,6 @@ internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, N
         RepairTail(contents.ActiveEnd, active.File);
         foreach (var name in FindSegmentsAfter(header.Number)) DeleteFiles(Seq1(name));
         DeleteFiles(contents.RecoveryReport.RemovedFiles);
-        UpgradeFormat();
         return (contents, active);
     }
 
@@ -38,14 +37,6 @@ internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, N
             .Filter(name => StorageFileNames.IsUnfinished(name) || name == StorageFileNames.ForSegment(1)).Strict());
         segmentAllocator.CreateSegment(number: 1).File.Dispose();
         WriteIdentity();
-    }
-
-    /// <summary>Marks storage of version 1 as version 2, so that an older program does not take the new records for damage.</summary>
-    private void UpgradeFormat()
-    {
-        if (new StorageReader(files, cluster, self).CheckIdentity() == StorageIdentity.Version) return;
-        WriteIdentity();
-        files.SyncDirectory();
     }
 
     private void WriteIdentity()

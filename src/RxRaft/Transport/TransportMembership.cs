@@ -10,7 +10,7 @@ internal sealed class TransportMembership(ITransport transport)
     /// <summary>Passes on what a step has changed. Called after each step, before its effects.</summary>
     public void OnStep(NodeState state)
     {
-        var current = state.Identity is null || state.IsBlank ? ClusterIdentity.None : state.Identity.Info.Cluster;
+        var current = state.IsBlank ? ClusterIdentity.None : state.Identity.Info.Cluster;
         if (current != cluster)
         {
             cluster = current;

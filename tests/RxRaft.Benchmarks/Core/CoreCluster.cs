@@ -21,7 +21,7 @@ internal sealed class CoreCluster
     {
         var configuration = SimulatedClusterOptions.Create(size, seed: 1).Configuration;
         initialNodes = [.. toSeq(configuration.Members).Map(id =>
-            Raft.Boot(id, configuration, settings, PersistentState.Empty).State)];
+            FoundedCluster.Boot(id, configuration, settings).State)];
         nodes = [.. initialNodes];
     }
 

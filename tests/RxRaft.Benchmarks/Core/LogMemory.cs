@@ -15,7 +15,7 @@ internal static class LogMemory
 
     // Fields, because locals could keep objects alive that are no longer used.
     private static PersistentState storage = PersistentState.Empty;
-    private static NodeState node = Raft.Boot(S1, SingleNode, ProtocolSettings.Paper, storage).State;
+    private static NodeState node = FoundedCluster.Boot(S1, SingleNode, ProtocolSettings.Paper, storage).State;
 
     public static void Run()
     {
@@ -41,7 +41,7 @@ internal static class LogMemory
 
     private static void StartNode()
     {
-        node = Raft.Boot(S1, SingleNode, ProtocolSettings.Paper, storage).State;
+        node = FoundedCluster.Boot(S1, SingleNode, ProtocolSettings.Paper, storage).State;
         storage = PersistentState.Empty;
     }
 

@@ -27,7 +27,7 @@ public class ReasonTextTests
             new NodeRejected(S2, SenderRejectionCause.Removed),
             "S2 rejected: it was removed from the cluster, and returns only if an operator adds it"
         },
-        { new LibraryLevelRaised(2, new(1)), "Library level raised to 2; the cluster's identity is 0000000000000001" },
+        { new LibraryLevelRaised(2), "Library level raised to 2" },
         { new FeatureLevelRaised(2), "Feature level raised to 2" },
         { new AddressRecorded(S2, "kv-1.kv:7000"), "The address of S2 is now kv-1.kv:7000" },
         { new CommandFailed(new(7), "it threw"), "Command at #7 failed and changed nothing: it threw" },
@@ -156,13 +156,13 @@ public class ReasonTextTests
     public void Every_message_and_every_role_has_a_name()
     {
         var kinds = Samples.Messages(term: 1).Select(message => message.GetType()).Distinct().ToArray();
-        var names = Samples.Messages(term: 1).Select(TextFormat.Name).Distinct().ToArray();
+        var names = Samples.Messages(term: 1).Select(message => message.Name).Distinct().ToArray();
 
         Assert.All(names, Assert.NotEmpty);
         Assert.Equal(kinds.Length, names.Length);
         Assert.Equal(["follower", "pre-candidate", "candidate", "leader"],
             new[] { Given.Follower(), Given.PreCandidate(), Given.Candidate(), Given.Leader() }
-                .Select(node => TextFormat.Name(node.Role)));
+                .Select(node => node.Role.Name));
     }
 
     private static Seq<NodeId> Nodes(params NodeId[] nodes) => toSeq(nodes);

@@ -191,7 +191,7 @@ public class ProtocolSettingsTests
     {
         var settings = Defaults with { HeartbeatInterval = Ms(125) };
 
-        var boot = Raft.Boot(S1, ClusterOf(3), settings, PersistentState.Empty);
+        var boot = FoundedCluster.Boot(S1, ClusterOf(3), settings);
 
         Assert.Equal(
             "Warning: HeartbeatInterval is 125.0 ms, more than half of MinElectionTimeout, 150.0 ms: "

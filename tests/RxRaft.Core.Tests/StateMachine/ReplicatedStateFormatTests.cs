@@ -52,13 +52,17 @@ public class ReplicatedStateFormatTests
         Assert.Throws<InvariantViolationException>(() => Read([.. bytes, 0]));
     }
 
-    [Fact]
-    public void Snapshot_of_another_version_is_rejected()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(4)]
+    public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
-        bytes[0] = 3;
+        bytes[0] = version;
 
-        Assert.Equal("the format version of a snapshot is 1 or 2", Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
+        Assert.Equal(
+            $"a snapshot has format 3; this one has {version}, and needs another version of RxRaft",
+            Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 
     [Theory]

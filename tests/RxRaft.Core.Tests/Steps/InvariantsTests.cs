@@ -124,15 +124,13 @@ public class InvariantsTests
     }
 
     [Fact]
-    public void Exception_contains_node_state_and_input()
+    public void Exception_names_node_role_term_and_input()
     {
         var follower = Given.FollowerOf(S2, term: 4);
-        var input = new Input.Receive(S3, Messages.Heartbeat(4)) { At = follower.Now };
+        var input = follower.CreateReceive(S3, Messages.Heartbeat(4)) with { At = follower.Now };
 
         var exception = Assert.Throws<InvariantViolationException>(() => Raft.Step(follower, input));
 
-        Assert.Same(input, exception.Input);
-        Assert.Same(follower, exception.State);
         Assert.Equal("Election Safety: at most one leader in a term", exception.Rule);
         Assert.StartsWith($"Invariant violated: {exception.Rule}, at S1 (follower in T4) on Receive", exception.Message);
     }

@@ -20,7 +20,7 @@ public class PersistenceTests
         var after = Given.Follower(term: 3).Receive(S2, Messages.RequestVote(3));
 
         Assert.Equal(Logs.ExpectedWrite(3, S2, RaftLog.Empty, keep: 0), after.Effects[0]);
-        Assert.Equal(new Effect.Send(S2, Messages.VoteGranted(3)), after.Effects[1]);
+        Assert.Equal(new Effect.Send(S2, Messages.VoteGranted(3) with { Sender = after.State.Identity.Info }), after.Effects[1]);
         Assert.Equal(2, after.Effects.Count);
     }
 
@@ -30,7 +30,7 @@ public class PersistenceTests
         var after = Given.Follower(term: 3, votedFor: S3).Receive(S2, Messages.RequestVote(5));
 
         Assert.Equal(Logs.ExpectedWrite(5, S2, RaftLog.Empty, keep: 0), after.Effects[0]);
-        Assert.Equal(new Effect.Send(S2, Messages.VoteGranted(5)), after.Effects[1]);
+        Assert.Equal(new Effect.Send(S2, Messages.VoteGranted(5) with { Sender = after.State.Identity.Info }), after.Effects[1]);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public class PersistenceTests
         var after = Given.Follower(term: 3, log: Logs.Of(2)).Receive(S2, Messages.RequestVote(5, At(1, 1)));
 
         Assert.Equal(Logs.ExpectedWrite(5, None, Logs.Of(2), keep: 1), after.Effects[0]);
-        Assert.Equal(new Effect.Send(S2, Messages.VoteRejected(5)), after.Effects[1]);
+        Assert.Equal(new Effect.Send(S2, Messages.VoteRejected(5) with { Sender = after.State.Identity.Info }), after.Effects[1]);
     }
 
     [Fact]
@@ -99,12 +99,12 @@ public class PersistenceTests
     [Fact]
     public void Initial_configuration_is_written_only_at_the_first_start()
     {
-        var firstBoot = Raft.Boot(S1, ClusterOf(3), Given.Settings, PersistentState.Empty);
-        var secondBoot = Raft.Boot(S1, ClusterOf(5), Given.Settings, PersistentState.Empty.Apply(firstBoot.Persist()!));
+        var firstBoot = Raft.Boot(S1, ClusterConfiguration.Of(1), Given.Settings, PersistentState.Empty, startId: 1);
+        var secondBoot = Raft.Boot(S1, ClusterConfiguration.Of(1, 2), Given.Settings, PersistentState.Empty.Apply(firstBoot.Persist()!), 2);
 
-        Assert.Equal(Snapshot.CreateInitial(ClusterOf(3)), firstBoot.Persist()!.Snapshot);
-        Assert.Empty(secondBoot.Effects);
-        Assert.Equal(ClusterOf(3), secondBoot.State.Configuration);
+        Assert.Equal(Snapshot.CreateInitial(ClusterOf(1)), firstBoot.Persist()!.Snapshot);
+        Assert.True(secondBoot.Persist()!.Snapshot.IsNone);
+        Assert.Equal(ClusterOf(1), secondBoot.State.Configuration);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public class PersistenceTests
     {
         var before = Given.FollowerOf(S2, term: 3, log: Logs.Of(1, 2), votedFor: S2);
 
-        var after = before.Restart(new PersistentState(before.CurrentTerm, before.VotedFor, before.Log));
+        var after = before.Restart().State;
 
         Assert.Equal((T(3), Some(S2)), (after.CurrentTerm, after.VotedFor));
         Assert.Equal(Logs.Of(1, 2), after.Log);
@@ -143,9 +143,9 @@ public class PersistenceTests
     public void Node_that_crashes_after_its_vote_is_durable_does_not_vote_twice_in_term()
     {
         var vote = Given.Follower(term: 3).Receive(S2, Messages.RequestVote(3));
-        var storage = new PersistentState(T(3), None, RaftLog.Empty).Apply(vote.Persist()!);
+        var storage = Given.StorageOf(Given.Follower(term: 3)).Apply(vote.Persist()!);
 
-        var restarted = vote.State.Restart(storage).TickAt(Time(150)).State;
+        var restarted = vote.State.Restart(storage).State.TickAt(Time(150)).State;
 
         Assert.Equal(Messages.VoteRejected(3), restarted.Receive(S3, Messages.RequestVote(3)).Reply());
         Assert.Equal(Messages.VoteGranted(3), restarted.Receive(S2, Messages.RequestVote(3)).Reply());
@@ -157,7 +157,7 @@ public class PersistenceTests
         var vote = Given.Follower(term: 3).Receive(S2, Messages.RequestVote(3));
         var effectsBeforeWrite = vote.Effects.TakeWhile(effect => effect is not Effect.Persist);
 
-        var restarted = vote.State.Restart(new(T(3), None, RaftLog.Empty)).TickAt(Time(150)).State;
+        var restarted = Given.Follower(term: 3).Restart().State.TickAt(Time(150)).State;
 
         Assert.Empty(effectsBeforeWrite);
         Assert.Equal(Messages.VoteGranted(3), restarted.Receive(S3, Messages.RequestVote(3)).Reply());
@@ -168,7 +168,7 @@ public class PersistenceTests
     {
         var candidate = Given.Candidate(term: 4, ClusterOf(1));
 
-        var restarted = candidate.Restart(new(T(4), S1, RaftLog.Empty)).TickAtDeadline().State;
+        var restarted = candidate.Restart().State.TickAtDeadline().State;
 
         Assert.Equal(T(5), restarted.CurrentTerm);
     }

@@ -7,15 +7,12 @@ namespace RxRaft.Tests;
 internal static class FailoverScenario
 {
     /// <summary>A node that has just received a heartbeat from S3, by default long after its start.</summary>
-    public static NodeState CreateFollower(bool? leaseReads = false, int size = 3, double atMs = 1000, NodeId? self = null) =>
-        (Given.Started(cluster: ClusterOf(size)) with { Self = self ?? S1, Failover = FailoverState.Initial })
-            .Receive(S3, Heartbeat(3, leaseReads), atMs).State;
+    public static NodeState CreateFollower(bool leaseReads = false, int size = 3, double atMs = 1000, NodeId? self = null) =>
+        FoundedCluster.Boot(self ?? S1, ClusterOf(size), Given.Settings, new(T(3), None, RaftLog.Empty)).State
+            .Receive(S3, Messages.Heartbeat(3) with { Sender = CreateInfo(S3, leaseReads) }, atMs).State;
 
-    public static AppendEntries Heartbeat(ulong term, bool? leaseReads = false) =>
-        Messages.Heartbeat(term) with { Sender = CreateInfo(leaseReads) };
-
-    public static NodeInfo CreateInfo(bool? leaseReads) =>
-        new(default, default, 1, 1, 2, Timeouts.From(Given.Settings), Timeouts.From(Given.Settings)) { ServesLeaseReads = leaseReads };
+    public static NodeInfo CreateInfo(NodeId node, bool leaseReads) =>
+        FoundedCluster.GetInfo(node, Given.Settings with { LeaseReads = leaseReads });
 
     public static PreVote EarlyPreVote(LogPosition lastLog = default) => Messages.PreVote(3, lastLog) with { IsEarly = true };
 
@@ -30,7 +27,7 @@ internal static class FailoverScenario
 
     public static NodeState PreVotedBy(this NodeState state, NodeId voter) => state.Receive(voter, Messages.PreVoteGranted(state), 0).State;
 
-    public static Transition VotedBy(this NodeState candidate, NodeId voter, LeaseReport? report, double afterMs = 0) =>
+    public static Transition VotedBy(this NodeState candidate, NodeId voter, LeaseReport report, double afterMs = 0) =>
         candidate.Persisted().State.Receive(voter, Messages.VoteGranted(4) with { Leases = report }, afterMs);
 
     /// <summary>Whether the node grants this request of S2.</summary>

@@ -16,8 +16,12 @@ internal static class Given
     public static NodeState Started(
         ulong term = 3, ClusterConfiguration? cluster = null, RaftLog? log = null, NodeId? votedFor = null,
         ProtocolSettings? settings = null) =>
-        Raft.Boot(
-            S1, cluster ?? ClusterOf(3), settings ?? Settings, new(T(term), votedFor.ToOption(), log ?? RaftLog.Empty)).State;
+        FoundedCluster.Boot(S1, cluster ?? ClusterOf(3), settings ?? Settings, new(T(term), votedFor.ToOption(), log ?? RaftLog.Empty))
+            .State;
+
+    /// <summary>The storage of a node after all its writes.</summary>
+    public static PersistentState StorageOf(NodeState node) =>
+        new(node.CurrentTerm, node.VotedFor, node.Log) { Metadata = node.Identity.Stored };
 
     /// <summary>S1 without a leader for the minimum election timeout: it may vote, and does not campaign yet.</summary>
     public static NodeState Follower(

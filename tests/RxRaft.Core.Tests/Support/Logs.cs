@@ -18,6 +18,10 @@ internal static class Logs
     public static Effect.Persist ExpectedWrite(ulong term, Option<NodeId> vote, RaftLog log, ulong keep) =>
         new(T(term), vote, None, log.Base, Index(keep), log.EntriesAfter(Index(keep)), log.Last);
 
+    /// <summary>The payload as it was proposed, without the time that the leader has added to a command.</summary>
+    public static Payload GetProposed(this LogEntry entry) =>
+        entry.Payload is Payload.Command command ? command with { TimeSincePrevious = TimeSpan.Zero } : entry.Payload;
+
     /// <summary>The terms of all entries.</summary>
     public static ulong[] GetTerms(this RaftLog log) =>
         log.EntriesAfter(LogIndex.Zero).Map(entry => entry.Term.Value).ToArray();

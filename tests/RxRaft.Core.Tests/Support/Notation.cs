@@ -27,16 +27,19 @@ internal static class Notation
 
     /// <summary>Voters S1 to Sn.</summary>
     public static ClusterConfiguration ClusterOf(int size) =>
-        ClusterConfiguration.Of([.. Enumerable.Range(1, size).Select(id => (ulong)id)]);
+        Founded(ClusterConfiguration.Of([.. Enumerable.Range(1, size).Select(id => (ulong)id)]));
 
     /// <summary>Voters S1 to Sn, and learners.</summary>
     public static ClusterConfiguration WithLearners(int voters, params NodeId[] learners) =>
-        new ClusterConfiguration.Simple(ClusterOf(voters).Members, toSet(learners));
+        Founded(new ClusterConfiguration.Simple(ClusterOf(voters).Members, toSet(learners)));
 
     /// <summary>Voters S2 and S3, and learner S1.</summary>
     public static readonly ClusterConfiguration S1AsLearner =
-        new ClusterConfiguration.Simple(Set(S2, S3), Set(S1));
+        Founded(new ClusterConfiguration.Simple(Set(S2, S3), Set(S1)));
 
     public static ClusterConfiguration Joint(NodeId[] old, NodeId[] @new) =>
-        new ClusterConfiguration.Joint(toSet(old), toSet(@new), Set<NodeId>());
+        Founded(new ClusterConfiguration.Joint(toSet(old), toSet(@new), Set<NodeId>()));
+
+    /// <summary>These members with the metadata of the cluster, as in a log.</summary>
+    public static ClusterConfiguration Founded(ClusterConfiguration members) => FoundedCluster.AddMetadata(members, Given.Settings);
 }

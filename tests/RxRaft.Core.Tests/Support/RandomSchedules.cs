@@ -18,10 +18,10 @@ internal static class RandomSchedules
     };
 
     /// <summary>The storage with which the node starts.</summary>
-    public static readonly PersistentState InitialStorage = new(
-        T(2), None, Logs.Of(1, 1, 2).WithSnapshot(Snapshot.CreateInitial(ClusterOf(3)), LogPosition.Zero));
+    public static readonly PersistentState InitialStorage =
+        FoundedCluster.CreateStorage(S1, ClusterOf(3), Settings, new(T(2), None, Logs.Of(1, 1, 2)));
 
-    public static NodeState Boot() => Raft.Boot(S1, ClusterOf(3), Settings, InitialStorage).State;
+    public static NodeState Boot() => Raft.Boot(S1, ClusterConfiguration.Empty, Settings, InitialStorage, startId: S1.Value).State;
 
     /// <summary>Generates schedules with at most this number of inputs.</summary>
     public static Gen<Schedule> Generate(int steps) =>
@@ -54,9 +54,11 @@ internal static class RandomSchedules
             1 or 2 => new Input.Tick { At = state.NextDeadline > state.Now ? state.NextDeadline : state.Now },
             3 when draw / 10 % 2 == 0 => new Input.Persisted(state.CurrentTerm, state.VotedFor, state.LastLog) { At = at },
             3 => CreateLocalInput(state, draw / 20) with { At = at },
-            _ => CreateMessage(state, draw / 10) with { At = at },
+            _ => AddSender(state, CreateMessage(state, draw / 10)) with { At = at },
         };
     }
+
+    private static Input.Receive AddSender(NodeState state, Input.Receive input) => state.CreateReceive(input.From, input.Message);
 
     /// <summary>Creates an input from a client, an operator or the state machine.</summary>
     private static Input CreateLocalInput(NodeState state, int draw) => (draw % 7) switch

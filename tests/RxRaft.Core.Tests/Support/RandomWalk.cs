@@ -9,42 +9,32 @@ namespace RxRaft.Tests;
 /// that may precede a write are executed immediately. All clocks run at the same rate, so the leases of different nodes can be
 /// compared. Snapshots are frequent, and their bytes are zeros.
 /// </remarks>
-internal sealed class RandomWalk
+internal sealed class RandomWalk : TestCluster
 {
-    private sealed class Node(NodeId id)
-    {
-        public NodeId Id { get; } = id;
-        public required NodeState State { get; set; }
-        public PersistentState Storage { get; set; } = PersistentState.Empty;
-        public Queue<Effect> PendingEffects { get; } = [];
-        public Queue<Effect> StateMachineWork { get; } = [];
-        public LogIndex LastApplied { get; set; }
-        public TimeSpan BootedAt { get; set; }
-
-        public MonotonicTime GetClock(TimeSpan now) => new(now - BootedAt);
-
-        public TimeSpan LeaseEnd => State.LeaseEnd.Match(end => BootedAt + end.SinceStart, TimeSpan.MinValue);
-    }
-
     private static readonly ProtocolSettings Settings = Given.Settings with
     {
         Snapshots = new() { Entries = 4, TrailingEntries = 1 },
         Limits = new() { SnapshotChunkBytes = 2, MaxInflightChunks = 2, MaxInflightAppends = 3, MaxAppendBytes = 100 },
     };
 
-    private readonly Node[] nodes;
+    private readonly Member[] nodes;
+    private readonly Dictionary<NodeId, Queue<Effect>> pendingEffects = [], stateMachineWork = [];
     private readonly List<(NodeId From, NodeId To, RaftMessage Message)> network = [];
     private readonly SortedDictionary<Term, NodeId> leaders = [];
     private readonly SortedDictionary<(NodeId Voter, Term Term), NodeId> votes = [];
     private readonly SortedDictionary<LogIndex, LogEntry> committed = [];
-    private Node? nodeWithStalledStorage;
-    private TimeSpan now;
-    private ulong requests;
+    private Member? nodeWithStalledStorage;
 
-    public RandomWalk(int size)
+    public RandomWalk(int size) : base(Settings, () => new SizedReplica(size: 5))
     {
-        nodes = [.. ClusterOf(size).Members.Select(id => new Node(id) { State = Given.Started() })];
-        foreach (var node in nodes) Boot(node);
+        foreach (var id in ClusterOf(size).Members)
+        {
+            pendingEffects[id] = [];
+            stateMachineWork[id] = [];
+            StartFounder(id, ClusterOf(size));
+        }
+
+        nodes = [.. Members.Values];
     }
 
     /// <summary>All leaders so far, by term.</summary>
@@ -60,7 +50,7 @@ internal sealed class RandomWalk
     public int CrashCount { get; private set; }
 
     /// <summary>The number of installed snapshots.</summary>
-    public int InstalledSnapshotCount { get; private set; }
+    public int InstalledSnapshotCount => Reasons.Count(entry => entry.Reason is Reason.SnapshotInstalled);
 
     /// <summary>Executes one action.</summary>
     /// <param name="draw">A random number that selects one of 16 kinds of actions and its node or message.</param>
@@ -72,7 +62,7 @@ internal sealed class RandomWalk
         {
             case 0: DropMessage(pick); break;
             case 1: DuplicateMessage(pick); break;
-            case 2: now += Ms(pick % 50); break;
+            case 2: Now += Ms(pick % 50); break;
             case 3 when pick % 16 == 0: Crash(node); break;
             case 3 when pick % 16 == 1: TransferLeadership(node, pick); break;
             case 3 when pick % 16 < 5: nodeWithStalledStorage = nodeWithStalledStorage is null ? LeaderOr(node) : null; break;
@@ -87,25 +77,58 @@ internal sealed class RandomWalk
         }
     }
 
+    /// <summary>Checks the safety properties after the step.</summary>
+    protected override void Step(Member member, Input input)
+    {
+        var before = member.State;
+        var step = Raft.Step(before, input with { At = new(Now - member.BootedAt) });
+        Accept(member, step);
+
+        SafetyProperties.CheckStep(before, input, step);
+        if (before.Role is not Role.Leader && step.State.Role is Role.Leader) CheckNewLeader(member);
+        if (before.LeaseEnd.IsNone && step.State.LeaseEnd.IsSome) LeaseCount++;
+        for (var index = before.CommitIndex.Next; index <= step.State.CommitIndex; index = index.Next) CheckCommit(member, index);
+        if (nodes.Count(HoldsLease) > 1) Assert.Fail($"two nodes have a lease at {Now}");
+    }
+
+    protected override void Start(Member member, Effect effect)
+    {
+        var pending = pendingEffects[member.Id];
+        if (effect is Effect.SendSnapshotChunk || (effect is Effect.Send && effect.CanPrecedePersist)) Execute(member, effect);
+        else if (effect.DependsOnlyOnCommit && !pending.Any(IsForStateMachine)) ExecuteOrPassOn(member, effect);
+        else pending.Enqueue(effect);
+    }
+
+    protected override void Send(Member from, NodeId to, RaftMessage message)
+    {
+        SafetyProperties.CheckDurableBeforeSent(from.Storage, from.Id, new(to, message));
+        if (message is RaftMessage.RequestVoteReply { VoteGranted: true } vote) CheckVote(from.Id, vote.Term, to);
+        if (message is RaftMessage.RequestVote request) CheckVote(from.Id, request.Term, from.Id);
+        if (network.Count >= 8 * nodes.Length) network.RemoveAt(0);
+        network.Add((from.Id, to, message));
+    }
+
+    protected override void Complete(Member member, Effect effect, Input result) => Step(member, result);
+
     private void ExecuteNextDeadline()
     {
-        var next = nodes.MinBy(node => node.BootedAt + node.State.NextDeadline.SinceStart)!;
-        var due = next.BootedAt + next.State.NextDeadline.SinceStart;
-        if (due > now) now = due;
+        var next = FindNextDue();
+        Now = Max(Now, next.NextDeadline);
         Step(next, new Input.Tick());
     }
 
     private void Propose(int pick)
     {
-        var proposals = Enumerable.Range(0, pick % 4 + 1).Select(_ => Samples.Proposal(++requests, bytes: 10));
+        var proposals = Enumerable.Range(0, pick % 4 + 1).Select(_ => Samples.Proposal(CreateRequest().Sequence, bytes: 10));
         Step(LeaderOr(nodes[0]), new Input.Propose(toSeq(proposals.ToArray())));
     }
 
-    private void TransferLeadership(Node node, int pick) =>
-        Step(LeaderOr(node), new Input.TransferLeadership(Samples.Request(++requests), nodes[pick % nodes.Length].Id));
+    private void TransferLeadership(Member node, int pick) =>
+        Step(LeaderOr(node), new Input.TransferLeadership(CreateRequest(), nodes[pick % nodes.Length].Id));
 
-    private Node LeaderOr(Node node) =>
-        nodes.Where(each => each.State.Role is Role.Leader).MaxBy(each => each.State.CurrentTerm) ?? node;
+    private Member LeaderOr(Member node) => FindLeader() ?? node;
+
+    private bool HoldsLease(Member node) => node.State.LeaseEnd.Exists(end => node.BootedAt + end.SinceStart > Now);
 
     private void DeliverMessage(int pick)
     {
@@ -113,8 +136,8 @@ internal sealed class RandomWalk
 
         var (from, to, message) = network[pick % network.Count];
         DropMessage(pick);
-        now += Ms(0.1);
-        Step(nodes.First(node => node.Id == to), new Input.Receive(from, message));
+        Now += Ms(0.1);
+        Step(Members[to], new Input.Receive(from, message));
     }
 
     private void DropMessage(int pick)
@@ -127,78 +150,39 @@ internal sealed class RandomWalk
         if (network.Count > 0) network.Add(network[pick % network.Count]);
     }
 
-    private void Crash(Node node)
+    private void Crash(Member node)
     {
         CrashCount++;
-        node.PendingEffects.Clear();
-        node.StateMachineWork.Clear();
-        node.BootedAt = now;
-        Boot(node);
+        pendingEffects[node.Id].Clear();
+        stateMachineWork[node.Id].Clear();
+        Restart(node.Id);
     }
 
-    private void Boot(Node node)
-    {
-        var step = Raft.Boot(node.Id, ClusterOf(nodes.Length), Settings, node.Storage);
-        node.State = step.State;
-        node.LastApplied = LogIndex.Zero;
-        foreach (var effect in step.Effects) node.PendingEffects.Enqueue(effect);
-    }
-
-    private void ExecuteEffects(Node node, bool all)
+    private void ExecuteEffects(Member node, bool all)
     {
         do
         {
-            if (node.PendingEffects.TryDequeue(out var effect)) Execute(node, effect);
-            else if (node.StateMachineWork.TryDequeue(out var work)) ExecuteStateMachineWork(node, work);
+            if (pendingEffects[node.Id].TryDequeue(out var effect)) ExecuteOrPassOn(node, effect);
+            else if (stateMachineWork[node.Id].TryDequeue(out var work)) ExecuteStateMachineWork(node, work);
             else return;
         }
         while (all);
     }
 
-    private void Execute(Node node, Effect effect)
+    private void ExecuteOrPassOn(Member node, Effect effect)
     {
-        if (effect is Effect.Persist write)
-        {
-            node.Storage = node.Storage.Apply(write);
-            Step(node, new Input.Persisted(write.CurrentTerm, write.VotedFor, write.LastLog));
-        }
-
-        if (effect is Effect.Send send) Send(node, send);
-        if (IsForStateMachine(effect)) node.StateMachineWork.Enqueue(effect);
+        if (IsForStateMachine(effect)) stateMachineWork[node.Id].Enqueue(effect);
+        else Execute(node, effect);
     }
 
     private static bool IsForStateMachine(Effect effect) =>
         effect is Effect.Apply or Effect.TakeSnapshot or Effect.RestoreSnapshot;
 
-    /// <summary>Checks State Machine Safety: all nodes apply the same entry at an index, in order.</summary>
-    private void ExecuteStateMachineWork(Node node, Effect work)
+    /// <summary>Checks State Machine Safety: all nodes apply the same entry at an index.</summary>
+    private void ExecuteStateMachineWork(Member node, Effect work)
     {
-        if (work is Effect.TakeSnapshot(var last, var configuration))
-        {
-            Assert.Equal(node.LastApplied, last.Index);
-            Step(node, new Input.SnapshotTaken(new Snapshot(last, configuration, Size: 5)));
-            return;
-        }
-
-        if (work is Effect.RestoreSnapshot restore) node.LastApplied = restore.Snapshot.LastIncluded.Index;
-        if (work is Effect.Apply apply)
-            foreach (var entry in apply.Entries)
-            {
-                Assert.Equal(node.LastApplied.Next, entry.Index);
-                Assert.Equal(committed[entry.Index], entry);
-                node.LastApplied = entry.Index;
-            }
-
-        Step(node, new Input.Applied(node.LastApplied));
-    }
-
-    private void Send(Node node, Effect.Send send)
-    {
-        SafetyProperties.CheckDurableBeforeSent(node.Storage, node.Id, send);
-        if (send.Message is RaftMessage.RequestVoteReply { VoteGranted: true } vote) CheckVote(node.Id, vote.Term, send.To);
-        if (send.Message is RaftMessage.RequestVote request) CheckVote(node.Id, request.Term, node.Id);
-        if (network.Count >= 8 * nodes.Length) network.RemoveAt(0);
-        network.Add((node.Id, send.To, send.Message));
+        if (work is Effect.Apply apply) Assert.All(apply.Entries, entry => Assert.Equal(committed[entry.Index], entry));
+        Execute(node, work);
     }
 
     private void CheckVote(NodeId voter, Term term, NodeId candidate)
@@ -207,38 +191,16 @@ internal sealed class RandomWalk
         Assert.Equal(candidate, votes[(voter, term)]);      // also after a crash
     }
 
-    private void Step(Node node, Input input)
-    {
-        var before = node.State;
-        var step = Raft.Step(before, input with { At = node.GetClock(now) });
-        node.State = step.State;
-        foreach (var effect in step.Effects)
-            if (effect is Effect.SendSnapshotChunk chunk) Send(node, new(chunk.To, CreateMessage(chunk)));
-            else if (effect is Effect.Send send && effect.CanPrecedePersist) Send(node, send);
-            else if (effect.DependsOnlyOnCommit && !node.PendingEffects.Any(IsForStateMachine)) Execute(node, effect);
-            else node.PendingEffects.Enqueue(effect);
-
-        SafetyProperties.CheckStep(before, input, step);
-        if (before.Role is not Role.Leader && node.State.Role is Role.Leader) CheckNewLeader(node);
-        if (before.LeaseEnd.IsNone && node.State.LeaseEnd.IsSome) LeaseCount++;
-        InstalledSnapshotCount += step.Reasons.Count(reason => reason is Reason.SnapshotInstalled);
-        for (var index = before.CommitIndex.Next; index <= node.State.CommitIndex; index = index.Next) CheckCommit(node, index);
-        if (nodes.Count(each => each.LeaseEnd > now) > 1) Assert.Fail($"two nodes have a lease at {now}");
-    }
-
-    private static RaftMessage.InstallSnapshot CreateMessage(Effect.SendSnapshotChunk chunk) =>
-        new(chunk.Term, chunk.Round, chunk.Snapshot, chunk.Offset, new byte[chunk.Length]);
-
     /// <summary>Checks Election Safety, the leases of the other nodes, and Leader Completeness.</summary>
-    private void CheckNewLeader(Node node)
+    private void CheckNewLeader(Member node)
     {
         Assert.True(leaders.TryAdd(node.State.CurrentTerm, node.Id), $"two leaders in {node.State.CurrentTerm}");
-        Assert.DoesNotContain(nodes, other => other != node && other.LeaseEnd > now);
+        Assert.DoesNotContain(nodes, other => other != node && HoldsLease(other));
         foreach (var entry in committed.Values)
             if (!node.State.Log.Contains(entry.Position)) Assert.Fail($"new leader {node.Id} does not have {entry.Position}");
     }
 
-    private void CheckCommit(Node node, LogIndex index)
+    private void CheckCommit(Member node, LogIndex index)
     {
         if (index <= node.State.Log.Base.Index) return;         // the entry came with a snapshot
 

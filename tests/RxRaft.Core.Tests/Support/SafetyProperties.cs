@@ -12,7 +12,8 @@ internal static class SafetyProperties
         var ordered = step.Effects.Filter(effect => effect is not Effect.WriteSnapshotChunk);
 
         if (after.Role is Role.Candidate or Role.Leader) Assert.Equal(Some(after.Self), after.VotedFor);
-        if (input is Input.Receive { Message: PreVote }) Assert.Equal(before with { Now = after.Now }, after);
+        if (input is Input.Receive { Message: PreVote })
+            Assert.Equal(before with { Now = after.Now, Identity = after.Identity }, after);        // the sender may have restarted
         if (after.CurrentTerm > before.CurrentTerm) Assert.True(ordered[0] is Effect.Persist);
         Assert.True(step.Effects.OfType<Effect.Persist>().Count() <= 1);
         Assert.All(step.Effects.OfType<Effect.Send>(), send => Assert.NotEqual(after.Self, send.To));

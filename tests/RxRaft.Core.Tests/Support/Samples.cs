@@ -44,7 +44,7 @@ internal static class Samples
     public static Input[] Inputs(NodeState node) =>
     [
         new Input.Tick { At = node.NextDeadline },
-        new Input.Receive(S2, new PreVote(node.CurrentTerm, R(1), LogPosition.Zero)) { At = node.Now },
+        node.CreateReceive(S2, new PreVote(node.CurrentTerm, R(1), LogPosition.Zero)) with { At = node.Now },
         new Input.Persisted(node.CurrentTerm, node.VotedFor, node.LastLog) { At = node.Now },
         new Input.Propose(Seq1(Proposal(1))) { At = node.Now },
         new Input.Bootstrap(Request(5)) { At = node.Now },
@@ -82,7 +82,7 @@ internal static class Samples
         new RequestOutcome.NotLeader(S2),
         new RequestOutcome.Busy("MaxPendingReads is 7"),
         new RequestOutcome.Unknown(),
-        new RequestOutcome.Rejected("S4 is not a voter"),
+        new RequestOutcome.Rejected(RejectionCause.NotAVoter, "S4 is not a voter"),
     ];
 
     public static readonly Payload[] Payloads =

@@ -5,7 +5,16 @@ namespace RxRaft.Tests;
 /// <summary>The results of a step: messages, writes, answers to clients and reasons.</summary>
 internal static class Then
 {
-    public static Effect.Send[] Sends(this Transition step) => [.. step.Effects.OfType<Effect.Send>()];
+    /// <summary>The messages, in sending order. Each must name the node as its sender, which is removed for comparisons.</summary>
+    public static Effect.Send[] Sends(this Transition step) => [.. step.Effects.OfType<Effect.Send>().Select(send =>
+    {
+        Assert.Equal(step.State.Identity.Info, send.Message.Sender);
+        return send with { Message = send.Message with { Sender = NodeInfo.None } };
+    })];
+
+    /// <summary>The only message of this kind to this node, with its sender.</summary>
+    public static M SentTo<M>(this Transition step, NodeId receiver) where M : RaftMessage =>
+        (M)((RaftMessage)step.MessageTo<M>(receiver) with { Sender = step.State.Identity.Info });
 
     /// <summary>The receivers of messages of this kind, in sending order.</summary>
     public static NodeId[] ReceiversOf<M>(this Transition step) where M : RaftMessage =>

@@ -6,29 +6,27 @@ namespace RxRaft.Tests;
 
 /// <summary>
 /// In virtual time: S1 leads with a state of 100 MB while clients write, S2 is nearby, and S3 needs the snapshot over a link with
-/// limited bandwidth. Only the sizes of snapshots and commands matter, so they share one array.
+/// limited bandwidth. Only the sizes of snapshots and commands matter.
 /// </summary>
-internal sealed class TransferScenario
+internal sealed class TransferScenario : TestCluster
 {
     public const long Megabyte = 1_000_000, StateBytes = 100 * Megabyte;
 
-    private static readonly byte[] Bytes = new byte[Megabyte];
-
-    private readonly Dictionary<NodeId, NodeState> nodes = [];
-    private readonly PriorityQueue<Action, (TimeSpan At, long Number)> events = new();
-    private TimeSpan now, linkFreeAt, lastArrival, restoredAt;
-    private long eventCount;
-    private ulong commandCount;
+    private TimeSpan linkFreeAt, lastArrival, restoredAt;
 
     public TransferScenario(SnapshotPolicy? policy = null)
+        : base(Given.Settings with { Snapshots = policy ?? SnapshotPolicy.Default }, () => new SizedReplica(StateBytes))
     {
-        var settings = Given.Settings with { Snapshots = policy ?? SnapshotPolicy.Default };
         var log = RaftLog.FromSnapshot(new Snapshot(At(1, 4), ClusterOf(3), StateBytes));
-        nodes[S1] = ClientScenario.CreateLeader(log: log, settings: settings);
-        nodes[S2] = Raft.Boot(S2, ClusterOf(3), settings, new(Leader.CurrentTerm, None, Leader.Log)).State;
-        nodes[S3] = Raft.Boot(S3, ClusterOf(3), settings, PersistentState.Empty).State;
-        now = Leader.Now.SinceStart;
-        Schedule(now, WriteAndTick);
+        StartFounder(S1, ClusterOf(3), new(T(1), None, log));
+        StartFounder(S2, ClusterOf(3), new(T(1), None, log));
+        StartFounder(S3, ClusterOf(3));
+
+        IsLinkDown = true;
+        Process(ElectLeader(), new Input.TransferLeadership(CreateRequest(), S1));
+        Assert.Equal(S1, ElectLeader());
+        IsLinkDown = false;
+        Schedule(Now, Write);
     }
 
     public double LinkBytesPerSecond { get; set; } = 125 * Megabyte;
@@ -41,13 +39,11 @@ internal sealed class TransferScenario
 
     public bool IsLinkDown { get; set; }
 
-    public NodeState Leader => nodes[S1];
+    public NodeState Sender => this[S1];
 
-    public NodeState Follower => nodes[S3];
+    public NodeState Follower => this[S3];
 
-    public List<Reason> Reasons { get; } = [];
-
-    public int Installations => Reasons.OfType<Reason.SnapshotInstalled>().Count();
+    public int Installations => GetReasons<Reason.SnapshotInstalled>().Count();
 
     public long SentSnapshotBytes { get; private set; }
 
@@ -56,79 +52,68 @@ internal sealed class TransferScenario
     /// <summary>The longest time that a message has waited for the link.</summary>
     public TimeSpan MaxQueueTime { get; private set; }
 
-    public long LogBytes => Leader.Log.Size - Leader.Log.GetSizeUpTo(Leader.Log.Base.Index);
+    public long LogBytes => Sender.Log.Size - Sender.Log.GetSizeUpTo(Sender.Log.Base.Index);
 
     public long MaxLogBytes { get; private set; }
 
     /// <summary>Whether the follower has applied all but the writes of the last 200 ms.</summary>
-    public bool HasCaughtUp => Installations > 0 && Follower.LastApplied + 20 >= Leader.CommitIndex;
+    public bool HasCaughtUp => Installations > 0 && Follower.LastApplied + 20 >= Sender.CommitIndex;
 
-    public void Run(double seconds)
+    public IEnumerable<T> GetReasons<T>() => Reasons.Select(entry => entry.Reason).OfType<T>();
+
+    public void RunFor(double seconds) => Run(1_000 * seconds);
+
+    protected override void Start(Member member, Effect effect)
     {
-        var end = now + TimeSpan.FromSeconds(seconds);
-        while (events.TryPeek(out _, out var next) && next.At <= end)
+        if (effect is Effect.SendSnapshotChunk chunk)
         {
-            now = next.At;
-            events.Dequeue()();
-        }
-    }
-
-    public void Process(NodeId node, Input input)
-    {
-        var step = Raft.Step(nodes[node], input with { At = new(now) });
-        nodes[node] = step.State;
-        Reasons.AddRange(step.Reasons);
-        foreach (var effect in step.Effects) Execute(node, effect);
-    }
-
-    private void WriteAndTick()
-    {
-        var command = new Payload.Command(Samples.Request(++commandCount), 0, Bytes.AsMemory(0, (int)WrittenBytesPerSecond / 100));
-        if (WrittenBytesPerSecond > 0) Process(S1, new Input.Propose(Seq1(new Proposal(command))));
-        Process(S1, new Input.Tick());
-        Process(S3, new Input.Tick());
-        MaxLogBytes = Math.Max(MaxLogBytes, LogBytes);
-        if (Leader.GetProgress(S3) is FollowerProgress.Install install)
-            MaxInflightBytes = Math.Max(MaxInflightBytes, install.SentBytes - install.ReceivedBytes);
-        Schedule(now + Ms(10), WriteAndTick);
-    }
-
-    private void Execute(NodeId node, Effect effect)
-    {
-        if (effect is Effect.Persist write) Deliver(now, node, new Input.Persisted(write.CurrentTerm, write.VotedFor, write.LastLog));
-        else if (effect is Effect.Send(var to, var message))
-            Send(node, to, message, message is AppendEntries append ? append.Entries.Fold(0L, (sum, entry) => sum + entry.Size) : 0);
-        else if (effect is Effect.SendSnapshotChunk chunk && chunk.Snapshot == Leader.Snapshot)         // as in a storage
-        {
+            if (chunk.Snapshot != Sender.Snapshot) return;          // as in a storage
             SentSnapshotBytes += chunk.Length;
-            Send(node, chunk.To, chunk.ToMessage(Bytes.AsMemory(0, chunk.Length)), chunk.Length);
         }
-        else if (effect is Effect.Apply(var entries))
-            Deliver(node == S3 ? Max(now, restoredAt) : now, node, new Input.Applied(entries[^1].Index));
-        else if (effect is Effect.TakeSnapshot(var last, var configuration))
-            Deliver(now + Ms(500), node, new Input.SnapshotTaken(new(last, configuration, StateBytes)));
-        else if (effect is Effect.RestoreSnapshot(var snapshot))
-            Deliver(restoredAt = now + RestoreTime, node, new Input.Applied(snapshot.LastIncluded.Index));
+
+        Execute(member, effect);
     }
 
-    private void Send(NodeId from, NodeId to, RaftMessage message, long bytes)
+    protected override void Complete(Member member, Effect effect, Input result)
     {
-        if (IsLinkDown && (from == S3 || to == S3)) return;
+        if (effect is Effect.RestoreSnapshot && member.Id == S3) restoredAt = Now + RestoreTime;
 
-        var arrival = now + (from == S3 ? RoundTrip / 2 : Ms(1));
+        var waitsForRestore = member.Id == S3 && result is Input.Applied;
+        CompleteAt(waitsForRestore ? Max(Now, restoredAt) : effect is Effect.TakeSnapshot ? Now + Ms(500) : Now, member, result);
+    }
+
+    protected override void Send(Member from, NodeId to, RaftMessage message)
+    {
+        if (IsLinkDown && (from.Id == S3 || to == S3)) return;
+
+        var arrival = Now + (from.Id == S3 ? RoundTrip / 2 : Ms(1));
         if (to == S3)
         {
-            MaxQueueTime = Max(MaxQueueTime, linkFreeAt - now);
-            linkFreeAt = Max(now, linkFreeAt) + TimeSpan.FromSeconds(bytes / LinkBytesPerSecond);
-            arrival = lastArrival = Max(lastArrival, linkFreeAt + RoundTrip / 2);
+            MaxQueueTime = Max(MaxQueueTime, linkFreeAt - Now);
+            linkFreeAt = Max(Now, linkFreeAt) + TimeSpan.FromSeconds(GetBytes(message) / LinkBytesPerSecond);
+            lastArrival = Max(lastArrival, linkFreeAt + RoundTrip / 2);
+            arrival = lastArrival;
         }
 
-        Deliver(arrival, to, new Input.Receive(from, message));
+        Deliver(arrival, from.Id, to, message);
     }
 
-    private void Deliver(TimeSpan at, NodeId node, Input input) => Schedule(at, () => Process(node, input));
+    private static long GetBytes(RaftMessage message) => message switch
+    {
+        AppendEntries append => append.Entries.Fold(0L, (sum, entry) => sum + entry.Size),
+        InstallSnapshot chunk => chunk.Data.Length,
+        _ => 0,
+    };
 
-    private void Schedule(TimeSpan at, Action action) => events.Enqueue(action, (at, eventCount++));
+    /// <summary>Proposes the writes of 10 ms, and takes the measurements.</summary>
+    private void Write()
+    {
+        var command = new Payload.Command(CreateRequest(), 0, SizedReplica.Zeros[..((int)WrittenBytesPerSecond / 100)]);
+        if (WrittenBytesPerSecond > 0) Step(Members[S1], new Input.Propose(Seq1(new Proposal(command))));
 
-    private static TimeSpan Max(TimeSpan first, TimeSpan second) => first > second ? first : second;
+        MaxLogBytes = Math.Max(MaxLogBytes, LogBytes);
+        if (Sender.GetProgress(S3) is FollowerProgress.Install install)
+            MaxInflightBytes = Math.Max(MaxInflightBytes, install.SentBytes - install.ReceivedBytes);
+        Schedule(Now + Ms(10), Write);
+    }
 }

@@ -8,8 +8,16 @@ internal static class When
     public static Transition Process(this NodeState state, Input input, double afterMs = 1) =>
         Raft.Step(state, input with { At = state.Now + Ms(afterMs) });
 
+    /// <summary>A message arrives. Unless it names another sender, it comes from the start of that node that this one knows.</summary>
     public static Transition Receive(this NodeState state, NodeId from, RaftMessage message, double afterMs = 1) =>
-        state.Process(new Input.Receive(from, message), afterMs);
+        state.Process(state.CreateReceive(from, message), afterMs);
+
+    /// <inheritdoc cref="Receive"/>
+    public static Input.Receive CreateReceive(this NodeState state, NodeId from, RaftMessage message)
+    {
+        var known = state.FindInfo(from).IfNone(() => FoundedCluster.GetInfo(from, state.Settings));
+        return new(from, message.Sender == NodeInfo.None ? message with { Sender = known } : message);
+    }
 
     public static Transition TickAt(this NodeState state, MonotonicTime at) =>
         Raft.Step(state, new Input.Tick { At = at });
@@ -75,7 +83,8 @@ internal static class When
     /// <summary>The time at which the leader steps down if no further reply arrives.</summary>
     public static MonotonicTime GetStepDownTime(this NodeState leader) => leader.GetQuorumDeadline((Role.Leader)leader.Role);
 
-    /// <summary>The node crashes and starts again with this storage.</summary>
-    public static NodeState Restart(this NodeState state, PersistentState storage) =>
-        Raft.Boot(state.Self, state.Configuration, state.Settings, storage).State;
+    /// <summary>The node crashes and starts again. By default, all its writes were durable.</summary>
+    public static Transition Restart(this NodeState state, PersistentState? storage = null, ProtocolSettings? settings = null) => Raft.Boot(
+        state.Self, ClusterConfiguration.Empty, settings ?? state.Settings, storage ?? Given.StorageOf(state),
+        startId: state.Identity.Info.StartId + 100);
 }

@@ -105,7 +105,7 @@ public sealed class ClientConnectionTests : IDisposable
         Send(6, observe);
         await WaitUntil(() => replies.Count == 6);
 
-        Assert.Contains("16 MiB", Assert.Single(replies, reply => reply.HasRejected).Rejected, StringComparison.Ordinal);
+        Assert.Contains("16 MiB", Assert.Single(replies, reply => reply.Rejected is not null).Rejected.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -251,7 +251,8 @@ public sealed class RemoteClientTests
 
         var reply = await raw.Send(RawClient.CreateCommand(session, new Put("x", new('x', (4 << 20) - 70))));
 
-        Assert.Contains("is 1048576", reply.Rejected, StringComparison.Ordinal);
+        Assert.Contains("is 1048576", reply.Rejected.Reason, StringComparison.Ordinal);
+        Assert.Equal(RejectionCause.TooLarge, reply.Rejected.ToOutcome().Cause);
     }
 
     [Theory]
@@ -270,7 +271,7 @@ public sealed class RemoteClientTests
         if (!hasSession) request.Command.Session = null;
         if (!isReadable) request.Command.Command_ = Google.Protobuf.ByteString.Empty;
 
-        Assert.Contains(error, (await raw.Send(request)).Rejected, StringComparison.Ordinal);
+        Assert.Contains(error, (await raw.Send(request)).Rejected.Reason, StringComparison.Ordinal);
         Assert.IsType<Payload.OpenSession>(cluster[S1].State.Log[cluster[S1].State.Log.LastIndex].Payload);
     }
 

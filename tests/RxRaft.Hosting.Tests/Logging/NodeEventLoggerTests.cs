@@ -33,8 +33,7 @@ public sealed class NodeEventLoggerTests
     {
         var logger      = new FakeLogger();
         var eventLogger = new NodeEventLogger(new NodeId(1), logger, NullLogger.Instance);
-        var state = Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolSettings.Paper with { Seed = 1 },
-            new InMemoryStorage().Recover()).State;
+        var state = FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolSettings.Paper with { Seed = 1 }).State;
 
         foreach (var term in (ulong[])[1, 1, 1, 2, 2])
             eventLogger.LogTransition(new(

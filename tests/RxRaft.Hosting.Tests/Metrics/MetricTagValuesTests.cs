@@ -13,7 +13,7 @@ public sealed class MetricTagValuesTests
             MetricTagValues.ForOutcome(new RequestOutcome<int>.NotLeader(None)),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Busy("")),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Unknown()),
-            MetricTagValues.ForOutcome(new RequestOutcome<int>.Rejected("")),
+            MetricTagValues.ForOutcome(new RequestOutcome<int>.Rejected(RejectionCause.Other, "")),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.SessionExpired(new SessionId(1))),
             MetricTagValues.ForOutcome(new OperationCanceledException()),
             MetricTagValues.ForOutcome(new ObjectDisposedException("")),
@@ -29,7 +29,7 @@ public sealed class MetricTagValuesTests
     [Fact]
     public void Exception_with_an_outcome_has_the_tag_of_that_outcome()
     {
-        Assert.Equal("rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected("no"))));
+        Assert.Equal("rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Other, "no"))));
         Assert.Equal("unknown", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Unknown())));
     }
 }

@@ -86,7 +86,7 @@ public sealed class NodeGaugesTests : IDisposable
     private static NodeState CreateLeader()
     {
         var configuration = new ClusterConfiguration.Simple(Set(new NodeId(1), new NodeId(2), new NodeId(3)), Set(new NodeId(4)));
-        var booted = Raft.Boot(new NodeId(1), configuration, ProtocolSettings.Paper, PersistentState.Empty).State;
+        var booted = FoundedCluster.Boot(new NodeId(1), configuration, ProtocolSettings.Paper).State;
         var read   = new ReadRequest.Local(Request);
         return booted with
         {

@@ -67,7 +67,7 @@ internal sealed class GoldenScript
     {
         var state = cluster.GetState(node);
         return cluster.IsRunning(node)
-            ? $"{node}  {TextFormat.Name(state.Role)} in {state.CurrentTerm}, {state.Configuration}, committed up to {state.CommitIndex}"
+            ? $"{node}  {state.Role.Name} in {state.CurrentTerm}, {state.Configuration}, committed up to {state.CommitIndex}"
             : $"{node}  not running";
     }
 }

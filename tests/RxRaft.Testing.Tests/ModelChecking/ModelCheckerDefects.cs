@@ -150,7 +150,7 @@ internal static class ModelCheckerDefects
         if (input is not Input.Receive(var from, RaftMessage.DiscoverReply { IsBlank: true, Sender: { } sender } reply) receive)
             return Raft.Step(state, input);
 
-        var own = state.Identity!.Info;
+        var own = state.Identity.Info;
         var first = Bootstrap.CreateFirstConfiguration(reply.ListedMembers, Map((state.Self, own), (from, sender)), own.StartId + 1);
         return from.Value < state.Self.Value
             ? Raft.Step(state, receive with { Message = reply with { FirstConfiguration = first } })
@@ -193,13 +193,13 @@ internal static class ModelCheckerDefects
         if (!state.IsBlank || input is not Input.Receive(_, RaftMessage.DiscoverReply reply)) return Raft.Step(state, input);
         if (reply.FirstConfiguration.Metadata.Disks.Find(state.Self).Case is not DiskId disk) return Raft.Step(state, input);
 
-        return Raft.Step(state.WithInfo(state.Identity!.Info with { Disk = disk, StartCount = 100 }), input);
+        return Raft.Step(state.WithInfo(state.Identity.Info with { Disk = disk, StartCount = 100 }), input);
     }
 
     /// <summary>A node halts when a voter starts again with its right disk. Without crashes, that is a disk that returns.</summary>
     public static Transition HaltWhenDiskReturns(NodeState state, Input input) =>
         input is Input.Receive(var from, RaftMessage.Discover { Sender: { } sender })
-        && !state.Configuration.Metadata.HasOtherDisk(from, sender.Disk) && state.Identity!.Stored.Peers.Find(from).Exists(known =>
+        && !state.Configuration.Metadata.HasOtherDisk(from, sender.Disk) && state.Identity.Stored.Peers.Find(from).Exists(known =>
             known.Disk == sender.Disk && known.StartCount < sender.StartCount)
             ? throw new InvariantViolationException("a disk has returned")
             : Raft.Step(state, input);

@@ -11,7 +11,7 @@ public sealed class ShrinkerTests
 {
     [Fact]
     public void Defect_1_accepting_stale_vote_requests_is_shrunk() =>
-        AssertShrinks(Defects.AcceptStaleVoteRequests, "Terms never decrease", maxEvents: 21);
+        AssertShrinks(Defects.AcceptStaleVoteRequests, "Terms never decrease", maxEvents: 25);
 
     [Fact]
     public void Defect_2_append_without_consistency_check_is_shrunk() => AssertShrinks(
@@ -19,7 +19,7 @@ public sealed class ShrinkerTests
 
     [Fact]
     public void Defect_2_append_that_keeps_the_old_vote_is_shrunk() =>
-        AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term", maxEvents: 30);
+        AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term", maxEvents: 36);
 
     [Fact]
     public void Defect_3_reply_before_its_vote_is_persisted_is_shrunk() =>
@@ -27,11 +27,11 @@ public sealed class ShrinkerTests
 
     [Fact]
     public void Defect_4_election_that_starts_in_two_parts_is_shrunk() =>
-        AssertShrinks(Defects.StartElectionInTwoParts, "One vote per term", maxEvents: 21);
+        AssertShrinks(Defects.StartElectionInTwoParts, "One vote per term", maxEvents: 24);
 
     [Fact]
     public void Defect_5_rejected_append_that_keeps_the_old_vote_is_shrunk() =>
-        AssertShrinks(Defects.KeepVoteOnRejectedAppend, "Votes go to candidates of the term", maxEvents: 27);
+        AssertShrinks(Defects.KeepVoteOnRejectedAppend, "Votes go to candidates of the term", maxEvents: 35);
 
     [Fact]
     public void Defect_6_polled_election_timer_is_shrunk_with_an_additional_property()
@@ -104,7 +104,7 @@ public sealed class ShrinkerTests
         {
             recorder.Attach(created);
             prepare?.Invoke(created);
-        }, ClusterOrigin.LibraryLevel1);        // the limits do not count the writes and messages that announce each restart
+        });
         return recorder.RecordedRun;
     }
 

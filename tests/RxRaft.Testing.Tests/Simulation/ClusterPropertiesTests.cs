@@ -22,7 +22,7 @@ public sealed class ClusterPropertiesTests
         Assert.Contains("without T1#10", violation?.Message);
     }
 
-    private static NodeState Boot(NodeId node, ulong term, int entries) => Raft.Boot(
+    private static NodeState Boot(NodeId node, ulong term, int entries) => FoundedCluster.Boot(
         node, ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Paper with { Seed = 1 },
         PersistentStates.Create(term, None, [.. Enumerable.Repeat(1ul, entries)])).State;
 
@@ -40,7 +40,8 @@ public sealed class ClusterPropertiesTests
         var step = Raft.Step(state, ReceiveFromS1(new RaftMessage.RequestVoteReply(state.CurrentTerm, VoteGranted: true)));
         return new(TimeSpan.Zero, node, state, step);
 
-        Input.Receive ReceiveFromS1(RaftMessage message) => new(Nodes[0], message) { At = state.Now };
+        Input.Receive ReceiveFromS1(RaftMessage message) =>
+            new(Nodes[0], message with { Sender = FoundedCluster.GetInfo(Nodes[0], state.Settings) }) { At = state.Now };
     }
 
     private static NodeState Step(NodeState state, Input input) => Raft.Step(state, input).State;

@@ -92,7 +92,7 @@ public sealed class LeaderLeaseTests
     /// <summary>The node behaves as if it had started long ago.</summary>
     private static Transition VoteRightAfterStart(NodeState state, Input input) => Raft.Step(
         state.HasNoLeaderContact
-            ? state with { LastLeaderContact = new(TimeSpan.FromSeconds(-1)), Identity = state.Identity! with { PromiseEnd = default } }
+            ? state with { LastLeaderContact = new(TimeSpan.FromSeconds(-1)), Identity = state.Identity with { PromiseEnd = default } }
             : state,
         input);
 

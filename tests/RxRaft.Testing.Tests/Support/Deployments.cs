@@ -9,11 +9,15 @@ internal static class Deployments
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3), S4 = new(4);
 
     /// <summary>Starts a cluster from blank storage, and writes a value.</summary>
-    public static KeyValueCluster StartWithValue(int nodes, int newNodes = 0, ClusterOrigin origin = ClusterOrigin.Blank, ulong seed = 1)
+    /// <param name="step">The algorithm; by default the correct one.</param>
+    public static KeyValueCluster StartWithValue(
+        int nodes, int newNodes = 0, ClusterOrigin origin = ClusterOrigin.Blank, ulong seed = 1,
+        Func<NodeState, Input, Transition>? step = null)
     {
         var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(nodes, seed) with
         {
             Origin = origin,
+            Step = step ?? Raft.Step,
             NewMembers = toSet(toSeq(Range(1, nodes + newNodes)).Skip(nodes).Map(id => new NodeId((ulong)id))),
         });
         store.WaitFor(store.Put(store.Leader, "key", "value"));
@@ -39,7 +43,7 @@ internal static class Deployments
 
         public Option<string> ReadValue(NodeId node) => store.WaitFor(store.Get(node, "key"));
 
-        public IdentityState GetIdentity(NodeId node) => store.Cluster.GetState(node).Identity!;
+        public IdentityState GetIdentity(NodeId node) => store.Cluster.GetState(node).Identity;
 
         public string GetAlarm(NodeId node) => Assert.Single(store.Cluster.GetState(node).Alarms).Message;
 

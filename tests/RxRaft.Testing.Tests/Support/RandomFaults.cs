@@ -17,8 +17,7 @@ internal static class RandomFaults
     /// <param name="prepare">Receives the cluster before it starts, for example to initialize the storage of its nodes.</param>
     /// <returns>The cluster after the last fault. The caller checks <see cref="SimulatedCluster.Violation"/>.</returns>
     public static SimulatedCluster RunCluster(
-        Func<NodeState, Input, Transition> step, ulong seed, Action<SimulatedCluster>? prepare = null,
-        ClusterOrigin origin = ClusterOrigin.Bootstrapped)
+        Func<NodeState, Input, Transition> step, ulong seed, Action<SimulatedCluster>? prepare = null)
     {
         var options = SimulatedClusterOptions.Create(seed % 2 == 0 ? 3 : 5, seed) with
         {
@@ -26,7 +25,6 @@ internal static class RandomFaults
             Storage = StorageFaults.Slow,
             MaxClockDrift = ProtocolSettings.Paper.ClockDriftBound,
             Step = step,
-            Origin = origin,
         };
         var cluster = new SimulatedCluster(options, new TestScheduler());
         prepare?.Invoke(cluster);

@@ -109,7 +109,7 @@ public sealed class PackedCommandsTests
     {
         var limits = new Limits { MaxCommandBytes = maxCommandBytes, MaxPendingProposals = maxPendingProposals };
         var settings = ProtocolSettings.Paper with { Limits = limits with { MaxBacklogBytes = maxBacklogBytes } };
-        var started = Raft.Boot(new(1), ClusterConfiguration.Of(1, 2), settings, PersistentState.Empty).State;
+        var started = FoundedCluster.Boot(new(1), ClusterConfiguration.Of(1, 2), settings).State;
         var follower = started with { Role = new Role.Follower(new NodeId(2)) };
         var leader = LeaderLifecycle.BecomeLeader(
             started with { CurrentTerm = new(1), VotedFor = started.Self }, new([], default, default));

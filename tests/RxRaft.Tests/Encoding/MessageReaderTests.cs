@@ -76,8 +76,8 @@ public sealed class MessageReaderTests
     [InlineData("command too long", "The commands need 1000000 bytes, but the attachment has only 3 left")]
     [InlineData("command too short", "The attachment has 1 bytes after the last command")]
     [InlineData("missing session limit", "max_sessions is 0: it must be 1 to 2147483647")]
-    [InlineData("missing node count", "Column node_counts has only 0 values, but the configurations need more")]
-    [InlineData("missing nodes", "A configuration needs 5 nodes, but column nodes has only 2 left")]
+    [InlineData("missing configuration", "Column configurations has only 0 values, but the payloads need more")]
+    [InlineData("too many configurations", "Column configurations has 1 values, but the payloads use only 0")]
     [InlineData("index too large",
         "1 entries after index 18446744073709551615 exceed the last possible index, 18446744073709551615")]
     public void Append_with_inconsistent_columns_is_rejected(string error, string expected) =>
@@ -141,13 +141,8 @@ public sealed class MessageReaderTests
         "command too long" => EncodeAppend(columns => columns.CommandLength[0] = 1_000_000),
         "command too short" => EncodeAppend(columns => columns.CommandLength[0] = 2),
         "missing session limit" => EncodeAppend(columns => columns.RunKind[0] = 2),
-        "missing node count" => EncodeAppend(columns => columns.RunKind[0] = 3),
-        "missing nodes" => EncodeAppend(columns =>
-        {
-            columns.RunKind[0] = 3;
-            columns.NodeCounts.Add([5, 0, 0]);
-            columns.Nodes.Add([1, 2]);
-        }),
+        "missing configuration" => EncodeAppend(columns => columns.RunKind[0] = 3),
+        "too many configurations" => EncodeAppend(columns => columns.Configurations.Add(new Configuration())),
         "index too large" => EncodeAppend(_ => { }, previousIndex: ulong.MaxValue),
         _ => throw new ArgumentOutOfRangeException(nameof(error), error, "unknown error"),
     };

@@ -16,8 +16,8 @@ public sealed class MessageWriterTests
 
     [Fact]
     public void Append_with_entries_has_these_bytes() => AssertEncoding(
-        "3b000000 05000000 1400 0000"
-        + "0805 1009 1804 2064 2863 322f"
+        "3a000000 05000000 1400 0000"
+        + "0805 1009 1804 2064 2863 322e"
         + "0a03 000103"                             // run_kind: no-op, command, configuration
         + "1203 010201"                             // run_length: 1, 2, 1
         + "1a03 050505"                             // run_term: 5 for all runs
@@ -25,7 +25,7 @@ public sealed class MessageWriterTests
         + "2a08 0300000000000000"                   // sequence: 3, then 3 more; the last difference repeats
         + "3202 0402"                               // first unanswered request: 2, then 3
         + "3a02 0302"                               // command lengths: 3 and 2 bytes
-        + "4a03 020001 5203 010204"                 // 2 voters, no new voters, 1 learner: S1 S2, S4
+        + "4a07 0a02 0102 1a01 04"                  // a configuration: voters S1 S2, learner S4
         + "6162 6364 65",                           // attachment: the commands
         new AppendEntries(new(5), new(9), new(new(4), new(100)), Seq(
             new LogEntry(new(new(5), new(101)), Payload.Noop.Instance),

@@ -73,17 +73,6 @@ public sealed class BackupRestorerTests
         Assert.Equal(first + 60_000, NewCluster.GetFirstTerm(new(oldTerm), now.AddMinutes(1)).Value);
     }
 
-    [Fact]
-    public void Cluster_of_library_level_1_gets_an_identity()
-    {
-        var old = RaftLog.FromSnapshot(Snapshot.CreateInitial(ClusterConfiguration.Of(1, 2, 3)));
-        var state = NewCluster.Create(old, OldCluster.Term, OldCluster.S1, DateTimeOffset.UtcNow);
-
-        var node = Raft.Boot(OldCluster.S1, old.Configuration, ProtocolSettings.Paper, state, startId: 1).State;
-
-        Assert.Equal((true, 2), (node.IsVoter, node.Configuration.Metadata.LibraryLevel));
-    }
-
     private static void Restore(SimulatedFileSystem files) =>
         new BackupRestorer(files, OldCluster.Name, OldCluster.S1, FileStorageOptions.MinSegmentBytes)
             .Restore(NewCluster.Create(Log, OldCluster.Term, OldCluster.S1, DateTimeOffset.UtcNow), [OldCluster.SnapshotBytes], () => { });

@@ -41,7 +41,7 @@ public sealed class NodeBackupsTests
         var storage = new InMemoryStorage();
         StorageTestData.Complete(storage.WriteSnapshotChunk(StorageTestData.Chunk(StorageTestData.SnapshotOf5Bytes, 0, "state")));
         StorageTestData.Complete(storage.Persist(StorageTestData.CreateSnapshotChange(StorageTestData.SnapshotOf5Bytes)));
-        StorageTestData.Complete(storage.Persist(StorageTestData.Entries(from: 3, count: 4)));
+        StorageTestData.Complete(storage.Persist(StorageTestData.Entries(from: 3, count: 4) with { Metadata = OldCluster.Stored }));
         return storage;
     }
 

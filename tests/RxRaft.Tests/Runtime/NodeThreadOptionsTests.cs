@@ -39,10 +39,9 @@ public sealed class NodeThreadOptionsTests
             Id = new NodeId(1),
             InitialConfiguration = configuration,
             Transport = network.Connect(new NodeId(1)),
-            Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Storage = TestStorage.CreateFounded(new(1), configuration, NodeHarness.SeededSettings),
+            Settings = NodeHarness.SeededSettings,
             Scheduler = scheduler,
-            IsAtLibraryLevel1 = true,       // the test plays the other node, with plain Raft messages
         });
         using var peer = network.Connect(new NodeId(2)).Received.SelectMany(messages => messages)
             .Subscribe(input => SendPositiveReply(network, input.Message));
@@ -75,7 +74,8 @@ public sealed class NodeThreadOptionsTests
                 request.Term, request.Round, new AppendResult.Success(request.LastIndex)),
             _ => null,
         };
-        if (reply is not null) network.Connect(new NodeId(2)).Send(new NodeId(1), reply);
+        var sender = FoundedCluster.GetInfo(new(2), NodeHarness.SeededSettings);
+        if (reply is not null) network.Connect(new NodeId(2)).Send(new NodeId(1), reply with { Sender = sender });
     }
 
     /// <summary>The threads on which a caller has proposed a command, its answer became known, and the caller continued.</summary>

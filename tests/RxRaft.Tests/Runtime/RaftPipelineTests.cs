@@ -10,7 +10,7 @@ namespace RxRaft.Tests;
 public sealed class RaftPipelineTests
 {
     private static readonly Transition Boot =
-        Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2, 3), NodeHarness.SeededSettings, PersistentState.Empty);
+        FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2, 3), NodeHarness.SeededSettings);
 
     [Fact]
     public void Node_can_run_on_any_observable_of_inputs()
@@ -158,7 +158,7 @@ public sealed class RaftPipelineTests
     public void First_tick_is_not_lost_if_the_start_takes_longer_than_the_first_deadline()
     {
         var scheduler = new TestScheduler();
-        var boot = Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1), NodeHarness.SeededSettings, PersistentState.Empty);
+        var boot = FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1), NodeHarness.SeededSettings);
         var slowInputs = Observable.Create<Input>(_ =>
         {
             scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
@@ -189,7 +189,8 @@ public sealed class RaftPipelineTests
         Assert.False(inputs.HasObservers);
     }
 
-    private static Input FromS2(RaftMessage message) => new Input.Receive(new NodeId(2), message);
+    private static Input.Receive FromS2(RaftMessage message) =>
+        new(new(2), message with { Sender = FoundedCluster.GetInfo(new(2), NodeHarness.SeededSettings) });
 
     private static Transition GetLatest(IObservable<Transition> transitions)
     {

@@ -14,6 +14,8 @@ internal sealed class NodeHarness : TestStorage, ITransport
 
     private readonly ClusterConfiguration configuration;
 
+    private readonly ProtocolSettings settings;
+
     private readonly TimeSpan startDuration;
 
     /// <summary>Starts a node.</summary>
@@ -23,15 +25,16 @@ internal sealed class NodeHarness : TestStorage, ITransport
     public NodeHarness(ClusterConfiguration configuration, ProtocolSettings? settings = null, TimeSpan startDuration = default)
     {
         (this.configuration, this.startDuration) = (configuration, startDuration);
+        this.settings = settings ?? SeededSettings;
         Node = RaftNode.Start(new()
         {
             Id = Self,
             InitialConfiguration = configuration,
             Transport = this,
             Storage = this,
-            Settings = settings ?? SeededSettings,
+            Settings = this.settings,
             Scheduler = Scheduler,
-            IsAtLibraryLevel1 = true,       // the test plays the other nodes, with plain Raft messages
+            Simulation = new() { StartId = Self.Value },
         });
     }
 
@@ -63,18 +66,19 @@ internal sealed class NodeHarness : TestStorage, ITransport
 
     public void Send(NodeId to, RaftMessage message) => RecordedEffects.Add($"{message.GetType().Name} to {to}");
 
-    /// <summary>Returns a state that already contains the members, so that the node need not write them when it starts.</summary>
-    public override PersistentState Recover() =>
-        PersistentState.Empty with { Log = RaftLog.FromSnapshot(Snapshot.CreateInitial(configuration)) };
+    public override PersistentState Recover() => FoundedCluster.CreateStorage(Self, configuration, settings);
 
     public override IObservable<Unit> Persist(Effect.Persist change) => Observable.Defer(() =>
     {
+        if (change.CurrentTerm == Term.Zero) return Observable.Return(Unit.Default);       // the start: no test is about this write
+
         RecordedEffects.Add("write");
         return Observable.Timer(WriteDuration, Scheduler).Do(_ => RecordedEffects.Add("durable")).Select(_ => Unit.Default);
     });
 
     /// <summary>The node receives a message.</summary>
-    public void Receive(ulong from, RaftMessage message) => messages.OnNext(new Input.Receive(new NodeId(from), message));
+    public void Receive(ulong from, RaftMessage message) =>
+        messages.OnNext(new Input.Receive(new(from), message with { Sender = FoundedCluster.GetInfo(new(from), settings) }));
 
     public void AdvanceBy(double milliseconds) => Scheduler.AdvanceBy(TimeSpan.FromMilliseconds(milliseconds).Ticks);
 

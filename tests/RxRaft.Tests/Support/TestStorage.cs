@@ -7,6 +7,16 @@ internal abstract class TestStorage : IStorage
 {
     private readonly InMemoryStorage snapshots = new();
 
+    /// <summary>Creates the storage that <see cref="FoundedCluster.CreateStorage"/> describes.</summary>
+    public static InMemoryStorage CreateFounded(NodeId node, ClusterConfiguration members, ProtocolSettings settings)
+    {
+        var founded = FoundedCluster.CreateStorage(node, members, settings);
+        var write = new Effect.Persist(Term.Zero, None, founded.Log.Snapshot, LogPosition.Zero, LogIndex.Zero, [], LogPosition.Zero);
+        var storage = new InMemoryStorage();
+        storage.Persist(write with { Metadata = founded.Metadata }).Subscribe();
+        return storage;
+    }
+
     public virtual PersistentState Recover() => PersistentState.Empty;
 
     public abstract IObservable<Unit> Persist(Effect.Persist change);

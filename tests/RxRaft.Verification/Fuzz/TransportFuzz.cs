@@ -144,7 +144,7 @@ internal static class TransportFuzz
             new RaftMessage.RequestVote(term, last, round),
             new RaftMessage.ReadIndexReply(term, round, new LogIndex(9)),
             new RaftMessage.Forward(term, toSeq(Enumerable.Range(1, 5).Select(_ => new Proposal(CreatePayload(1, joint)))).Strict()),
-            new RaftMessage.ForwardReply(term, new(new(17), 4), new RequestOutcome.Rejected("limit")),
+            new RaftMessage.ForwardReply(term, new(new(17), 4), new RequestOutcome.Rejected(RejectionCause.TooLarge, "limit")),
         ];
     }
 

@@ -47,11 +47,11 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
 
     /// <summary>Makes the search for the cluster due, if the node searches.</summary>
     public static NodeState ExpireDiscoveryDeadline(NodeState state) => IsDiscovering(state)
-        ? state.WithDiscovery(state.Identity!.Discovery with { Deadline = ReferenceTime })
+        ? state.WithDiscovery(state.Identity.Discovery with { Deadline = ReferenceTime })
         : state;
 
     /// <summary>Returns whether the node searches for its place in a cluster.</summary>
-    public static bool IsDiscovering(NodeState state) => state.Identity!.Discovery.Deadline != MonotonicTime.Never;
+    public static bool IsDiscovering(NodeState state) => state.Identity.Discovery.Deadline != MonotonicTime.Never;
 
     /// <summary>Returns the state at <see cref="ReferenceTime"/>, with fresh deadlines and without randomness.</summary>
     public NodeState Normalize(NodeState state) => state with
@@ -71,7 +71,7 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
     };
 
     /// <summary>Promises have ended, and the replies of other nodes never become too old. What is only reported is removed.</summary>
-    private static IdentityState NormalizeIdentity(NodeState state) => state.Identity! with
+    private static IdentityState NormalizeIdentity(NodeState state) => state.Identity with
     {
         PromiseEnd = MonotonicTime.Zero,
         TimeoutChange = default,
@@ -88,8 +88,8 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
     /// <summary>The node may always vote early again, and a wait for an old lease may end at any time.</summary>
     private FailoverState NormalizeFailover(NodeState state) => FailoverState.Initial with
     {
-        LostLeader = state.Failover!.LostLeader,
-        AwaitedLeases = state.Role is Role.Candidate or Role.Leader && LeaseHandover.DelaysLease(state)
+        LostLeader = state.Failover.LostLeader,
+        AwaitedLeases = state.Role is Role.Candidate or Role.Leader && state.Failover.DelaysLease
             ? new(oldLeaseDeadline, oldLeaseDeadline)
             : default,
     };

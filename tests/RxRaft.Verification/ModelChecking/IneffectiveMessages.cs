@@ -19,10 +19,10 @@ internal static class IneffectiveMessages
     /// <param name="hasFixedDisks">Whether sender and receiver have never had another disk, and cannot get one any more.</param>
     public static bool Contains(InflightMessage message, NodeComponent receiver, bool canCrash, bool hasFixedDisks) => message.Body switch
     {
-        RaftMessage.SenderRejected rejection => IsOnlyReported(rejection, receiver.State.Identity!.Info),
+        RaftMessage.SenderRejected rejection => IsOnlyReported(rejection, receiver.State.Identity.Info),
         _ when !hasFixedDisks || !KnowsSender(receiver.State, message) => false,
         RaftMessage.DiscoverReply reply =>
-            reply.StartId != receiver.State.Identity!.Info.StartId || !ClockAbstraction.IsDiscovering(receiver.State),
+            reply.StartId != receiver.State.Identity.Info.StartId || !ClockAbstraction.IsDiscovering(receiver.State),
         _ => IsIgnoredByRole(message, receiver, canCrash),
     };
 
@@ -32,8 +32,8 @@ internal static class IneffectiveMessages
 
     /// <summary>Returns whether the receiver has stored this start of the sender, or a later one.</summary>
     private static bool KnowsSender(NodeState receiver, InflightMessage message) =>
-        message.Body.Sender is { } sender
-        && receiver.Identity!.Stored.Peers.Find(message.From).Exists(known => known == sender || sender.IsSupersededBy(known));
+        receiver.Identity.Stored.Peers.Find(message.From)
+            .Exists(known => known == message.Body.Sender || message.Body.Sender.IsSupersededBy(known));
 
     private static bool IsIgnoredByRole(InflightMessage message, NodeComponent receiver, bool canCrash) =>
         message.Body.Term.Value < (ulong)receiver.PersistedTerm

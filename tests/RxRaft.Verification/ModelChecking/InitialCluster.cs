@@ -31,7 +31,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
     }
 
     /// <summary>Returns what a node says about itself at the beginning of the search.</summary>
-    public NodeInfo GetInfo(NodeId node) => GetNode(node).State.Identity!.Info;
+    public NodeInfo GetInfo(NodeId node) => GetNode(node).State.Identity.Info;
 
     private static InitialCluster Boot(CheckOptions options, Seq<(NodeId Node, NodeDisks Disks)> nodes)
     {
@@ -62,7 +62,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
     {
         if (wantedStates.Find(node.State.Self).Case is not PersistentState wanted) return node.Disks;
 
-        var stored = node.State.Identity!.Stored;
+        var stored = node.State.Identity.Stored;
         var metadata = stored with { Info = stored.Info with { Cluster = first.Metadata.Identity } };
         return node.Disks with { Current = wanted with { Log = AddMetadata(wanted.Log, first), Metadata = metadata } };
     }

@@ -94,7 +94,7 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
 
     /// <summary>Returns whether a node is a voter with the right disk. It may be in another cluster if the founder was wiped.</summary>
     private static bool CanReplicate(NodeState leader, NodeState node) =>
-        leader.Configuration.Metadata.Disks.Find(node.Self) == Some(node.Identity!.Info.Disk)
+        leader.Configuration.Metadata.Disks.Find(node.Self) == Some(node.Identity.Info.Disk)
         && (node.HasNeverJoined || node.Configuration.Metadata.Identity == leader.Configuration.Metadata.Identity);
 
     /// <summary>Returns the earliest deadline or message, with the index of its node.</summary>

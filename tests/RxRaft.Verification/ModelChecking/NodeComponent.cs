@@ -36,7 +36,7 @@ internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState stat
     private static DeadlineKind[] GetDeadlines(NodeState state)
     {
         var deadlines = new List<DeadlineKind>(GetRoleDeadlines(state));
-        if (state.Role is Role.Leader && LeaseHandover.DelaysLease(state)) deadlines.Add(DeadlineKind.OldLease);
+        if (state.Role is Role.Leader && state.Failover.DelaysLease) deadlines.Add(DeadlineKind.OldLease);
         if (ClockAbstraction.IsDiscovering(state)) deadlines.Add(DeadlineKind.Discovery);
         return [.. deadlines];
     }

@@ -13,9 +13,9 @@ internal static class NodeFingerprint
         .Add(state.Role)
         .AddWord(state.LastLeaderTerm.Value).AddWord(state.LastLeaderRound.Value).AddWord(state.Round.Value)
         .Add(state.Compaction).AddWord(state.AppliedSize - state.Compaction.SizeAtSnapshot).Add(state.ForwardedRequests)
-        .AddNode(state.Failover!.LostLeader).AddWord(LeaseHandover.DelaysLease(state))
+        .AddNode(state.Failover.LostLeader).AddWord(state.Failover.DelaysLease)
         .AddWord(state.Role is Role.PreCandidate { IsEarly: true } or Role.Candidate { IsEarly: true })
-        .Add(state.Identity!)
+        .Add(state.Identity)
         .Add(disks.Current).AddOrdered(disks.Removed, static (builder, disk) => builder.Add(disk));
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, RaftLog log) => fingerprint

@@ -40,7 +40,7 @@ internal static class NodeProperties
     public static Option<PropertyViolation> CheckCountedDisks(NodeState before, Input input, NodeState after)
     {
         if (after.CurrentTerm > before.CurrentTerm && after.VotedFor.Is(after.Self)
-            && HasOtherDisk(before, after.Self, before.Identity!.Info))
+            && HasOtherDisk(before, after.Self, before.Identity.Info))
             return new PropertyViolation("One disk per voter", $"{after.Self} campaigns with another disk than that of the voter");
 
         return input is Input.Receive(var from, { Sender: { } sender }) && HasOtherDisk(before, from, sender) && Counts(before, after, from)

@@ -92,7 +92,7 @@ internal sealed class NodeRunner
     /// <summary>Creates a reply that no node has sent. It passes the check of its sender, as that of the real voter would.</summary>
     private Input.Receive CreateReplyOf(NodeId voter, NodeState receiver, RaftMessage reply)
     {
-        var identity = receiver.Identity!;
+        var identity = receiver.Identity;
         var known = identity.Stored.Peers.Find(voter).IfNone(() => InitialCluster.GetInfo(voter));
         var disk = receiver.Configuration.Metadata.Disks.Find(voter).IfNone(known.Disk);
         var sender = disk == known.Disk ? known : InitialCluster.GetInfo(voter) with { Disk = disk };

@@ -22,7 +22,8 @@ internal static class EarlyElection
     /// <summary>Gives the leader up and starts a pre-vote. <see cref="Raft.Step"/> answers the forwarded requests.</summary>
     public static Transition OnConnectionRefused(NodeState state, NodeId peer)
     {
-        if (state.Failover is not { } failover || !state.Configuration.Members.Contains(state.Self)) return state.ToTransition();
+        var failover = state.Failover;
+        if (!state.Configuration.Members.Contains(state.Self)) return state.ToTransition();
         if (state.Role is not Follower || !state.LeaderId.Is(peer)) return state.ToTransition();
         if (state.Now < failover.NextEarlyVote) return state.ToTransition();
 
@@ -34,12 +35,10 @@ internal static class EarlyElection
     /// <summary>Notices that a message is from a new leader, or from the lost one. Called before the message is handled.</summary>
     public static NodeState ObserveSender(NodeState state, NodeId from, RaftMessage message)
     {
-        if (state.Failover is not { } failover) return state;
-
         var isFromLeader = message is AppendEntries or InstallSnapshot && message.Term >= state.CurrentTerm;
         if (isFromLeader && message.Term > state.LastLeaderTerm)
-            return LeaseHandover.RecordLeader(state, failover, message.Sender?.ServesLeaseReads ?? true);
-        if (!failover.LostLeader.Is(from)) return state;
+            return LeaseHandover.RecordLeader(state, message.Sender.ServesLeaseReads);
+        if (!state.Failover.LostLeader.Is(from)) return state;
 
         var found = ForgetLostLeader(state);
         return isFromLeader || state.CurrentTerm > state.LastLeaderTerm ? found : found with { Role = new Follower(from) };
@@ -47,7 +46,7 @@ internal static class EarlyElection
 
     /// <summary>Ends the time in which the node votes early.</summary>
     public static NodeState ForgetLostLeader(NodeState state) =>
-        state.Failover is { LostLeader.IsSome: true } failover ? state with { Failover = failover with { LostLeader = None } } : state;
+        state.Failover.LostLeader.IsSome ? state with { Failover = state.Failover with { LostLeader = None } } : state;
 
     /// <summary>Whether the node may grant a pre-vote although it has recently had contact with a leader.</summary>
     public static bool Allows(NodeState state, PreVote request) => request.IsEarly && HasLostLeaderBefore(state, request.Term.Next);
@@ -57,7 +56,7 @@ internal static class EarlyElection
 
     /// <summary>Records an early vote, for this node or another.</summary>
     public static NodeState RecordVote(NodeState state) =>
-        state with { Failover = state.Failover! with { LostLeader = None, NextEarlyVote = state.Now + state.Settings.MaxElectionTimeout } };
+        state with { Failover = state.Failover with { LostLeader = None, NextEarlyVote = state.Now + state.Settings.MaxElectionTimeout } };
 
     /// <summary>Whether this node is preferred to an early pre-candidate with an equal log.</summary>
     public static bool WinsTie(NodeState state, NodeId candidate, PreVote request) =>
@@ -95,13 +94,13 @@ internal static class EarlyElection
     }
 
     private static bool HasLostLeaderBefore(NodeState state, Term electionTerm) =>
-        state.Failover is { LostLeader.IsSome: true } && electionTerm == state.LastLeaderTerm.Next;
+        state.Failover.LostLeader.IsSome && electionTerm == state.LastLeaderTerm.Next;
 
     private static bool WantsToLead(NodeState state) => state.CanCampaign && !state.IsShuttingDown;
 
     // Not the lost leader: it would never agree while it leads.
     private static Seq<NodeId> GetMissingVoters(NodeState state, PreCandidate preCandidate) =>
-        state.GetOtherVoters().Filter(voter => !preCandidate.Votes.ContainsKey(voter) && !state.Failover!.LostLeader.Is(voter)).Strict();
+        state.GetOtherVoters().Filter(voter => !preCandidate.Votes.ContainsKey(voter) && !state.Failover.LostLeader.Is(voter)).Strict();
 
     private static PreVote CreateRequest(NodeState state, PreCandidate preCandidate) =>
         new(state.CurrentTerm, preCandidate.Round, state.LastLog) { IsEarly = true };

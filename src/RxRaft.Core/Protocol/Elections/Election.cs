@@ -92,7 +92,7 @@ internal static class Election
         var granted = alreadyGranted || (canVote && upToDate && mayReplaceLeader);
         var voter = granted && canVote ? GrantVote(state, candidate) : state;
         if (granted && EarlyElection.Allows(state, request)) voter = EarlyElection.RecordVote(voter);
-        var leases = granted && request.IsEarly ? LeaseHandover.CreateVoteReport(state) : null;
+        var leases = granted && request.IsEarly ? LeaseHandover.CreateVoteReport(state) : default;
 
         return voter
             .Send(candidate, new RequestVoteReply(voter.CurrentTerm, granted) { Leases = leases })

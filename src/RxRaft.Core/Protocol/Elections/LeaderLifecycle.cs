@@ -118,7 +118,7 @@ internal static class LeaderLifecycle
         };
 
         var updated = state with { Role = confirmedLeader };
-        var transition = leader.IsConfirmed || LeaseHandover.DelaysLease(state)
+        var transition = leader.IsConfirmed || state.Failover.DelaysLease
             ? updated.ToTransition()
             : updated.WithReason(new Reason.LeaseGained(state.Self, state.CurrentTerm));
         return transition.Then(LinearizableReads.OnRoundConfirmed, confirmedRound);

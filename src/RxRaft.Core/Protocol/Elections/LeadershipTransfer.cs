@@ -30,10 +30,10 @@ internal static class LeadershipTransfer
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
         if (target == state.Self && leader.Requests.Transfer.IsNone) return state.Answer(request, new RequestOutcome.Done());
         if (!state.Configuration.IsVoter(target))
-            return state.Answer(request, new RequestOutcome.Rejected($"{target} is not a voter ({state.Configuration})"));
+            return state.Reject(request, RejectionCause.NotAVoter, $"{target} is not a voter ({state.Configuration})");
         if (leader.Requests.Transfer.Case is PendingTransfer pending)
-            return state.Answer(request, new RequestOutcome.Rejected(
-                $"a leadership transfer to {pending.Target} is already in progress"));
+            return state.Reject(
+                request, RejectionCause.ChangeInProgress, $"a leadership transfer to {pending.Target} is already in progress");
 
         var deadline = state.Now + state.Settings.MaxElectionTimeout;
         var transfer = new PendingTransfer(request, target, deadline, IsTargetNotified: false, HeldProposals: [], HeldSize: 0);
@@ -46,7 +46,6 @@ internal static class LeadershipTransfer
     public static Transition NotifyTargetIfCaughtUp(NodeState state) =>
         state.Role is Leader { Requests.Transfer.Case: PendingTransfer { IsTargetNotified: false } transfer } leader
         && leader.Followers.Find(transfer.Target).Exists(target => target.MatchIndex == state.Log.LastIndex)
-        && LeaseHandover.CanTransferTo(state, transfer.Target)
             ? SendTimeoutNow(state, leader, transfer)
             : state.ToTransition();
 
@@ -147,7 +146,7 @@ internal static class LeadershipTransfer
         var timeout = TextFormat.Milliseconds(state.Settings.MaxElectionTimeout);
         RequestOutcome outcome = transfer.IsTargetNotified
             ? new RequestOutcome.Unknown()
-            : new RequestOutcome.Rejected($"{transfer.Target} has not caught up within {timeout}");
+            : new RequestOutcome.Rejected(RejectionCause.NotCaughtUp, $"{transfer.Target} has not caught up within {timeout}");
         var resumed = WithRequests(state, leader, leader.Requests with { Transfer = None }) with
         {
             Round = GetRoundAfterTransfer(state, leader),

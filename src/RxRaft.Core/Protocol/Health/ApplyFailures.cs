@@ -19,6 +19,6 @@ internal static class ApplyFailures
 
     /// <summary>Rejects local requests, because only the state machine could complete them.</summary>
     /// <remarks>The reason is not the alarm's message, which quotes the command of another client.</remarks>
-    public static Transition Reject(NodeState state, Seq<RequestId> requests) => state.Answer(
-        requests, new RequestOutcome.Rejected($"{state.Self} has stopped applying, and its log says why; use another node"));
+    public static Transition Reject(NodeState state, Seq<RequestId> requests) => state.Answer(requests, new RequestOutcome.Rejected(
+        RejectionCause.ApplyStopped, $"{state.Self} has stopped applying, and its log says why; use another node"));
 }

@@ -36,8 +36,8 @@ internal static class SpaceShortage
             .Union(state.Space.IsShort ? Set(state.Self) : [])));
 
     /// <summary>Creates the outcome of a command that certainly had no effect.</summary>
-    public static RequestOutcome CreateRejection(string nodes) =>
-        new RequestOutcome.Rejected($"too little disk space at {nodes}; commands are accepted again when there is more");
+    public static RequestOutcome CreateRejection(string nodes) => new RequestOutcome.Rejected(
+        RejectionCause.LowDiskSpace, $"too little disk space at {nodes}; commands are accepted again when there is more");
 
     /// <summary>Records whether a follower is short of space.</summary>
     public static Leader RecordReply(Leader leader, NodeId follower, AppendEntriesReply reply) =>

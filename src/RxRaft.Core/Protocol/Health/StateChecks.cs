@@ -8,8 +8,6 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class StateChecks
 {
-    private const int MinLibraryLevel = 2;
-
     /// <summary>Starts a check if the node is the leader and the interval has passed.</summary>
     /// <remarks>Also in an idle cluster, because a restart from a snapshot can change a state without any command.</remarks>
     public static Transition StartCheckIfDue(NodeState state)
@@ -18,8 +16,7 @@ internal static class StateChecks
         if (interval == TimeSpan.Zero || state.Now - check.LastCheckTime < interval) return state.ToTransition();
 
         // The target of a leadership transfer must keep the whole log (§3.10).
-        var canAppend = state.Role is Role.Leader { Requests.Transfer.IsNone: true }
-            && state.Configuration.Metadata.LibraryLevel >= MinLibraryLevel;
+        var canAppend = state.Role is Role.Leader { Requests.Transfer.IsNone: true };
         var isLastCheckPending = check.LastAppended.Term == state.CurrentTerm && check.LastAppended.Index > state.LastApplied;
         if (!canAppend || isLastCheckPending) return state.ToTransition();
 

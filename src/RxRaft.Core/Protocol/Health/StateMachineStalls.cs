@@ -21,10 +21,9 @@ internal static class StateMachineStalls
             : updated.ClearAlarm(AlarmKind.StateMachineStalled);
     }
 
-    /// <summary>Creates the report for a reply to the leader. A node at library level 1 reports nothing.</summary>
+    /// <summary>Creates the report for a reply to the leader.</summary>
     public static ApplyProgress CreateReport(NodeState state) =>
-        state.Identity is null ? default
-        : new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load);
+        new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load);
 
     /// <summary>Whether the node's own state machine may be a cause for a transfer.</summary>
     public static bool HasProblem(NodeState state) =>

@@ -11,7 +11,7 @@ internal static class AgreedTimeouts
     /// <summary>Sets the timeouts of a node that starts.</summary>
     public static Transition OnStart(NodeState state)
     {
-        var (identity, timeouts) = (state.Identity!, GetAgreed(state));
+        var (identity, timeouts) = (state.Identity, GetAgreed(state));
         var started = Set(state, timeouts);
         var needsNewDeadline = timeouts != identity.Info.Timeouts || identity.PromiseEnd > state.Now + timeouts.MinElectionTimeout;
         var waiting = needsNewDeadline ? started.ResetElectionDeadline() : started;
@@ -20,12 +20,12 @@ internal static class AgreedTimeouts
 
     /// <summary>Uses the timeouts that the cluster has agreed on, as far as this node knows.</summary>
     /// <remarks>Also called without a leader, so that an operator can raise timeouts that are too short for any election.</remarks>
-    public static Transition UseAgreed(NodeState state) => state.Identity is null ? state.ToTransition() : Use(state, GetAgreed(state));
+    public static Transition UseAgreed(NodeState state) => Use(state, GetAgreed(state));
 
     /// <summary>Uses other timeouts from now on. Promises and leases from before keep their limits.</summary>
     public static Transition Use(NodeState state, Timeouts timeouts)
     {
-        var (identity, old) = (state.Identity!, state.Settings);
+        var (identity, old) = (state.Identity, state.Settings);
         if (timeouts == identity.Info.Timeouts) return state.ToTransition();
 
         var lease = timeouts.ApplyTo(old).LeaseDuration;
@@ -46,8 +46,8 @@ internal static class AgreedTimeouts
     /// </remarks>
     public static Transition UpdateLeader(NodeState state, Role.Leader leader)
     {
-        var (identity, timeouts) = (state.Identity!, GetAgreed(state));
-        var canChange = leader.LastQuorumContact > identity.TimeoutChange.At && !LeaseHandover.DelaysLease(state)
+        var (identity, timeouts) = (state.Identity, GetAgreed(state));
+        var canChange = leader.LastQuorumContact > identity.TimeoutChange.At && !state.Failover.DelaysLease
             && state.Now - leader.LastQuorumContact < timeouts.MinElectionTimeout / 2;
         return timeouts != identity.Info.Timeouts && canChange
             ? Use(state, timeouts).Then(Replication.SendHeartbeats, leader)
@@ -62,7 +62,7 @@ internal static class AgreedTimeouts
 
     private static Timeouts GetAgreed(NodeState state)
     {
-        var (metadata, configured) = (state.Configuration.Metadata, state.Identity!.Info.ConfiguredTimeouts);
+        var (metadata, configured) = (state.Configuration.Metadata, state.Identity.Info.ConfiguredTimeouts);
         return metadata.IsEmpty || metadata.Timeouts == configured || AreAllVotersConfiguredWith(state, configured)
             ? configured
             : metadata.Timeouts;
@@ -70,16 +70,16 @@ internal static class AgreedTimeouts
 
     private static bool AreAllVotersConfiguredWith(NodeState state, Timeouts timeouts) =>
         state.GetOtherVoters().ForAll(voter =>
-            state.Identity!.Stored.Peers.Find(voter).Exists(peer => peer.ConfiguredTimeouts == timeouts));
+            state.Identity.Stored.Peers.Find(voter).Exists(peer => peer.ConfiguredTimeouts == timeouts));
 
     private static NodeState Set(NodeState state, Timeouts timeouts)
     {
-        var stored = state.Identity!.Stored;
+        var stored = state.Identity.Stored;
         var promised = stored.PromisedTimeout > timeouts.MinElectionTimeout ? stored.PromisedTimeout : timeouts.MinElectionTimeout;
         return (state with { Settings = timeouts.ApplyTo(state.Settings) })
             .WithStored(stored with { Info = stored.Info with { Timeouts = timeouts }, PromisedTimeout = promised });
     }
 
     private static Transition Report(NodeState state) =>
-        state.WithReason(new Reason.TimeoutsChanged(state.Identity!.Info.Timeouts, state.Identity.Info.ConfiguredTimeouts));
+        state.WithReason(new Reason.TimeoutsChanged(state.Identity.Info.Timeouts, state.Identity.Info.ConfiguredTimeouts));
 }

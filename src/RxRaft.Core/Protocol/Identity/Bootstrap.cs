@@ -14,21 +14,21 @@ internal static class Bootstrap
     /// <summary>Starts a bootstrap without the members that do not answer, at the request of an operator.</summary>
     public static Transition OnBootstrap(NodeState state, RequestId request)
     {
-        if (!state.IsBlank) return Reject($"{state.Self} already belongs to a cluster");
-        if (state.Identity?.Discovery is not { ListedMembers.IsEmpty: false } discovery)
-            return Reject($"{state.Self} was started to join an existing cluster");
-        if (discovery.Bootstrap.IsSome) return Reject("a bootstrap is already in progress");
+        if (!state.IsBlank) return state.Reject(request, RejectionCause.CannotBootstrap, $"{state.Self} already belongs to a cluster");
+
+        var discovery = state.Identity.Discovery;
+        if (discovery.ListedMembers.IsEmpty)
+            return state.Reject(request, RejectionCause.CannotBootstrap, $"{state.Self} was started to join an existing cluster");
+        if (discovery.Bootstrap.IsSome) return state.Reject(request, RejectionCause.ChangeInProgress, "a bootstrap is already in progress");
 
         var deadline = MonotonicTime.Max(state.Now + MinWait, state.Now + state.Settings.MaxElectionTimeout);
         return state.WithDiscovery(discovery with { Bootstrap = (request, deadline) }).ToTransition();
-
-        Transition Reject(string reason) => state.Answer(request, new RequestOutcome.Rejected(reason));
     }
 
     /// <summary>Stores the first configuration of another node, if this node's disk is a voter in it.</summary>
     public static Transition OnNodeDiscovered(NodeState state, ClusterConfiguration first)
     {
-        var info = state.Identity!.Info;
+        var info = state.Identity.Info;
         var isFirstMember = first.Members.Contains(state.Self) && !first.Metadata.HasOtherDisk(state.Self, info.Disk);
         return isFirstMember && state.HasNeverJoined && (state.IsBlank || info.Cluster == first.Metadata.Identity)
             ? Store(state, first)
@@ -38,13 +38,14 @@ internal static class Bootstrap
     /// <summary>Creates the cluster if that is possible now, and answers an operator's request that is decided.</summary>
     public static Transition CreateClusterIfPossible(NodeState state)
     {
-        var discovery = state.Identity!.Discovery;
+        var discovery = state.Identity.Discovery;
         var listed = discovery.ListedMembers;
         if (state.IsBlank && !listed.IsEmpty && GetMissing(state, discovery).IsEmpty && FindObstacle(state, discovery).IsNone)
             return Create(state, listed);
         if (discovery.Bootstrap.Case is not (RequestId, MonotonicTime deadline)) return state.ToTransition();
 
-        if (FindObstacle(state, discovery).Case is string obstacle) return Answer(state, new RequestOutcome.Rejected(obstacle));
+        if (FindObstacle(state, discovery).Case is string obstacle)
+            return Answer(state, new RequestOutcome.Rejected(RejectionCause.CannotBootstrap, obstacle));
         if (state.Now < deadline) return state.ToTransition();
 
         // A majority, so that two parts of a partitioned network cannot both create a cluster.
@@ -52,7 +53,7 @@ internal static class Bootstrap
         var present = listed.Members.Except(missing);
         return listed.GetQuorumValue(present.Contains)
             ? Create(state, new ClusterConfiguration.Simple(present.Filter(listed.IsVoter), present.Filter(node => !listed.IsVoter(node))))
-            : Answer(state, new RequestOutcome.Rejected(
+            : Answer(state, new RequestOutcome.Rejected(RejectionCause.NoQuorum,
                 $"a new cluster needs a majority of {listed}, but there is no answer from {TextFormat.Nodes(missing)}"));
     }
 
@@ -94,7 +95,7 @@ internal static class Bootstrap
         var timeouts = nodes.Fold(default(Timeouts), (longest, node) =>
             node.ConfiguredTimeouts.MinElectionTimeout > longest.MinElectionTimeout ? node.ConfiguredTimeouts : longest);
         var disks = nodes.Filter((id, _) => members.IsVoter(id)).Map(node => node.Disk);
-        var level = nodes.Fold(ClusterMetadata.MaxLibraryLevel, (lowest, node) => Math.Min(lowest, node.LibraryLevel));
+        var level = nodes.Fold(int.MaxValue, (lowest, node) => Math.Min(lowest, node.LibraryLevel));
         var metadata = new ClusterMetadata(level, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []);
         var addresses = nodes.Filter(node => node.Address is not null).Map(node => node.Address!);
         return members with { Metadata = MemberAddresses.Record(metadata, addresses) };
@@ -102,14 +103,14 @@ internal static class Bootstrap
 
     private static Transition Create(NodeState state, ClusterConfiguration members)
     {
-        var (info, others) = (state.Identity!.Info, state.Identity.Discovery.Nodes.Map(node => node.Info));
+        var (info, others) = (state.Identity.Info, state.Identity.Discovery.Nodes.Map(node => node.Info));
         var first = CreateFirstConfiguration(members, others.Add(state.Self, info), Randomness.Combine(info.StartId, info.Disk.Value, 0));
         return others.Fold(Store(state, first), (transition, id, node) => transition.Then(Discovery.Reply, id, node));
     }
 
     private static Transition Store(NodeState state, ClusterConfiguration first)
     {
-        var stored = state.Identity!.Stored;
+        var stored = state.Identity.Stored;
         return (state with { Log = state.Log.WithSnapshot(Snapshot.CreateInitial(first), LogPosition.Zero) })
             .WithStored(stored with { Info = stored.Info with { Cluster = first.Metadata.Identity }, FirstConfiguration = first })
             .WithReason(new Reason.ClusterBootstrapped(first.Metadata.Identity, first))
@@ -117,7 +118,7 @@ internal static class Bootstrap
     }
 
     private static Transition Answer(NodeState state, RequestOutcome outcome) =>
-        state.Identity!.Discovery.Bootstrap.Case is (RequestId request, MonotonicTime)
+        state.Identity.Discovery.Bootstrap.Case is (RequestId request, MonotonicTime)
             ? state.WithDiscovery(state.Identity.Discovery with { Bootstrap = None }).Answer(request, outcome)
             : state.ToTransition();
 }

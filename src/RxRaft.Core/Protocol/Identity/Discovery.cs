@@ -11,58 +11,55 @@ internal static class Discovery
 {
     /// <summary>Begins the search. A restarted member contacts the others once, so that they remember this start.</summary>
     public static Transition OnStart(NodeState state) =>
-        Announce(state, state.Identity!.Info.StartCount > 1 || state.Configuration.Metadata.IsEmpty ? state.Configuration.Members : [])
-            .Then(ContinueSearch);
-
-    /// <summary>Contacts other nodes without asking to join.</summary>
-    public static Transition Announce(NodeState state, Set<NodeId> nodes) =>
-        state.SendToAll(toSeq(nodes.Remove(state.Self)), new Discover(state.CurrentTerm, state.IsBlank, ClusterConfiguration.Empty, []));
+        state.Identity.Info.StartCount > 1 ? AnnounceRestart(state).Then(ContinueSearch) : ContinueSearch(state);
 
     /// <summary>Continues the search at its deadline, and when the node's place in the cluster may have changed.</summary>
     public static Transition ContinueIfDue(NodeState state, NodeState before) =>
-        state.Now >= state.Identity!.Discovery.Deadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex
+        state.Now >= state.Identity.Discovery.Deadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex
             ? ContinueSearch(state)
             : state.ToTransition();
 
     /// <summary>Answers a node. A leader also adds or promotes it, if it asks for that.</summary>
-    public static Transition OnDiscover(NodeState state, NodeId from, Discover request) => request.Sender is { } sender
-        ? Reply(state, from, sender).Then(AdmitIfPossible, from, request)
-        : state.ToTransition();
+    public static Transition OnDiscover(NodeState state, NodeId from, Discover request) =>
+        Reply(state, from, request.Sender).Then(AdmitIfPossible, from, request);
 
     /// <summary>Records a reply, which may complete the bootstrap of a cluster.</summary>
     public static Transition OnDiscoverReply(NodeState state, NodeId from, DiscoverReply reply)
     {
-        var (info, discovery) = (state.Identity!.Info, state.Identity.Discovery);
-        if (reply.StartId != info.StartId || reply.Sender is not { } sender || !WantsToJoin(state)) return state.ToTransition();
+        var (info, discovery) = (state.Identity.Info, state.Identity.Discovery);
+        if (reply.StartId != info.StartId || !WantsToJoin(state)) return state.ToTransition();
 
-        var node = new DiscoveredNode(sender, reply.IsBlank, reply.ListedMembers, state.Now);
+        var node = new DiscoveredNode(reply.Sender, reply.IsBlank, reply.ListedMembers, state.Now);
         return Bootstrap.OnNodeDiscovered(
             state.WithDiscovery(discovery with { Nodes = discovery.Nodes.AddOrUpdate(from, node) }), reply.FirstConfiguration);
     }
 
     /// <summary>Sends a <see cref="DiscoverReply"/>.</summary>
     public static Transition Reply(NodeState state, NodeId to, NodeInfo receiver) => state.Send(to, new DiscoverReply(
-        state.CurrentTerm, receiver.StartId, state.IsBlank, state.Identity!.Discovery.ListedMembers,
+        state.CurrentTerm, receiver.StartId, state.IsBlank, state.Identity.Discovery.ListedMembers,
         state.Identity.Stored.FirstConfiguration));
 
     /// <summary>Tells a node that campaigns that it was removed. It never receives the entry that says so (§4.2.3).</summary>
-    /// <remarks>Only nodes that announce an address, so that the journals of earlier versions replay unchanged.</remarks>
-    public static Transition NotifyIfRemoved(NodeState state, NodeId node, NodeInfo? sender) =>
-        sender?.Address is not null && state is { Identity: not null, Role: Role.Leader }
-        && state.CommittedMetadata.Removed.Contains(node) && !state.Configuration.Members.Contains(node)
+    public static Transition NotifyIfRemoved(NodeState state, NodeId node, NodeInfo sender) =>
+        state.Role is Role.Leader && state.CommittedMetadata.Removed.Contains(node) && !state.Configuration.Members.Contains(node)
             ? Identification.Reject(state, node, sender, SenderRejectionCause.Removed)
             : state.ToTransition();
 
+    /// <summary>Contacts the other members without asking to join.</summary>
+    private static Transition AnnounceRestart(NodeState state) => state.SendToAll(
+        toSeq(state.Configuration.Members.Remove(state.Self)),
+        new Discover(state.CurrentTerm, state.IsBlank, ClusterConfiguration.Empty, []));
+
     private static Transition ContinueSearch(NodeState state)
     {
-        var discovery = state.Identity!.Discovery;
+        var discovery = state.Identity.Discovery;
         var recent = discovery.Nodes.Filter(node => state.Now - node.At <= state.Settings.MaxElectionTimeout);
         return Bootstrap.CreateClusterIfPossible(state.WithDiscovery(discovery with { Nodes = recent })).Then(ContactListedMembers);
     }
 
     private static Transition ContactListedMembers(NodeState state)
     {
-        var discovery = state.Identity!.Discovery;
+        var discovery = state.Identity.Discovery;
         var listed = discovery.ListedMembers;
         if (!WantsToJoin(state)) return state.WithDiscovery(new(listed, MonotonicTime.Never)).ToTransition();
 
@@ -76,8 +73,8 @@ internal static class Discovery
 
     private static bool WantsToJoin(NodeState state)
     {
-        var (listed, current) = (state.Identity!.Discovery.ListedMembers, state.Configuration);
-        return !listed.IsEmpty && !current.Metadata.Removed.Contains(state.Self) && (current.IsEmpty || !current.Metadata.IsEmpty)
+        var (listed, current) = (state.Identity.Discovery.ListedMembers, state.Configuration);
+        return !listed.IsEmpty && !current.Metadata.Removed.Contains(state.Self)
             && !(listed.IsVoter(state.Self) ? state.IsVoter : current.Members.Contains(state.Self));
     }
 
@@ -93,15 +90,14 @@ internal static class Discovery
 
     private static Transition AdmitIfPossible(NodeState state, NodeId node, Discover request)
     {
-        var (current, cluster) = (state.Configuration, state.Identity!.Info.Cluster);
+        var current = state.Configuration;
         var asksToJoin = request.ListedMembers.Members.Contains(node) && !current.IsVoter(node);
-        if (!asksToJoin || cluster == ClusterIdentity.None || state.Role is not Role.Leader leader || !Membership.IsIdle(state, leader))
-            return state.ToTransition();
+        if (!asksToJoin || state.Role is not Role.Leader leader || !Membership.IsIdle(state, leader)) return state.ToTransition();
 
         var isMember = current.Members.Contains(node);
         if (current.Metadata.Removed.Contains(node))
             return isMember ? state.ToTransition() : Identification.Reject(state, node, request.Sender, SenderRejectionCause.Removed);
-        if (!isMember && request.Sender?.Address is { } address)
+        if (!isMember && request.Sender.Address is { } address)
         {
             // A mistyped address or id must not leave a member behind that never answers.
             if (MemberAddresses.FindOtherOwner(current.Metadata.Addresses, node, address).IsSome)

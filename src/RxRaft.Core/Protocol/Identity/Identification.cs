@@ -17,14 +17,13 @@ internal static class Identification
     /// <summary>Longer than a transport waits between two attempts to connect.</summary>
     private static readonly TimeSpan ForeignPeerAlarmTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>Counts a start of the node, and gives new storage its disk id.</summary>
-    public static Transition OnStart(
-        NodeState state, ClusterConfiguration listedMembers, NodeMetadata? recovered, ulong startId, int maxFeatureLevel, string? address)
+    /// <summary>Counts a start of the node, and records what it was started with.</summary>
+    public static Transition OnStart(NodeState state, ulong startId, int maxLibraryLevel, int maxFeatureLevel, string? address)
     {
+        var stored = state.Identity.Stored;
         var timeouts = Timeouts.From(state.Settings);
         var info = new NodeInfo(
-            recovered?.Info.Cluster ?? ClusterIdentity.None, recovered?.Info.Disk ?? new DiskId(startId),
-            (recovered?.Info.StartCount ?? 0) + 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
+            stored.Info.Cluster, stored.Info.Disk, stored.Info.StartCount + 1, startId, maxLibraryLevel, timeouts, timeouts)
         {
             MaxFeatureLevel = maxFeatureLevel,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
@@ -32,33 +31,29 @@ internal static class Identification
             Address = address,
         };
 
-        // In term 0, the node has never answered a leader. Storage of version 1 does not say what it has promised.
-        var promised = state.CurrentTerm == Term.Zero ? TimeSpan.Zero : recovered?.PromisedTimeout ?? timeouts.MinElectionTimeout;
-        var stored = new NodeMetadata(info, recovered?.Peers ?? [], promised, recovered?.FirstConfiguration ?? ClusterConfiguration.Empty)
+        // In term 0, the node has never answered a leader.
+        var promised = state.CurrentTerm == Term.Zero ? TimeSpan.Zero : stored.PromisedTimeout;
+        var identity = state.Identity with
         {
-            AbandonedDisk = recovered?.AbandonedDisk ?? None,
+            Stored = stored with { Info = info, PromisedTimeout = promised },
+            PromiseEnd = state.Now + promised,
         };
-        var identity = new IdentityState(stored, new(listedMembers, state.Now), PromiseEnd: state.Now + promised);
 
-        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(MetadataUpdates.WarnAtLevel1).Then(Discovery.OnStart);
+        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(Discovery.OnStart);
     }
 
     /// <summary>Passes a message to a handler, unless its sender is rejected.</summary>
     public static Transition CheckSender(
         NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)
     {
-        if (state.Identity is not { } identity) return handle(state, from, message);
-        if (message is SenderRejected rejection) return OnRejected(state, identity, from, rejection);
-
         var sender = message.Sender;
-        var known = identity.Stored.Peers.Find(from).Case as NodeInfo;
-        if (!IsOfSameCluster(state, from, known, message))
-            return identity.Info.Cluster == ClusterIdentity.None ? LearnClusterIdentity(state, from, message, handle)
-                : Reject(state, from, sender, sender is null ? SenderRejectionCause.OldVersion : SenderRejectionCause.OtherCluster);
-        if (sender is null) return Accept(known is null ? state : ForgetPeer(state, from), from, message, handle);
-
-        if (sender.LibraryLevel < identity.Info.LibraryLevel && sender.LibraryLevel < state.CommittedMetadata.LibraryLevel)
+        if (sender == NodeInfo.None) return ReportRejection(state, from, SenderRejectionCause.Anonymous);
+        if (message is SenderRejected rejection) return OnRejected(state, from, rejection);
+        if (!IsOfSameCluster(state, message)) return Reject(state, from, sender, SenderRejectionCause.OtherCluster);
+        if (sender.LibraryLevel < state.Identity.Info.LibraryLevel && sender.LibraryLevel < state.CommittedMetadata.LibraryLevel)
             return Reject(state, from, sender, SenderRejectionCause.OldVersion);
+
+        var known = state.Identity.Stored.Peers.Find(from).Case as NodeInfo;
         if (known is not null && sender.IsSupersededBy(known)) return Reject(state, from, known, SenderRejectionCause.EarlierStart);
         if (!state.Configuration.Metadata.HasOtherDisk(from, sender.Disk))
             return Accept(sender.Equals(known) ? state : RememberPeer(state, from, known, sender), from, message, handle);
@@ -69,61 +64,45 @@ internal static class Identification
             : Accept(MemberAddresses.ObserveOtherDisk(state, from, message), from, message, handle);
     }
 
-    /// <summary>Tells a node that it is rejected, and reports that at most once a minute.</summary>
-    /// <param name="subject">See <see cref="SenderRejected.Subject"/>. Null for a node that would not understand the message.</param>
-    public static Transition Reject(NodeState state, NodeId node, NodeInfo? subject, SenderRejectionCause cause)
-    {
-        var reported = state.Identity!.ReportedRejections;
-        var isQuiet = cause is SenderRejectionCause.EarlierStart        // normal for delayed messages; a copy reports itself
-            || reported.Find(node).Exists(at => state.Now < at + ReportInterval);
-        var transition = isQuiet
-            ? state.ToTransition()
-            : (state with { Identity = state.Identity with { ReportedRejections = reported.AddOrUpdate(node, state.Now) } })
-                .WithReason(new Reason.NodeRejected(node, cause));
-        return subject is null ? transition : transition.Send(node, new SenderRejected(state.CurrentTerm, cause, subject));
-    }
+    /// <summary>Tells a node that it is rejected, and reports that.</summary>
+    /// <param name="subject">See <see cref="SenderRejected.Subject"/>.</param>
+    public static Transition Reject(NodeState state, NodeId node, NodeInfo subject, SenderRejectionCause cause) =>
+        ReportRejection(state, node, cause).Send(node, new SenderRejected(state.CurrentTerm, cause, subject));
 
     /// <summary>Raises the alarm for a peer of another cluster, with which the transport exchanges no messages.</summary>
-    public static Transition OnForeignPeerFound(NodeState state, NodeId peer) => state.Identity is null ? state.ToTransition()
-        : RaiseAlarm(state, peer, SenderRejectionCause.OtherCluster)
-            .Then(now => (now with { Identity = now.Identity! with { AlarmEnd = now.Now + ForeignPeerAlarmTime } }).ToTransition());
+    public static Transition OnForeignPeerFound(NodeState state, NodeId peer) =>
+        RaiseAlarm(state, peer, SenderRejectionCause.OtherCluster)
+            .Then(now => (now with { Identity = now.Identity with { AlarmEnd = now.Now + ForeignPeerAlarmTime } }).ToTransition());
 
     /// <summary>Whether a step has reached a deadline of the <see cref="IdentityState"/>, or has changed the configuration.</summary>
-    public static bool IsDue(NodeState state, NodeState before) => state.Identity is { } identity
-        && (state.Now >= identity.NextDeadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex);
+    public static bool IsDue(NodeState state, NodeState before) =>
+        state.Now >= state.Identity.NextDeadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex;
 
     /// <summary>Does what <see cref="IsDue"/>.</summary>
     public static Transition AfterStep(NodeState state, NodeState before)
     {
-        var identity = state.Identity!;
+        var identity = state.Identity;
         var transition = Discovery.ContinueIfDue(AgreedTimeouts.ExpirePromise(state, identity), before);
         return state.Now < identity.AlarmEnd ? transition : transition.Then(EndAlarm);
     }
 
-    private static bool IsOfSameCluster(NodeState state, NodeId from, NodeInfo? known, RaftMessage message)
+    /// <summary>Reports the rejections of a node at most once a minute.</summary>
+    private static Transition ReportRejection(NodeState state, NodeId node, SenderRejectionCause cause)
     {
-        var cluster = message.Sender?.Cluster ?? ClusterIdentity.None;
-        if (cluster == state.Identity!.Info.Cluster) return true;
-        if (state.IsBlank || message is Discover { IsBlank: true } or DiscoverReply { IsBlank: true }) return true;
+        var reported = state.Identity.ReportedRejections;
+        var isQuiet = cause is SenderRejectionCause.EarlierStart        // normal for delayed messages; a copy reports itself
+            || reported.Find(node).Exists(at => state.Now < at + ReportInterval);
+        if (isQuiet) return state.ToTransition();
 
-        // After an upgrade, a member may not have received the identity yet. Its disk is known from before.
-        return cluster == ClusterIdentity.None && message.Sender is { } sender
-            && (known?.Disk == sender.Disk || state.Configuration.Metadata.Disks.Find(from).Case is DiskId disk && disk == sender.Disk);
+        var identity = state.Identity with { ReportedRejections = reported.AddOrUpdate(node, state.Now) };
+        return (state with { Identity = identity }).WithReason(new Reason.NodeRejected(node, cause));
     }
 
-    /// <summary>Handles a message with a cluster identity, at a node with a log from library level 1.</summary>
-    /// <remarks>
-    /// Either the node's cluster has been upgraded, or the message is from another one. If its own log does not tell, the node asks:
-    /// only a cluster that knows its disk replies.
-    /// </remarks>
-    private static Transition LearnClusterIdentity(
-        NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)
-    {
-        var (own, cluster) = (state.Identity!.Info, message.Sender!.Cluster);
-        return state.Configuration.Metadata.Identity == cluster || (message is DiscoverReply reply && reply.StartId == own.StartId)
-            ? CheckSender(state.WithInfo(own with { Cluster = cluster }), from, message, handle)
-            : Discovery.Announce(state, state.Configuration.Members.AddOrUpdate(from));
-    }
+    /// <summary>Whether both nodes belong to the same cluster, or one of them can still become part of any.</summary>
+    private static bool IsOfSameCluster(NodeState state, RaftMessage message) =>
+        message.Sender.Cluster == state.Identity.Info.Cluster
+        || state.IsBlank
+        || message is Discover { IsBlank: true } or DiscoverReply { IsBlank: true };
 
     private static bool CountsInQuorum(RaftMessage message) =>
         message is PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply;
@@ -131,14 +110,14 @@ internal static class Identification
     private static Transition Accept(
         NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)
     {
-        var (own, cluster) = (state.Identity!.Info, message.Sender?.Cluster ?? ClusterIdentity.None);
+        var (own, cluster) = (state.Identity.Info, message.Sender.Cluster);
         var isFromLeader = message is AppendEntries or InstallSnapshot && message.Term >= state.CurrentTerm;
 
         // A blank node answers as part of any cluster that contacts it. That becomes final with its first entry.
         var adoptsCluster = cluster != own.Cluster && state.IsBlank && !message.IsAboutIdentity;
         var member = adoptsCluster ? state.WithInfo(own with { Cluster = cluster }) : state;
 
-        var timeouts = message.Sender?.Timeouts ?? own.ConfiguredTimeouts;
+        var timeouts = message.Sender.Timeouts;
         return isFromLeader && timeouts != own.Timeouts
             ? AgreedTimeouts.Use(member, timeouts).Then(handle, from, message)
             : handle(member, from, message);
@@ -150,7 +129,7 @@ internal static class Identification
     /// </remarks>
     private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
     {
-        var (identity, members) = (state.Identity!, state.Configuration.Members);
+        var (identity, members) = (state.Identity, state.Configuration.Members);
         var peers = identity.Stored.Peers;
         if (peers.Count >= members.Count + MaxRememberedNonMembers) peers = peers.Filter((node, _) => members.Contains(node));
         var updated = (state with { Identity = identity with { ReplacedVoters = identity.ReplacedVoters.Remove(peer) } })
@@ -165,12 +144,9 @@ internal static class Identification
         return updated with { Role = leader with { Followers = leader.Followers.SetItem(peer, progress) } };
     }
 
-    /// <summary>Forgets a peer that runs at library level 1 again, so that the leader does not raise the level.</summary>
-    private static NodeState ForgetPeer(NodeState state, NodeId peer) =>
-        state.WithStored(state.Identity!.Stored with { Peers = state.Identity.Stored.Peers.Remove(peer) });
-
-    private static Transition OnRejected(NodeState state, IdentityState identity, NodeId from, SenderRejected rejection)
+    private static Transition OnRejected(NodeState state, NodeId from, SenderRejected rejection)
     {
+        var identity = state.Identity;
         var cause = rejection.Cause;
         if (cause is SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries)
             return RestoredStorage.IsProvedBy(rejection, identity.Info)
@@ -186,12 +162,12 @@ internal static class Identification
     /// <remarks>An active alarm keeps its text, so that rejections by several nodes do not fill the log.</remarks>
     private static Transition RaiseAlarm(NodeState state, NodeId from, SenderRejectionCause cause)
     {
-        var extended = state with { Identity = state.Identity! with { AlarmEnd = state.Now + state.Settings.MaxElectionTimeout * 4 } };
+        var extended = state with { Identity = state.Identity with { AlarmEnd = state.Now + state.Settings.MaxElectionTimeout * 4 } };
         return state.HasAlarm(AlarmKind.IdentityRejected)
             ? extended.ToTransition()
             : extended.RaiseAlarm(AlarmKind.IdentityRejected, $"{from} rejects {state.Self}: {ReasonText.Format(cause)}");
     }
 
     private static Transition EndAlarm(NodeState state) =>
-        (state with { Identity = state.Identity! with { AlarmEnd = MonotonicTime.Never } }).ClearAlarm(AlarmKind.IdentityRejected);
+        (state with { Identity = state.Identity with { AlarmEnd = MonotonicTime.Never } }).ClearAlarm(AlarmKind.IdentityRejected);
 }

@@ -12,9 +12,9 @@ internal static class RestoredStorage
 
     /// <summary>Notifies the followers that have lost acknowledged entries. Called with each heartbeat.</summary>
     public static Transition NotifyExcludedFollowers(NodeState state) =>
-        state is { Identity: { } identity, Role: Role.Leader leader, Configuration.Metadata.IsEmpty: false }
+        state.Role is Role.Leader leader
             ? leader.Followers.Fold(state.ToTransition(), (transition, follower, progress) =>
-                progress is FollowerProgress.Excluded && identity.Stored.Peers.Find(follower).Case is NodeInfo info
+                progress is FollowerProgress.Excluded && state.Identity.Stored.Peers.Find(follower).Case is NodeInfo info
                     ? transition.Send(follower, new RaftMessage.SenderRejected(state.CurrentTerm, SenderRejectionCause.LostEntries, info))
                     : transition)
             : state.ToTransition();
@@ -32,9 +32,9 @@ internal static class RestoredStorage
     /// <summary>Gives up the node's disk id, and with it any campaign or leadership.</summary>
     public static Transition ReplaceDiskId(NodeState state, NodeInfo own)
     {
-        var replaced = state.WithStored(state.Identity!.Stored with { AbandonedDisk = own.Disk })
+        var replaced = state.WithStored(state.Identity.Stored with { AbandonedDisk = own.Disk })
             .WithInfo(own with { Disk = new(Randomness.Combine(own.Disk.Value, own.StartId, own.StartCount)) })
-            .WithDiscovery(state.Identity!.Discovery with { Deadline = state.Now });
+            .WithDiscovery(state.Identity.Discovery with { Deadline = state.Now });
         return state.Role is Role.Leader leader
             ? LeaderLifecycle.StepDown(replaced, leader, new StepDownCause.Removed())
             : (replaced with { Role = new Role.Follower(state.LeaderId) }).ToTransition();
@@ -44,12 +44,13 @@ internal static class RestoredStorage
     public static Transition OnTrustStorage(NodeState state, RequestId request)
     {
         if (state.IsVoter) return state.Answer(request, new RequestOutcome.Done());
-        if (state.Identity is not { Info: var own } || state.Configuration.Metadata.Disks.Find(state.Self).Case is not DiskId disk)
-            return state.Answer(request, new RequestOutcome.Rejected($"the storage of {state.Self} is not that of a voter"));
+        if (state.Configuration.Metadata.Disks.Find(state.Self).Case is not DiskId disk)
+            return state.Reject(request, RejectionCause.NotAVoter, $"the storage of {state.Self} is not that of a voter");
         if (state.LeaderId.Case is NodeId leader)
-            return state.Answer(request, new RequestOutcome.Rejected(
-                $"{leader} is leader, so there is a safe way: remove {state.Self} and add it again"));
+            return state.Reject(request, RejectionCause.LeaderExists,
+                $"{leader} is leader, so there is a safe way: remove {state.Self} and add it again");
 
+        var own = state.Identity.Info;
         return state.WithInfo(own with { Disk = disk, StartCount = own.StartCount + StartsAhead })
             .Answer(request, new RequestOutcome.Done());
     }

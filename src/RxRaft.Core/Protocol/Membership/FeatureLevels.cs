@@ -9,9 +9,8 @@ internal static class FeatureLevels
     /// <summary>Returns the first entry of a term: a no-op, unless a new cluster can begin above level 1.</summary>
     /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
     public static Payload CreateFirstPayload(NodeState state) =>
-        state.LastLog == LogPosition.Zero && state.Configuration.Metadata is { LibraryLevel: >= ClusterMetadata.ApplyContextLevel } metadata
-        && GetLowest(state, GetAllowedLevel) is > 1 and var level
-            ? new Payload.Configure(state.Configuration with { Metadata = metadata with { FeatureLevel = level } })
+        state.LastLog == LogPosition.Zero && GetLowest(state, GetAllowedLevel) is > 1 and var level
+            ? new Payload.Configure(state.Configuration with { Metadata = state.Configuration.Metadata with { FeatureLevel = level } })
             : Payload.Noop.Instance;
 
     /// <summary>Raises the library level or the feature level, if all members allow that and work with their current programs.</summary>
@@ -21,7 +20,7 @@ internal static class FeatureLevels
     /// </remarks>
     public static Transition RaiseIfPossible(NodeState state)
     {
-        if (state is not { Identity: not null, Role: Role.Leader leader } || !Membership.IsIdle(state, leader)) return state.ToTransition();
+        if (state.Role is not Role.Leader leader || !Membership.IsIdle(state, leader)) return state.ToTransition();
 
         var check = leader.Requests.LevelCheck;
         if (FindHigherLevel(state) is not { } raised) return (check is null ? state : WithCheck(null)).ToTransition();
@@ -34,7 +33,7 @@ internal static class FeatureLevels
         return !areAllReady ? state.ToTransition()
             : Membership.AppendConfiguration(WithCheck(null), state.Configuration, raised).WithReason(
                 raised.LibraryLevel > state.Configuration.Metadata.LibraryLevel
-                    ? new Reason.LibraryLevelRaised(raised.LibraryLevel, raised.Identity)
+                    ? new Reason.LibraryLevelRaised(raised.LibraryLevel)
                     : new Reason.FeatureLevelRaised(raised.FeatureLevel));
 
         NodeState WithCheck(LevelCheck? next) =>
@@ -43,14 +42,14 @@ internal static class FeatureLevels
 
     /// <summary>Whether a node is known to lack the rules of the active level.</summary>
     public static bool IsTooOld(NodeState state, NodeId node) =>
-        FindInfo(state, node).Exists(info => info.MaxFeatureLevel < state.Configuration.Metadata.FeatureLevel);
+        state.FindInfo(node).Exists(info => info.MaxFeatureLevel < state.Configuration.Metadata.FeatureLevel);
 
     /// <summary>Says why a feature level is not active, as far as this node knows.</summary>
     public static string DescribeInactive(NodeState state, int level)
     {
         var members = state.Configuration.Members;
-        var tooOld = members.Filter(member => !FindInfo(state, member).Exists(node => node.MaxFeatureLevel >= level));
-        var limited = members.Filter(member => FindInfo(state, member).Exists(node => node.FeatureLevelLimit < level));
+        var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.MaxFeatureLevel >= level));
+        var limited = members.Filter(member => state.FindInfo(member).Exists(node => node.FeatureLevelLimit < level));
         return !tooOld.IsEmpty
             ? TextFormat.Invariant(
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}")
@@ -65,8 +64,8 @@ internal static class FeatureLevels
     /// <summary>Returns the metadata with a higher library level or feature level; null if both have to stay.</summary>
     private static ClusterMetadata? FindHigherLevel(NodeState state)
     {
-        var (metadata, own) = (state.Configuration.Metadata, state.Identity!.Info);
-        if (metadata.IsEmpty || (own.LibraryLevel <= metadata.LibraryLevel && own.MaxFeatureLevel <= metadata.FeatureLevel)) return null;
+        var (metadata, own) = (state.Configuration.Metadata, state.Identity.Info);
+        if (own.LibraryLevel <= metadata.LibraryLevel && own.MaxFeatureLevel <= metadata.FeatureLevel) return null;
         if (GetLowest(state, node => node.FeatureLevelLimit ?? int.MaxValue) <= metadata.FeatureLevel) return null;
 
         var (libraryLevel, featureLevel) = (GetLowest(state, node => node.LibraryLevel), GetLowest(state, GetAllowedLevel));
@@ -79,8 +78,5 @@ internal static class FeatureLevels
 
     /// <summary>Returns the lowest level of all members. An unknown member counts as 1.</summary>
     private static int GetLowest(NodeState state, Func<NodeInfo, int> getLevel) =>
-        state.Configuration.Members.Fold(int.MaxValue, (lowest, member) => Math.Min(lowest, FindInfo(state, member).Match(getLevel, 1)));
-
-    private static Option<NodeInfo> FindInfo(NodeState state, NodeId node) =>
-        state.Identity is not { } identity ? None : node == state.Self ? identity.Info : identity.Stored.Peers.Find(node);
+        state.Configuration.Members.Fold(int.MaxValue, (lowest, member) => Math.Min(lowest, state.FindInfo(member).Match(getLevel, 1)));
 }

@@ -12,7 +12,7 @@ internal static class MemberAddresses
     /// <summary>Appends a configuration if a member announces a new address. Called with each heartbeat.</summary>
     public static Transition RecordIfIdle(NodeState state)
     {
-        if (state is not { Identity: not null, Role: Role.Leader leader } || !Membership.IsIdle(state, leader)) return state.ToTransition();
+        if (state.Role is not Role.Leader leader || !Membership.IsIdle(state, leader)) return state.ToTransition();
 
         var updated = Update(state, state.Configuration, state.Configuration.Metadata);
         return ReferenceEquals(updated, state.Configuration.Metadata)
@@ -49,7 +49,7 @@ internal static class MemberAddresses
     /// <summary>Records new announcements, except addresses that two members would have.</summary>
     public static ClusterMetadata Record(ClusterMetadata metadata, Map<NodeId, string> announced)
     {
-        if (announced.IsEmpty || metadata.LibraryLevel < ClusterMetadata.AddressLevel) return metadata;
+        if (announced.IsEmpty) return metadata;
 
         var wanted = announced.Fold(metadata.Addresses, (all, node, address) => all.AddOrUpdate(node, address));
         return announced.Filter((node, address) => FindOtherOwner(wanted, node, address).IsNone).Fold(metadata, RecordAnnouncement);
@@ -61,11 +61,8 @@ internal static class MemberAddresses
 
     /// <summary>Says why the leader cannot record the address in an operator's request.</summary>
     public static Option<string> FindProblem(ClusterMetadata metadata, MembershipChange change) => change.NamedAddress.Bind(named =>
-        metadata.LibraryLevel < ClusterMetadata.AddressLevel
-            ? Some(TextFormat.Invariant($"addresses need library level {ClusterMetadata.AddressLevel}, but the cluster is at ")
-                + TextFormat.Invariant($"{metadata.LibraryLevel}: upgrade all members and remove FeatureLevelLimit, or omit the address"))
-            : FindOtherOwner(metadata.Addresses, named.Node, named.Address)
-                .Map(owner => $"{named.Address} is the address of {owner}: use another one, or remove {owner} first"));
+        FindOtherOwner(metadata.Addresses, named.Node, named.Address)
+            .Map(owner => $"{named.Address} is the address of {owner}: use another one, or remove {owner} first"));
 
     /// <summary>Whether an operator has given an address for a member, and the configuration does not have it yet.</summary>
     public static bool IsPending(ClusterConfiguration current, PendingMembershipChange change) => change.Address.Exists(named =>
@@ -82,8 +79,8 @@ internal static class MemberAddresses
     {
         var isAhead = (message is AppendEntries or InstallSnapshot && message.Term >= state.CurrentTerm)
             || (message is PreVote request && request.LastLog > state.LastLog);
-        var replaced = state.Identity!.ReplacedVoters;
-        return isAhead && message.Sender?.Address is { } address && replaced.Find(from) != Some(address)
+        var replaced = state.Identity.ReplacedVoters;
+        return isAhead && message.Sender.Address is { } address && replaced.Find(from) != Some(address)
             ? state with { Identity = state.Identity with { ReplacedVoters = replaced.AddOrUpdate(from, address) } }
             : state;
     }
@@ -98,7 +95,7 @@ internal static class MemberAddresses
         var recorded = metadata.Addresses.Find(member).IfNone("");
         var change = metadata.AddressChanges.Find(member).Case as AddressChange;
         var inLog = change is { Announced: not "" } ? change.Announced : recorded;
-        var heard = state.Identity?.ReplacedVoters.Find(member).Case as string ?? FindAnnouncement(state, member) ?? inLog;
+        var heard = state.Identity.ReplacedVoters.Find(member).Case as string ?? FindAnnouncement(state, member) ?? inLog;
 
         // This node may have missed the move. A learner has no recorded disk, so its announcement may be from a duplicate.
         var mayLogBeRight = heard == change?.Previous || !metadata.Disks.ContainsKey(member);
@@ -111,8 +108,7 @@ internal static class MemberAddresses
     private static Seq<string> GetDistinct(Seq<string> addresses) => addresses.Filter(address => address != "").Distinct().Strict();
 
     private static string? FindAnnouncement(NodeState state, NodeId node) =>
-        (node == state.Self ? state.Identity?.Info : state.Identity?.Stored.Peers.Find(node).Case) is NodeInfo { Address: not null } info
-        && !state.Configuration.Metadata.HasOtherDisk(node, info.Disk)
+        state.FindInfo(node).Case is NodeInfo info && !state.Configuration.Metadata.HasOtherDisk(node, info.Disk)
             ? info.Address
             : null;
 

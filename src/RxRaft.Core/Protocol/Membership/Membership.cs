@@ -12,24 +12,21 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class Membership
 {
-    /// <summary>Parts of the rejections after which other nodes and rxraft repeat a request, also in older versions.</summary>
-    public const string InProgress = "is in progress", RemainsLearner = "remains a learner";
-
     /// <summary>Starts a change at the request of an operator.</summary>
     public static Transition OnChangeMembership(NodeState state, RequestId request, MembershipChange requestedChange)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
         if (leader.Requests.Change.IsSome || HasUncommittedConfiguration(state) || state.Configuration is not Simple current)
-            return state.Answer(request, new RequestOutcome.Rejected(
-                $"another membership change {InProgress} ({state.Configuration})"));
+            return state.Reject(
+                request, RejectionCause.ChangeInProgress, $"another membership change is in progress ({state.Configuration})");
 
         if (leader.Requests.Transfer.Case is PendingTransfer transfer)
-            return state.Answer(request, new RequestOutcome.Rejected(
-                $"a leadership transfer to {transfer.Target} {InProgress}; repeat the change when it has ended"));
+            return state.Reject(request, RejectionCause.ChangeInProgress,
+                $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended");
 
         var target = requestedChange.ApplyTo(current);
         if ((FindProblem(target) || MemberAddresses.FindProblem(current.Metadata, requestedChange)).Case is string problem)
-            return state.Answer(request, new RequestOutcome.Rejected(problem));
+            return state.Reject(request, RejectionCause.InvalidRequest, problem);
 
         var change = new PendingMembershipChange(request, target.Voters, target.Learners, GetCatchUpDeadline(state))
         {
@@ -87,7 +84,7 @@ internal static class Membership
         if (MemberAddresses.IsPending(current, change)) return AppendConfiguration(state, current);
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
         if (change.RollbackCause.Case is Set<NodeId> missing)
-            return EndChange(state, leader, change, new RequestOutcome.Rejected(
+            return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.NoQuorum,
                 $"{TextFormat.Nodes(missing)} did not store the change in time, so the cluster has returned to {current}"));
         if (change.CheckRound != Round.Zero) return AppendJointIfReachable(state, leader, current, change);
 
@@ -97,21 +94,19 @@ internal static class Membership
             return AppendConfiguration(state, current with { Learners = current.Learners.Union(newMembers) });
 
         if (newVoters.Filter(node => FeatureLevels.IsTooOld(state, node)) is { IsEmpty: false } tooOld)
-            return EndChange(state, leader, change, new RequestOutcome.Rejected(TextFormat.Invariant(
-                $"{TextFormat.Nodes(tooOld)} cannot apply feature level {current.Metadata.FeatureLevel}: a voter needs a newer program")));
+            return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.UnsupportedFeatureLevel,
+                TextFormat.Invariant($"{TextFormat.Nodes(tooOld)} cannot apply feature level {current.Metadata.FeatureLevel}: ")
+                + "a voter needs a newer program"));
 
         var behind = newVoters.Filter(node => !HasCaughtUp(state, leader, node));
         if (behind.IsEmpty)
             return current.Voters.Equals(change.Voters)                 // same quorums: no joint configuration needed
                 ? AppendConfiguration(state, new Simple(change.Voters, change.Learners))
-                : current.Metadata.IsEmpty ? AppendJointIfReachable(state, leader, current, change)
                 : StartReachabilityCheck(state, leader, change);
 
         return state.Now < change.Deadline
             ? state.ToTransition()
-            : EndChange(state, leader, change, new RequestOutcome.Rejected(
-                $"{TextFormat.Nodes(behind)} did not catch up in time and "
-                + (behind.Count == 1 ? RemainsLearner : "remain learners")));
+            : EndChange(state, leader, change, RejectLearners(behind, "did not catch up in time and"));
     }
 
     /// <summary>Starts a round for the change. Earlier replies prove nothing: their senders may have failed since.</summary>
@@ -126,30 +121,30 @@ internal static class Membership
     /// Appends the joint configuration as soon as a quorum of it, and every node that becomes a voter, has answered the check
     /// and accepts entries. Without that quorum, nothing could be committed any more.
     /// </summary>
-    /// <remarks>
-    /// At library level 1, answers to the latest confirmed round are enough, which is usually at most a heartbeat interval old.
-    /// Healthy clusters then take the same steps as in the journals of version 1.
-    /// </remarks>
     private static Transition AppendJointIfReachable(
         NodeState state, Leader leader, Simple current, PendingMembershipChange change)
     {
         var joint = new Joint(current.Voters, change.Voters, change.Learners);
-        var round = change.CheckRound == Round.Zero ? state.GetQuorumRound(leader) : change.CheckRound;
         var missing = current.Voters.Union(change.Voters).Remove(state.Self).Filter(node =>
-            leader.Followers[node] is not FollowerProgress.Replicate progress || progress.LastAnsweredRound < round);
+            leader.Followers[node] is not FollowerProgress.Replicate progress || progress.LastAnsweredRound < change.CheckRound);
         var unready = change.Voters.Except(current.Voters).Filter(node => missing.Contains(node) || !HasCaughtUp(state, leader, node));
         var isQuorumReachable = joint.GetQuorumValue(voter => !missing.Contains(voter));
 
         if (isQuorumReachable && unready.IsEmpty)
             return AppendConfiguration(WithChange(state, leader, change with { Deadline = GetCatchUpDeadline(state) }), joint);
-        if (change.CheckRound == Round.Zero) return StartReachabilityCheck(state, leader, change);
         if (state.Now < change.Deadline) return state.ToTransition();
 
-        return EndChange(state, leader, change, new RequestOutcome.Rejected(unready.IsEmpty
-            ? $"the voters {TextFormat.Nodes(change.Voters)} would have no quorum: {TextFormat.Nodes(missing)} did not answer or "
-                + "cannot accept entries; repair or remove such nodes first"
-            : $"{TextFormat.Nodes(unready)} did not answer or fell behind, and "
-                + (unready.Count == 1 ? RemainsLearner : "remain learners")));
+        if (!unready.IsEmpty) return EndChange(state, leader, change, RejectLearners(unready, "did not answer or fell behind, and"));
+
+        return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.NoQuorum,
+            $"the voters {TextFormat.Nodes(change.Voters)} would have no quorum: {TextFormat.Nodes(missing)} did not answer or "
+            + "cannot accept entries; repair or remove such nodes first"));
+    }
+
+    private static RequestOutcome.Rejected RejectLearners(Set<NodeId> learners, string problem)
+    {
+        var consequence = learners.Count == 1 ? "remains a learner" : "remain learners";
+        return new(RejectionCause.NotCaughtUp, $"{TextFormat.Nodes(learners)} {problem} {consequence}");
     }
 
     /// <summary>Replaces the leader's pending change.</summary>

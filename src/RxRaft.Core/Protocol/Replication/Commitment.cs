@@ -15,7 +15,7 @@ internal static class Commitment
     public static Transition AdvanceCommitIndex(NodeState state)
     {
         if (state.Role is not Role.Leader leader) return state.ToTransition();
-        if (LeaseHandover.DelaysCommit(state)) return state.ToTransition();
+        if (state.Failover.DelaysCommit) return state.ToTransition();
 
         var replicated = state.Configuration.GetQuorumValue(
             static (voter, node) => voter == node.Self ? node.DurableIndex

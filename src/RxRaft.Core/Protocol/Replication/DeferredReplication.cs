@@ -34,9 +34,8 @@ internal static class DeferredReplication
     /// </summary>
     public static Transition UpdateDeferralDeadline(NodeState state, Leader leader)
     {
-        var hasDeferred = leader.Followers.Fold((state, Any: false), static (result, _, progress) =>
-            (result.state, result.Any || (progress is FollowerProgress.Replicate follower
-                && Replication.CanSendEntries(result.state, follower)))).Any;
+        var hasDeferred = leader.AnyFollower(state, static (state, progress) =>
+            progress is FollowerProgress.Replicate follower && Replication.CanSendEntries(state, follower));
         if (hasDeferred == (leader.DeferralDeadline != MonotonicTime.Never)) return state.ToTransition();
 
         return (state with

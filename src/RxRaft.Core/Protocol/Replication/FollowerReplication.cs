@@ -75,7 +75,7 @@ internal static class FollowerReplication
     private static Transition Reply(NodeState state, NodeId leader, AppendEntries request, AppendResult result) =>
         state.Send(leader, new AppendEntriesReply(state.CurrentTerm, request.Round, result)
         {
-            Sender = state.Identity?.Info,
+            Sender = state.Identity.Info,
             IsShortOfSpace = state.Space.IsShort,
             Applied = StateMachineStalls.CreateReport(state),
         });

@@ -28,10 +28,9 @@ internal static class ProgressTracker
             };
 
     /// <summary>Does <see cref="Replication.SetAwaitedCommitIndex"/> for a follower that is being probed.</summary>
-    /// <remarks>Not without <see cref="NodeState.Failover"/>, so that the journals of older versions replay unchanged.</remarks>
     public static NodeState SetAwaitedDuringProbe(NodeState state, NodeId follower, LogIndex index)
     {
-        if (state is not { Failover: not null, Role: Role.Leader leader }) return state;
+        if (state.Role is not Role.Leader leader) return state;
         if (leader.Followers.Find(follower).Case is not FollowerProgress.Probe probe) return state;
 
         var updated = probe with { AwaitedCommitIndex = LogIndex.Max(index, probe.AwaitedCommitIndex) };

@@ -41,7 +41,7 @@ internal static class Proposals
     /// </remarks>
     public static Transition OnForwardReply(NodeState state, NodeId from, ForwardReply reply) =>
         state.ForwardedRequests.Proposals.ContainsKey(reply.Request)
-            ? (state with { ForwardedRequests = RemoveProposal(state.ForwardedRequests, reply.Request) }).Answer(
+            ? (state with { ForwardedRequests = state.ForwardedRequests.RemoveProposal(reply.Request) }).Answer(
                 reply.Request, reply.Outcome is RequestOutcome.Rejected ? reply.Outcome : new RequestOutcome.Unknown())
             : state.WithReason(new Reason.MessageIgnored(from, reply, IgnoreCause.UnexpectedReply));
 
@@ -91,20 +91,11 @@ internal static class Proposals
         if (ReferenceEquals(state.ForwardedRequests, ForwardedRequests.Empty)) return state.ToTransition();
 
         var expired = state.ForwardedRequests.Proposals.Filter(deadline => state.Now >= deadline);
-        var remaining = expired.Keys.Fold(state.ForwardedRequests, RemoveProposal);
+        var remaining = expired.Keys.Fold(state.ForwardedRequests, (forwarded, request) => forwarded.RemoveProposal(request));
         return (state with { ForwardedRequests = remaining })
             .Answer(toSeq(expired.Keys), new RequestOutcome.Unknown())
             .Then(LinearizableReads.ExpireForwardedReads);
     }
-
-    /// <summary>Removes forwarded proposals that are now committed, because the state machine completes them.</summary>
-    /// <param name="forwarded">The forwarded requests of a follower.</param>
-    /// <param name="entries">The newly committed entries.</param>
-    public static ForwardedRequests RemoveApplied(ForwardedRequests forwarded, LogEntries entries) =>
-        forwarded.Proposals.IsEmpty
-            ? forwarded
-            : entries.Fold(forwarded, (remaining, entry) =>
-                entry.Payload.RequestId.Match(request => RemoveProposal(remaining, request), remaining));
 
     private static LogEntries CreateEntries(NodeState state, Seq<Proposal> proposals)
     {
@@ -233,7 +224,7 @@ internal static class Proposals
 
     private static Option<RequestOutcome> FindExceededLimit(Limits limits, Proposal proposal, long backlog, long pending) =>
         proposal.Payload.Size > limits.MaxCommandBytes
-            ? new RequestOutcome.Rejected(TextFormat.Invariant(
+            ? new RequestOutcome.Rejected(RejectionCause.TooLarge, TextFormat.Invariant(
                 $"the command has {proposal.Payload.Size} bytes, and {nameof(Limits.MaxCommandBytes)} is {limits.MaxCommandBytes}"))
         : backlog > limits.MaxBacklogBytes
             ? AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxBacklogBytes), limits.MaxBacklogBytes)
@@ -270,9 +261,4 @@ internal static class Proposals
             .Answer(toSeq(forwarded.Proposals.Keys), new RequestOutcome.Unknown())
             .Then(LinearizableReads.AbandonReads, forwarded)
             .Then(LeadershipTransfer.CompleteTransfer, forwarded);
-
-    private static ForwardedRequests RemoveProposal(ForwardedRequests forwarded, RequestId request) =>
-        forwarded.Proposals.ContainsKey(request)
-            ? forwarded with { Proposals = forwarded.Proposals.Remove(request) }
-            : forwarded;
 }

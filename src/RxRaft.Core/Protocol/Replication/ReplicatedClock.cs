@@ -10,19 +10,13 @@ internal static class ReplicatedClock
 {
     /// <summary>Adds the time to the first command among a leader's new entries.</summary>
     public static Payload.Command AddTime(NodeState state, Payload.Command command) =>
-        state.Configuration.Metadata.LibraryLevel < ClusterMetadata.ApplyContextLevel
-            ? command
-            : command with { TimeSincePrevious = state.Now - state.LastCommandTime };
+        command with { TimeSincePrevious = state.Now - state.LastCommandTime };
 
     /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>
     public static MonotonicTime GetTimeAfter(NodeState state, LogEntries entries)
     {
         for (var i = 0; i < entries.RunCount; i++)
-            if (entries.GetRun(i).First.Payload is Payload.Command) return GetCurrentTime(state);
+            if (entries.GetRun(i).First.Payload is Payload.Command) return state.Now;
         return state.LastCommandTime;
     }
-
-    /// <summary>Returns the time of the step. Nodes of earlier library levels, in models and old journals, have no such clock.</summary>
-    public static MonotonicTime GetCurrentTime(NodeState state) =>
-        state.Identity?.Info.LibraryLevel >= ClusterMetadata.ApplyContextLevel ? state.Now : MonotonicTime.Zero;
 }

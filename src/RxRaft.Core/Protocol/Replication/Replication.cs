@@ -43,9 +43,7 @@ internal static class Replication
     {
         if (state.Role is not Leader leader) return state.ToTransition();
 
-        var isAnyPending = leader.Followers.Fold((state, Any: false), static (result, _, progress) =>
-            (result.state, result.Any || NeedsAppend(result.state, progress))).Any;
-        return isAnyPending
+        return leader.AnyFollower(state, NeedsAppend)
             ? StartRound(state, leader, NeedsAppend).Then(SendPendingEntries)
             : DeferredReplication.UpdateDeferralDeadline(state, leader);
     }
@@ -78,10 +76,9 @@ internal static class Replication
         if (reply.Result is AppendResult.StaleTerm) return Ignore(IgnoreCause.EarlierTerm);
         if (reply.Round <= follower.LastAnsweredRound) return Ignore(IgnoreCause.EarlierRound);
         if (follower is FollowerProgress.Excluded) return Ignore(IgnoreCause.SenderExcluded);
-        if (reply.Result is AppendResult.NeverJoined && state.Configuration.IsVoter(from))
-            return state.Configuration.Metadata.IsEmpty
-                ? state.WithReason(new Reason.FollowerExcluded(from, follower.MatchIndex))
-                : state.ToTransition();         // it has the right disk, and is about to store the first configuration
+
+        // The voter has the right disk, and is about to store the first configuration.
+        if (reply.Result is AppendResult.NeverJoined && state.Configuration.IsVoter(from)) return state.ToTransition();
 
         var progress = ProgressTracker.ApplyReply(state, follower, reply);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
@@ -240,7 +237,7 @@ internal static class Replication
         new(state.CurrentTerm, round, prevLog, entries,
             LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count))
         {
-            Sender = state.Identity?.Info,
+            Sender = state.Identity.Info,
             RejectsCommands = state.Role is Leader leader && SpaceShortage.RejectsCommands(state, leader),
         };
 }

@@ -226,7 +226,7 @@ internal static class SnapshotInstallation
         {
             Log = log,
             CommitIndex = snapshot.LastIncluded.Index,
-            LastCommandTime = ReplicatedClock.GetCurrentTime(state),
+            LastCommandTime = state.Now,
             AppliedSize = appliedSize,
             DurableIndex = LogIndex.Min(log.LastIndex, LogIndex.Max(state.DurableIndex, snapshot.LastIncluded.Index)),
             Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None },

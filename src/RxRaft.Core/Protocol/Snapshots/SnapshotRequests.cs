@@ -7,7 +7,7 @@ internal static class SnapshotRequests
     /// <summary>Records a request with the commit index: the state machine may have applied more than it has reported.</summary>
     public static Transition OnTakeSnapshot(NodeState state, RequestId request) =>
         state.CommitIndex == LogIndex.Zero || state.Log.ConfigurationAt(state.CommitIndex).IsEmpty
-            ? state.Answer(request, new RequestOutcome.Rejected($"{state.Self} has no state to save yet: wait until it has caught up"))
+            ? state.Reject(request, RejectionCause.NoState, $"{state.Self} has no state to save yet: wait until it has caught up")
             : WithRequests(state, state.Compaction.Requests.Add((request, state.CommitIndex))).ToTransition();
 
     /// <summary>Answers the requests that a step has decided, and starts a snapshot for the others.</summary>
@@ -24,18 +24,24 @@ internal static class SnapshotRequests
     {
         var requests = state.Compaction.Requests.Map(pending => pending.Request).Strict();
         if (requests.IsEmpty) return state.ToTransition();
-        if (FindObstacle(state, input) is { } cause) return WithRequests(state, []).Answer(requests, new RequestOutcome.Rejected(cause));
+        if (FindObstacle(state, input) is { } rejection) return WithRequests(state, []).Answer(requests, rejection);
 
         return state.Compaction.SnapshotInProgress.IsSome ? state.ToTransition() : Compaction.StartSnapshot(state);
     }
 
-    private static string? FindObstacle(NodeState state, Input input) =>
-        input is Input.SnapshotFailed(var problem) ? $"the snapshot of {state.Self} has failed: {problem}"
-        : state.HasAlarm(AlarmKind.ApplyStopped) || state.HasAlarm(AlarmKind.StateMachineStalled)
-            ? $"the state machine of {state.Self} has stopped or is stalled, and the node's log says why"
-        : state.Compaction.SnapshotInProgress.IsNone && CatchUp.KeepsSnapshot(state)
-            ? $"{state.Self} is sending its snapshot to a follower, and a new one would restart the transfer: try again later"
-        : null;
+    private static RequestOutcome.Rejected? FindObstacle(NodeState state, Input input)
+    {
+        if (input is Input.SnapshotFailed(var problem))
+            return new(RejectionCause.SnapshotFailed, $"the snapshot of {state.Self} has failed: {problem}");
+        if (state.HasAlarm(AlarmKind.ApplyStopped) || state.HasAlarm(AlarmKind.StateMachineStalled))
+            return new(RejectionCause.ApplyStopped,
+                $"the state machine of {state.Self} has stopped or is stalled, and the node's log says why");
+        if (state.Compaction.SnapshotInProgress.IsNone && CatchUp.KeepsSnapshot(state))
+            return new(RejectionCause.SnapshotInUse,
+                $"{state.Self} is sending its snapshot to a follower, and a new one would restart the transfer: try again later");
+
+        return null;
+    }
 
     private static NodeState WithRequests(NodeState state, Seq<(RequestId Request, LogIndex Index)> requests) =>
         state with { Compaction = state.Compaction with { Requests = requests } };

@@ -10,20 +10,21 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
 
     private Map<NodeId, StorageBackup> detachedDisks = [];
     private Seq<NodeId> nodesWithOldTimeouts = [];
+    private Seq<NodeId> nodesWithOldVersion = cluster.Nodes;
     private int timeoutFactor = 1;
 
     /// <summary>Returns the actions of the enabled kinds.</summary>
     public Seq<Action<NodeId>> CreateActions(FaultKinds kinds) => Seq<(bool IsEnabled, Action<NodeId> Action)>(
             (kinds.TimeoutChanges, _ => RollOutTimeouts()), (kinds.TimeoutChanges, _ => RollOutTimeouts()),
             (kinds.ScaleUps, ScaleUp), (kinds.DetachedDisks, _ => DetachDisks()), (kinds.DetachedDisks, _ => AttachDisks()),
-            (kinds.Upgrades, _ => Upgrade(ChooseSome(NodesAtLevel1))))
+            (kinds.Upgrades, _ => Upgrade(ChooseSome(nodesWithOldVersion))))
         .Filter(kind => kind.IsEnabled).Map(kind => kind.Action).Strict();
 
     /// <summary>Gives each node its own disk back, and completes an upgrade.</summary>
     public void Finish(FaultKinds kinds)
     {
         AttachDisks();
-        if (kinds.Upgrades) Upgrade(NodesAtLevel1 + cluster.Nodes.Filter(HasMissedUpgrade).Strict());
+        if (kinds.Upgrades) Upgrade(nodesWithOldVersion);
     }
 
     private void AttachDisks()
@@ -69,24 +70,11 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
             cluster.Redeploy(node, () => cluster.SetListedMembers(node, ClusterConfiguration.OfNodes(cluster.Nodes)));
     }
 
-    private Seq<NodeId> NodesAtLevel1 => cluster.Nodes.Filter(node => cluster.GetState(node).Identity is null).Strict();
-
     private void Upgrade(Seq<NodeId> nodes)
     {
-        if (!cluster.HasBootstrapped) return;
-        foreach (var node in nodes)
-            cluster.Redeploy(node, () =>
-            {
-                cluster.Upgrade(node);
-                if (HasMissedUpgrade(node)) cluster.WipeStorage(node);
-            });
+        foreach (var node in nodes) cluster.Redeploy(node, () => cluster.Upgrade(node));
+        nodesWithOldVersion = nodesWithOldVersion.Filter(node => !nodes.Exists(node.Equals)).Strict();
     }
-
-    /// <summary>Whether the library level was raised while a node was not a voter. The cluster may not recognize its log then.</summary>
-    private bool HasMissedUpgrade(NodeId node) =>
-        (cluster.GetState(node).Identity?.Info.Cluster ?? ClusterIdentity.None) == ClusterIdentity.None
-        && cluster.Nodes.Exists(other => cluster.GetState(other).Configuration is { Metadata.IsEmpty: false } upgraded
-            && !upgraded.IsVoter(node));
 
     private Seq<NodeId> ChooseSome(Seq<NodeId> nodes) => nodes.Filter(_ => random.NextBool(0.7)).Strict();
 }

@@ -40,7 +40,7 @@ public sealed record FaultKinds
     /// <summary>With <see cref="StorageLosses"/>: lost storage is restored from an old backup, instead of being left blank.</summary>
     public bool RestoredBackups { get; init; }
 
-    /// <summary>Nodes of <see cref="ClusterOrigin.LibraryLevel1"/> are upgraded, some at a time.</summary>
+    /// <summary>Nodes are restarted as a later version of RxRaft with a higher library level, some at a time.</summary>
     public bool Upgrades { get; init; }
 
     /// <summary>The machines of nodes are suspended: their timers stand still, and their clocks continue.</summary>

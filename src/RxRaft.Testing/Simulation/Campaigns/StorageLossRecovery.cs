@@ -45,7 +45,6 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
 
         var configuration = cluster.GetState(leader).Configuration;
         if (!loss.IsRemoved) RemoveMember(loss, cluster[leader]);
-        else if (!configuration.IsVoter(loss.Node) && HasLogFromBeforeUpgrade(loss.Node, leader)) WipeAgain(loss.Node);
         else if (!configuration.IsVoter(loss.Node)) cluster[leader].AddMemberAsync(loss.Node);
         else if (configuration is ClusterConfiguration.Simple) currentLoss = None;
     }
@@ -65,13 +64,6 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
             ? backup
             : None;
     }
-
-    /// <summary>A node that was not a member when the library level was raised can return only with blank storage.</summary>
-    private bool HasLogFromBeforeUpgrade(NodeId node, NodeId leader) =>
-        (cluster.GetState(leader).Identity?.Info.Cluster ?? ClusterIdentity.None) != ClusterIdentity.None
-        && cluster.GetState(node) is { IsBlank: false, Identity.Info.Cluster: var identity } && identity == ClusterIdentity.None;
-
-    private void WipeAgain(NodeId node) => cluster.Redeploy(node, () => cluster.WipeStorage(node));
 
     private static void RemoveMember(StorageLoss loss, RaftNode leader) =>
         leader.RemoveMemberAsync(loss.Node).ContinueWith(

@@ -198,7 +198,7 @@ internal sealed class GoldenInterpreter(
         RequestOutcome.Unknown => "outcome unknown",
         RequestOutcome.NotLeader => "this node is not the leader",
         RequestOutcome.Busy(var limit) => $"busy: {limit}",
-        RequestOutcome.Rejected(var reason) => $"rejected: {reason}",
+        RequestOutcome.Rejected(_, var reason) => $"rejected: {reason}",
         _ => throw Unreachable.Case(outcome),
     };
 

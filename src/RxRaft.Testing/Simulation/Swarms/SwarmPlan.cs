@@ -89,17 +89,10 @@ public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fault
         var (options, random) = (plan.Options, new SeededRandom(plan.Options.Seed ^ 0xDE9107));
         if (random.NextBool(0.5)) return plan;
 
-        // Library level 1 does not survive the other kinds.
-        if (random.NextBool(0.15))
-            return plan with
-            {
-                Options = options with { Origin = ClusterOrigin.LibraryLevel1 },
-                Faults = plan.Faults with { Upgrades = true },
-            };
-
         var size = options.Configuration.Members.Count;
         var faults = plan.Faults with
         {
+            Upgrades        = random.NextBool(0.15),
             TimeoutChanges  = random.NextBool(0.5),
             ScaleUps        = random.NextBool(0.5) && size <= 3,
             DetachedDisks   = random.NextBool(0.6) && plan.Faults is { MembershipChanges: false, StorageLosses: false },

@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 namespace RxRaft;
 
 /// <summary>Converts <c>Option</c> and the collections of LanguageExt to JSON arrays, and back.</summary>
-/// <remarks>System.Text.Json itself writes the same arrays, but cannot read them. So data of earlier versions is readable.</remarks>
+/// <remarks>System.Text.Json itself writes the same arrays, but cannot read them.</remarks>
 internal sealed class LanguageExtConverters : JsonConverterFactory
 {
     private static readonly Dictionary<Type, Type> Converters = new()
@@ -66,7 +66,7 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
         map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
         pairs => toHashMap(pairs.Select(pair => (pair.Item1, pair.Item2))));
 
-    /// <summary>A key and its value, written like a tuple. Both are required: the <c>{}</c> of earlier versions is lost data.</summary>
+    /// <summary>A key and its value, written like a tuple. Both are required: an empty object means lost data.</summary>
     private readonly record struct Pair<TKey, TValue>(
         [property: JsonRequired, JsonIgnore(Condition = JsonIgnoreCondition.Never)] TKey Item1,
         [property: JsonRequired, JsonIgnore(Condition = JsonIgnoreCondition.Never)] TValue Item2);

@@ -86,25 +86,8 @@ internal static class LogDecoding
             : throw bytes.CreateException($"a limit of {sessions} sessions; the maximum is {int.MaxValue}");
     }
 
-    private static ClusterConfiguration ReadConfiguration(this StorageByteReader bytes) => bytes.ReadByte() switch
-    {
-        LogEncoding.WithMetadata => bytes.ReadMessage(Proto.Configuration.Parser, ConfigurationEncoding.FromProto),
-        LogEncoding.Simple => bytes.GetOrThrow(ConfigurationFactory.CreateSimple(bytes.ReadNodeIds(), bytes.ReadNodeIds())),
-        LogEncoding.Joint => bytes.GetOrThrow(
-            ConfigurationFactory.CreateJoint(bytes.ReadNodeIds(), bytes.ReadNodeIds(), bytes.ReadNodeIds())),
-        var kind => throw bytes.CreateException(
-            $"a configuration of kind {kind}, not {LogEncoding.Simple} to {LogEncoding.WithMetadata}"),
-    };
-
-    private static ClusterConfiguration GetOrThrow(this StorageByteReader bytes, Either<string, ClusterConfiguration> result) =>
-        result.Match(configuration => configuration, error => throw bytes.CreateException($"a configuration: {error}"));
-
-    private static Seq<NodeId> ReadNodeIds(this StorageByteReader bytes)
-    {
-        var nodes = new NodeId[bytes.ReadCount(minItemLength: 1)];
-        for (var i = 0; i < nodes.Length; i++) nodes[i] = new(bytes.ReadVarint());
-        return nodes.AsSeq();
-    }
+    private static ClusterConfiguration ReadConfiguration(this StorageByteReader bytes) =>
+        bytes.ReadMessage(Proto.Configuration.Parser, ConfigurationEncoding.FromProto);
 
     private static SnapshotFile ReadSnapshotFile(this StorageByteReader bytes)
     {

@@ -11,9 +11,6 @@ internal static class LogEncoding
     /// <summary>The first byte of an entry's payload: its kind.</summary>
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6;
 
-    /// <summary>The first byte of a configuration: its kind.</summary>
-    public const byte Simple = 0, Joint = 1, WithMetadata = 2;
-
     public static void WriteCheckpoint(this StorageByteWriter buffer, LogSummary summary)
     {
         if (summary.Metadata is null) buffer.WriteByte(Checkpoint);
@@ -109,21 +106,8 @@ internal static class LogEncoding
     private static StorageByteWriter Write(this StorageByteWriter buffer, RequestId request) =>
         buffer.WriteNumber(request.Session.Value).WriteNumber(request.Sequence);
 
-    private static StorageByteWriter Write(this StorageByteWriter buffer, ClusterConfiguration configuration) => configuration switch
-    {
-        { Metadata.IsEmpty: false } => buffer.WriteKind(WithMetadata).WriteMessage(ConfigurationEncoding.ToProto(configuration)),
-        ClusterConfiguration.Simple(var voters, var learners) => buffer.WriteKind(Simple).Write(voters).Write(learners),
-        ClusterConfiguration.Joint(var oldVoters, var newVoters, var learners) =>
-            buffer.WriteKind(Joint).Write(oldVoters).Write(newVoters).Write(learners),
-        _ => throw Unreachable.Case(configuration),
-    };
-
-    private static StorageByteWriter Write(this StorageByteWriter buffer, Set<NodeId> nodes)
-    {
-        buffer.WriteVarint((ulong)nodes.Count);
-        foreach (var node in nodes) buffer.WriteVarint(node.Value);
-        return buffer;
-    }
+    private static StorageByteWriter Write(this StorageByteWriter buffer, ClusterConfiguration configuration) =>
+        buffer.WriteMessage(ConfigurationEncoding.ToProto(configuration));
 
     private static StorageByteWriter WriteKind(this StorageByteWriter buffer, byte kind)
     {

@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// <summary>The identity file: the cluster and node to which a storage belongs. It is created before anything is written.</summary>
 internal static class StorageIdentity
 {
-    public const uint Version = 2;
+    public const uint Version = 3;
 
     private const ulong Magic = 0x6B73694474666152;     // "RaftDisk"
 
@@ -22,20 +22,17 @@ internal static class StorageIdentity
     /// <summary>Checks that a storage belongs to a node.</summary>
     /// <exception cref="StorageCorruptionException">The file is damaged.</exception>
     /// <exception cref="StorageUnusableException">The storage belongs to another node or cluster, or has another format.</exception>
-    /// <returns>The version of the storage format.</returns>
-    public static uint Check(
-        ReadOnlyMemory<byte> content, string path, string directory, ClusterId cluster, NodeId self)
+    public static void Check(ReadOnlyMemory<byte> content, string path, string directory, ClusterId cluster, NodeId self)
     {
-        var (version, name, node) = Read(content, path, directory);
+        var (name, node) = Read(content, path, directory);
         if (name != cluster.Name)
             throw new StorageUnusableException(directory, $"it belongs to the cluster {name}, not to {cluster}");
         if (node != self) throw new StorageUnusableException(directory, $"it belongs to {node}, not to {self}");
-        return version;
     }
 
     /// <exception cref="StorageCorruptionException">The file is damaged.</exception>
     /// <exception cref="StorageUnusableException">The storage has another format.</exception>
-    public static (uint Version, string Cluster, NodeId Node) Read(ReadOnlyMemory<byte> content, string path, string directory)
+    public static (string Cluster, NodeId Node) Read(ReadOnlyMemory<byte> content, string path, string directory)
     {
         var bytes = new StorageByteReader(content, path, 0);
         if (bytes.ReadUInt64() is var magic and not Magic)
@@ -52,9 +49,10 @@ internal static class StorageIdentity
         if ((bytes.ReadUInt32(), Checksum.Compute(content.Span[..^4])) is var (expected, found) && found != expected)
             throw new StorageCorruptionException(path, 0, Checksum.DescribeMismatch("the bytes before it", found, expected));
 
-        if (version is 0 or > Version)
-            throw new StorageUnusableException(directory, $"it has format {version}; this program reads formats 1 to {Version}");
+        if (version != Version)
+            throw new StorageUnusableException(
+                directory, $"it has format {version}, but this program reads format {Version}: use the version of RxRaft that wrote it");
 
-        return (version, name, node);
+        return (name, node);
     }
 }

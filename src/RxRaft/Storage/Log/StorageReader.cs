@@ -34,12 +34,12 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     public static (ClusterId Cluster, NodeId Node) ReadOwner(IFileSystem files)
     {
         var content = new StorageReader(files, cluster: default, self: default).ReadFile(StorageFileNames.Identity);
-        var (_, name, node) = StorageIdentity.Read(content, files.GetPath(StorageFileNames.Identity), files.Directory);
+        var (name, node) = StorageIdentity.Read(content, files.GetPath(StorageFileNames.Identity), files.Directory);
         return (new(name), node);
     }
 
     /// <inheritdoc cref="StorageIdentity.Check"/>
-    public uint CheckIdentity() => StorageIdentity.Check(
+    private void CheckIdentity() => StorageIdentity.Check(
         ReadFile(StorageFileNames.Identity), files.GetPath(StorageFileNames.Identity), files.Directory, cluster, self);
 
     /// <summary>Reads and checks all files.</summary>

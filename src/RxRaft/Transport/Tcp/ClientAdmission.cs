@@ -34,18 +34,23 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
             throw Handshake.SendRejection(
                 stream, ConnectionRejectionReason.ClientNotServed, $"{options.NodeId} serves no remote clients: call ServeClients there");
         if (Interlocked.Increment(ref count) <= options.MaxClients)
-            return ServeAsync(serve, stream, ((HandshakeResult.Accepted)result).Version);
+            return ServeAsync(serve, stream);
 
         Interlocked.Decrement(ref count);
         throw Handshake.SendRejection(stream, ConnectionRejectionReason.ClientNotServed, TextFormat.Invariant(
             $"{options.NodeId} already has {options.MaxClients} clients: use one client per process, or raise MaxClients"));
     }
 
-    private async Task ServeAsync(Func<Stream, Task> serve, Stream stream, uint version)
+    private async Task ServeAsync(Func<Stream, Task> serve, Stream stream)
     {
         try
         {
-            var welcome = new Proto.Welcome { Version = version, Node = options.NodeId.Value, MaxFrameBytes = (uint)MaxFrameBytes };
+            var welcome = new Proto.Welcome
+            {
+                Version = Handshake.Version,
+                Node = options.NodeId.Value,
+                MaxFrameBytes = (uint)MaxFrameBytes,
+            };
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Welcome, welcome)).ConfigureAwait(false);
             await serve(stream).ConfigureAwait(false);
         }

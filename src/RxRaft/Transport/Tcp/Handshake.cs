@@ -7,11 +7,8 @@ namespace RxRaft.Transport;
 /// <summary>The handshake that begins every connection. raft.proto specifies it.</summary>
 internal static class Handshake
 {
-    /// <summary>The supported protocol versions, inclusive.</summary>
-    public const uint MinVersion = 1, MaxVersion = 2;
-
-    /// <summary>The capabilities of this version, as a set of bits.</summary>
-    public const ulong Capabilities = OperatorChannel.Capability | KeepAlive.Capability;
+    /// <summary>The version of raft.proto. It is the only one that this program supports.</summary>
+    public const uint Version = 3;
 
     /// <summary>Maximum size of a handshake frame, in bytes, including its header.</summary>
     public const int MaxFrameBytes = 4 << 10;
@@ -45,12 +42,11 @@ internal static class Handshake
     /// <summary>Creates the first message of a node that opens a connection.</summary>
     public static Proto.Hello CreateHello(ClusterId cluster, NodeId self, NodeId peer, ClusterIdentity identity = default) => new()
     {
-        MinVersion   = MinVersion,
-        MaxVersion   = MaxVersion,
-        Capabilities = Capabilities,
-        Cluster      = cluster.Name,
-        From         = self.Value,
-        To           = peer.Value,
+        MinVersion      = Version,
+        MaxVersion      = Version,
+        Cluster         = cluster.Name,
+        From            = self.Value,
+        To              = peer.Value,
         ClusterIdentity = identity.Value,
     };
 
@@ -86,26 +82,25 @@ internal static class Handshake
     public static HandshakeResult EvaluateHello(
         Proto.Hello hello, ClusterId cluster, NodeId self, Func<NodeId, bool> isPeer, ClusterIdentity identity = default)
     {
-        var from    = new NodeId(hello.From);
-        var version = Math.Min(hello.MaxVersion, MaxVersion);
+        var from = new NodeId(hello.From);
 
-        return version < Math.Max(hello.MinVersion, MinVersion) ? new HandshakeResult.Rejected(
+        return Version < hello.MinVersion || Version > hello.MaxVersion ? new HandshakeResult.Rejected(
                 ConnectionRejectionReason.NoCommonVersion,
                 TextFormat.Invariant($"The connecting node supports versions {hello.MinVersion} to {hello.MaxVersion}, ")
-                + TextFormat.Invariant($"but {self} supports {MinVersion} to {MaxVersion}"))
+                + TextFormat.Invariant($"but {self} supports only version {Version}"))
             : hello.Cluster != cluster.Name ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
                 $"The connecting node belongs to cluster {SanitizeForLog(hello.Cluster)}, but {self} belongs to {cluster}")
             : hello.ClusterIdentity != 0 && identity != ClusterIdentity.None && hello.ClusterIdentity != identity.Value
                 ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
                     $"{from} and {self} belong to different clusters with the same name, {new ClusterIdentity(hello.ClusterIdentity)} "
                     + $"and {identity}: stop the nodes of the cluster that you do not want to keep")
-            : hello.IsClient ? new HandshakeResult.Accepted(Peer: default, version, Capabilities: 0)
+            : hello.IsClient ? new HandshakeResult.Accepted(Peer: default)
             : hello.To != self.Value ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongTarget,
                 $"The connecting node wants to reach {new NodeId(hello.To)}, but this is {self}")
             : hello.From == 0 ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode,
                 $"The connecting node has id 0: {NodeIdRules.StartAtOne}")
             : !isPeer(from) ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode, $"{from} is not a peer of {self}")
-            : new HandshakeResult.Accepted(from, version, hello.Capabilities & Capabilities);
+            : new HandshakeResult.Accepted(from);
     }
 
     /// <summary>Answers a Hello with a Rejection. Blocks.</summary>
@@ -117,7 +112,7 @@ internal static class Handshake
     }
 
     /// <summary>Evaluates the reply to a Hello.</summary>
-    /// <returns>The Welcome, with the version and the capabilities of the connection.</returns>
+    /// <returns>The Welcome.</returns>
     /// <exception cref="ConnectionRejectedException">The peer rejected the connection, or there is no common version.</exception>
     /// <exception cref="InvalidFrameException">The message is not a valid reply.</exception>
     public static Proto.Welcome ProcessReply(FrameHeader header, in ReadOnlySequence<byte> message) => header.Kind switch
@@ -157,10 +152,10 @@ internal static class Handshake
     }
 
     private static Proto.Welcome ProcessReply(Proto.Welcome welcome) =>
-        welcome.Version is >= MinVersion and <= MaxVersion
+        welcome.Version == Version
             ? welcome
             : throw new ConnectionRejectedException(ConnectionRejectionReason.NoCommonVersion, TextFormat.Invariant(
-                $"The peer selected version {welcome.Version}, but this node supports {MinVersion} to {MaxVersion}"));
+                $"The peer selected version {welcome.Version}, but this node supports only version {Version}"));
 
     private static ConnectionRejectedException CreateException(Proto.Rejection rejection) => new(
         rejection.Reason <= (uint)ConnectionRejectionReason.ClientNotServed

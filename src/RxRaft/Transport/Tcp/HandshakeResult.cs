@@ -6,7 +6,7 @@ internal abstract record HandshakeResult
     private HandshakeResult() { }
 
     /// <summary>The peer may send messages.</summary>
-    public sealed record Accepted(NodeId Peer, uint Version, ulong Capabilities) : HandshakeResult;
+    public sealed record Accepted(NodeId Peer) : HandshakeResult;
 
     /// <summary>The connection is closed.</summary>
     public sealed record Rejected(ConnectionRejectionReason Reason, string Detail) : HandshakeResult;

@@ -198,14 +198,13 @@ internal sealed class InboundConnection(
         if (result is HandshakeResult.Rejected(var reason, var detail))
             throw Handshake.SendRejection(stream, reason, reason is ConnectionRejectionReason.UnknownNode ? detail + obstacle : detail);
 
-        var (from, version, capabilities) = (HandshakeResult.Accepted)result;
+        var from = ((HandshakeResult.Accepted)result).Peer;
         if (stream is SslStream sslStream && tls!.FindNameProblem(sslStream, from) is { } problem)
             throw Handshake.SendRejection(stream, ConnectionRejectionReason.WrongCertificate, problem);
 
         var welcome = Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome
         {
-            Version = version,
-            Capabilities = capabilities,
+            Version = Handshake.Version,
             PongIntervalMs = (uint)options.KeepAliveInterval.TotalMilliseconds,
             PreviousSilenceMs = hello.IsTentative ? owner.AnswerOnCurrentConnection(from) : 0,
             Address = owner.Peers.Book.Own ?? "",
@@ -215,9 +214,9 @@ internal sealed class InboundConnection(
         else if (owner.TryAdmit(this, from)) stream.Write(welcome.Span);
         else throw Handshake.SendRejection(stream, ConnectionRejectionReason.UnknownNode, $"{from} was removed");
 
-        if ((capabilities & KeepAlive.Capability) != 0) pongs.Start(stream);
+        pongs.Start(stream);
         Interlocked.Exchange(ref deadline, 0);
-        monitor.ReportConnected(new(from, ConnectionDirection.Inbound, remoteEndPoint, (int)version));
+        monitor.ReportConnected(new(from, ConnectionDirection.Inbound, remoteEndPoint, (int)Handshake.Version));
         return from;
     }
 

@@ -7,9 +7,6 @@ namespace RxRaft.Transport;
 /// </remarks>
 internal static class KeepAlive
 {
-    /// <summary>The bit of this capability in the handshake.</summary>
-    public const ulong Capability = 1;
-
     /// <summary>Sent by the node that opened a connection, when it has nothing else to send.</summary>
     public static readonly ReadOnlyMemory<byte> Ping = Encode(Proto.Kind.Ping);
 

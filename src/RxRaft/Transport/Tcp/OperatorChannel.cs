@@ -11,9 +11,6 @@ namespace RxRaft.Transport;
 /// <param name="findPeer">Returns null if a node is not a peer.</param>
 internal sealed class OperatorChannel(Func<NodeId, RemotePeer?> findPeer, TransportMonitor monitor)
 {
-    /// <summary>The bit of this capability in the handshake.</summary>
-    public const ulong Capability = 2;
-
     private readonly ConcurrentDictionary<(NodeId Peer, ulong Id), TaskCompletionSource<byte[]>> pending = new();
 
     /// <summary>Returns the reply to a request of a peer. Runs on the thread pool. By default the reply is empty.</summary>

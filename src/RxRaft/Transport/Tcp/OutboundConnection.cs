@@ -44,12 +44,6 @@ internal sealed class OutboundConnection(
     /// <summary>The protocol version, after the handshake.</summary>
     public int Version => (int)welcome.Version;
 
-    /// <summary>Whether the peer sends Pongs. Earlier versions do not; only the operating system checks connections to them.</summary>
-    public bool HasKeepAlive => (welcome.Capabilities & KeepAlive.Capability) != 0;
-
-    /// <summary>Whether the peer understands the frames of the <see cref="OperatorChannel"/>.</summary>
-    public bool HasOperatorChannel => (welcome.Capabilities & OperatorChannel.Capability) != 0;
-
     /// <summary>The time since the attempt to connect began.</summary>
     public TimeSpan Age => Stopwatch.GetElapsedTime(createdAt);
 
@@ -128,7 +122,7 @@ internal sealed class OutboundConnection(
     {
         try
         {
-            var frame = new byte[HasKeepAlive ? KeepAlive.Pong.Length : 1];
+            var frame = new byte[KeepAlive.Pong.Length];
             while (await Stream.ReadAtLeastAsync(frame, frame.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
                 == frame.Length)
             {

@@ -33,8 +33,8 @@ internal sealed class PeerConnector(
     private TimeSpan nextImmediateRedial;
     private int immediateRetries;                                       // left, since the last connection ended
 
-    // Known from the previous connection. Peers without keep-alive close a connection when the Hello of the next one arrives.
-    private bool canOverlapHandshakes;
+    // Only tentative handshakes may overlap. The first connection is not tentative, which saves it a round trip.
+    private bool hasConnectedBefore;
 
     /// <summary>The addresses that the attempts use.</summary>
     public AddressRotation Addresses { get; } = new(address);
@@ -96,7 +96,7 @@ internal sealed class PeerConnector(
     private void StartAttempt(CancellationToken cancellationToken)
     {
         nextAttempt = clock.Elapsed + options.KeepAliveInterval;
-        if (attempts.Count >= MaxAttempts || (!canOverlapHandshakes && attempts.Exists(attempt => attempt.IsOpen))) return;
+        if (attempts.Count >= MaxAttempts || (!hasConnectedBefore && attempts.Exists(attempt => attempt.IsOpen))) return;
 
         var target = Addresses.GetNext();
         try
@@ -149,7 +149,7 @@ internal sealed class PeerConnector(
             else if (attempt.IsOpen)
             {
                 attempts.Remove(attempt);
-                canOverlapHandshakes = attempt.Connection.HasKeepAlive;
+                hasConnectedBefore = true;
                 Addresses.OnConnected(attempt.Connection.Address);
                 return attempt.Connection;
             }
@@ -157,7 +157,7 @@ internal sealed class PeerConnector(
             {
                 attempt.IsOpen = true;
                 Abandon(other => !other.IsOpen && other.Connection.Address.Equals(attempt.Connection.Address));
-                attempt.Run(attempt.Connection.HandshakeAsync(isTentative: canOverlapHandshakes, cancellationToken), wakeUp);
+                attempt.Run(attempt.Connection.HandshakeAsync(isTentative: hasConnectedBefore, cancellationToken), wakeUp);
 
                 // Unlike a lost request to connect, a handshake costs the peer a thread and processor time. A peer that is slower than
                 // these attempts would only ever get to those that have already timed out.
@@ -188,7 +188,7 @@ internal sealed class PeerConnector(
         // Other failures persist, and each attempt costs the peer a log message, or the name server a query.
         var isNetworkFailure = failure is OperationCanceledException
             or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
-            || (failure is IOException && canOverlapHandshakes && !hasReachedPeer);
+            || (failure is IOException && hasConnectedBefore && !hasReachedPeer);
         if (failure is SocketException { SocketErrorCode: SocketError.ConnectionRefused } && target.Equals(Addresses.Current))
             OnRefused?.Invoke();
         else if (immediateRetries > 0 && !hasReachedPeer && IsReset(failure))

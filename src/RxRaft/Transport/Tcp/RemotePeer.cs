@@ -60,7 +60,7 @@ internal sealed class RemotePeer(
     public bool TrySend(Proto.Kind kind, Proto.OperatorMessage message)
     {
         SendQueue? queue;
-        lock (gate) queue = connection?.HasOperatorChannel == true ? sendQueue : null;
+        lock (gate) queue = connection is null ? null : sendQueue;
         return queue?.TrySend(kind, message) == true;
     }
 
@@ -95,7 +95,7 @@ internal sealed class RemotePeer(
         OutboundConnection? current;
         SendQueue? queue;
         lock (gate) (current, queue) = (connection, sendQueue);
-        if (queue is null || current is not { HasKeepAlive: true }) return;
+        if (queue is null || current is null) return;
 
         queue.PingIfIdle();
         current.CountInterval();
@@ -193,7 +193,7 @@ internal sealed class RemotePeer(
 
             if (current.NeedsNewHandshake)
             {
-                var queue = next.HasKeepAlive ? Volatile.Read(ref sendQueue) : null;
+                var queue = Volatile.Read(ref sendQueue);
                 await current.DrainAsync(queue, closed, "A connection with the current certificates replaces this one")
                     .ConfigureAwait(false);
                 return next;
@@ -246,7 +246,7 @@ internal sealed class RemotePeer(
         void Abort(Exception failure) => connected.Abort(failure.Message);
         var queue = sendQueue ?? new SendQueue(connected.Stream, options, monitor, Abort);
         if (queue.IsPaused) queue.Resume(connected.Stream, Abort);
-        else if (connected.HasKeepAlive) queue.PingIfIdle();            // confirms a tentative connection
+        else queue.PingIfIdle();                                        // confirms a tentative connection
         lock (gate)
         {
             if (pendingMessage is not null) queue.Enqueue(pendingMessage);

@@ -158,17 +158,17 @@ public class DisruptiveServersTests
     [Fact]
     public void Node_that_returns_from_a_partition_does_not_disturb_the_leader()
     {
-        var cluster = SimpleCluster.Create(5);
-        cluster.Run(Ms(1_000));
-        var leader = cluster.Leader;
+        var cluster = new TestCluster(Given.Settings, S1, S2, S3, S4, S5);
+        cluster.Run(1_000);
+        var leader = cluster[cluster.Leader];
         var isolated = leader.Self == S1 ? S2 : S1;
 
         cluster.Isolate(isolated);
-        cluster.Run(Ms(10_000));
-        cluster.Reconnect(isolated);
-        cluster.Run(Ms(10_000));
+        cluster.Run(10_000);
+        cluster.Reconnect();
+        cluster.Run(10_000);
 
-        Assert.Equal((leader.Self, leader.CurrentTerm), (cluster.Leader.Self, cluster.Leader.CurrentTerm));
+        Assert.Equal((leader.Self, leader.CurrentTerm), (cluster.Leader, cluster[cluster.Leader].CurrentTerm));
         Assert.Equal(new Role.Follower(leader.Self), cluster[isolated].Role);
         Assert.Equal(leader.CurrentTerm, cluster[isolated].CurrentTerm);
     }
@@ -176,17 +176,17 @@ public class DisruptiveServersTests
     [Fact]
     public void Partitioned_leader_steps_down_and_later_follows_the_new_leader()
     {
-        var cluster = SimpleCluster.Create(3);
-        cluster.Run(Ms(1_000));
-        var old = cluster.Leader.Self;
+        var cluster = new TestCluster(Given.Settings, S1, S2, S3);
+        cluster.Run(1_000);
+        var old = cluster.Leader;
 
         cluster.Isolate(old);
-        cluster.Run(Ms(2_000));
+        cluster.Run(2_000);
         var isolatedRole = cluster[old].Role;
-        cluster.Reconnect(old);
-        cluster.Run(Ms(500));
+        cluster.Reconnect();
+        cluster.Run(500);
 
-        var @new = cluster.Leader.Self;
+        var @new = cluster.Leader;
         Assert.NotEqual(old, @new);
         Assert.True(isolatedRole is Role.Follower or Role.PreCandidate, $"{isolatedRole}");
         Assert.Equal(new Role.Follower(@new), cluster[old].Role);
@@ -197,14 +197,14 @@ public class DisruptiveServersTests
     public void Node_with_a_newer_term_can_rejoin_the_cluster()
     {
         PersistentState behind = new(T(3), None, Logs.Of(1)), ahead = new(T(9), None, RaftLog.Empty);
-        var cluster = new SimpleCluster(behind, behind, ahead);
+        var cluster = new TestCluster(Given.Settings, behind, behind, ahead);
         cluster.Isolate(S3);
-        cluster.Run(Ms(2_000));
+        cluster.Run(2_000);
 
-        cluster.Reconnect(S3);
-        cluster.Run(Ms(2_000));
+        cluster.Reconnect();
+        cluster.Run(2_000);
 
-        var leader = cluster.Leader;
+        var leader = cluster[cluster.Leader];
         Assert.True(leader.CurrentTerm > T(9));
         Assert.Equal(new Role.Follower(leader.Self), cluster[S3].Role);
     }
@@ -214,11 +214,11 @@ public class DisruptiveServersTests
     public void Node_with_the_longest_log_wins_although_its_term_is_old()
     {
         PersistentState longest = new(T(1), None, Logs.Of(1, 1, 1)), newest = new(T(5), None, Logs.Of(1));
-        var cluster = new SimpleCluster(longest, newest, PersistentState.Empty);
+        var cluster = new TestCluster(Given.Settings, longest, newest, PersistentState.Empty);
         cluster.Isolate(S3);
 
-        cluster.Run(Ms(3_000));
+        cluster.Run(3_000);
 
-        Assert.Equal(S1, cluster.Leader.Self);
+        Assert.Equal(S1, cluster.Leader);
     }
 }

@@ -65,7 +65,7 @@ public class EarlyElectionTests
     [InlineData(true)]
     public void Later_message_from_the_leader_voids_the_hint(bool isHeartbeat)
     {
-        RaftMessage message = isHeartbeat ? Heartbeat(3) : new ReadIndexReply(T(3), R(1), None);
+        RaftMessage message = isHeartbeat ? Messages.Heartbeat(3) : new ReadIndexReply(T(3), R(1), None);
 
         var follower = CreateFollower().LoseLeader().Receive(S3, message).State;
 
@@ -76,7 +76,7 @@ public class EarlyElectionTests
 
     [Fact]
     public void New_leader_voids_the_hint() =>
-        Assert.False(CreateFollower(size: 5).LoseLeader().Receive(S4, Heartbeat(4)).State.Grants(EarlyRequest(5)));
+        Assert.False(CreateFollower(size: 5).LoseLeader().Receive(S4, Messages.Heartbeat(4)).State.Grants(EarlyRequest(5)));
 
     [Theory]
     [InlineData(false, 299, false)]
@@ -88,7 +88,7 @@ public class EarlyElectionTests
         var lost = CreateFollower().LoseLeader();
         var voted = forItself ? lost.PreVotedBy(S2) : lost.Receive(S2, EarlyRequest(), 0).State;
 
-        var lostAgain = voted.Receive(S3, Heartbeat(5), afterMs).State.LoseLeader();
+        var lostAgain = voted.Receive(S3, Messages.Heartbeat(5), afterMs).State.LoseLeader();
 
         Assert.Equal(votesAgain, lostAgain.Grants(EarlyRequest(6)));
     }

@@ -78,7 +78,7 @@ public class ElectionTimerTests
     public void Nodes_with_the_same_seed_draw_different_election_timeouts()
     {
         var deadlines = Enumerable.Range(1, 5)
-            .Select(id => NodeState.Boot(new NodeId((ulong)id), ClusterOf(5), Given.Settings, PersistentState.Empty))
+            .Select(id => FoundedCluster.Boot(new NodeId((ulong)id), ClusterOf(5), Given.Settings).State)
             .Select(node => node.ElectionDeadline).ToArray();
 
         Assert.Equal(5, deadlines.Distinct().Count());

@@ -104,7 +104,7 @@ public class LeadershipTransferLeaseTests
     public void Restarted_voter_ignores_transfers_for_the_minimum_election_timeout()
     {
         var voter = Given.FollowerOf(S2).Receive(S2, Messages.Heartbeat(3, round: 7)).State;
-        var restarted = voter.Restart(new(T(3), None, voter.Log)).Receive(S2, Messages.Heartbeat(3, round: 5)).State;
+        var restarted = voter.Restart().State.Receive(S2, Messages.Heartbeat(3, round: 5)).State;
         var delayed = restarted.Receive(S2, Messages.Heartbeat(3, round: 5), afterMs: 150).State;
 
         restarted.Receive(S2, new TimeoutNow(T(3), R(6))).IsIgnored(restarted, IgnoreCause.EarlierRound);

@@ -68,7 +68,7 @@ public class LeadershipTransferTests
         Assert.InRange(step.State.Now - deadline, TimeSpan.Zero, Ms(50));
         Assert.Equal(
             [Samples.Proposal(1).Payload, ClientScenario.CreateProposal(2).Payload],
-            step.State.Log.EntriesAfter(leader.LastLog.Index).Map(entry => entry.Payload).ToArray());
+            step.State.Log.EntriesAfter(leader.LastLog.Index).Map(entry => entry.GetProposed()).ToArray());
         Assert.True(step.State.GetLeaderRole().Requests.Transfer.IsNone);
     }
 

@@ -9,8 +9,7 @@ public class LeaseHandoverTests
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 110)]
-    [InlineData(null, 110)]
-    public void Vote_reports_the_rest_of_the_timeout_and_possible_lease_reads(bool? leaseReads, double withReadsMs) =>
+    public void Vote_reports_the_rest_of_the_timeout_and_possible_lease_reads(bool leaseReads, double withReadsMs) =>
         Assert.Equal(Report(110, withReadsMs), GetVoteReport(CreateFollower(leaseReads).LoseLeader(afterMs: 40)));
 
     [Fact]
@@ -18,7 +17,7 @@ public class LeaseHandoverTests
     {
         var preVoted = CreateFollower().LoseLeader(afterMs: 40).Receive(S2, EarlyPreVote(At(3, 1))).State;
 
-        Assert.Equal(Report(145), GetVoteReport(preVoted.Receive(S3, Heartbeat(3)).State.LoseLeader(afterMs: 5)));
+        Assert.Equal(Report(145), GetVoteReport(preVoted.Receive(S3, Messages.Heartbeat(3)).State.LoseLeader(afterMs: 5)));
     }
 
     [Fact]
@@ -28,7 +27,7 @@ public class LeaseHandoverTests
     [Fact]
     public void Vote_reports_the_lease_reads_of_the_leader_before_the_last()
     {
-        var follower = CreateFollower(leaseReads: true, size: 5).Receive(S4, Heartbeat(4), afterMs: 30).State;
+        var follower = CreateFollower(leaseReads: true, size: 5).Receive(S4, Messages.Heartbeat(4), afterMs: 30).State;
 
         Assert.Equal(Report(150, 120), GetVoteReport(follower.RefusedBy(S4).State, term: 5));
     }
@@ -36,7 +35,7 @@ public class LeaseHandoverTests
     [Fact]
     public void Former_leader_reports_from_its_last_quorum_contact()
     {
-        var leader = Given.Leader(term: 4).AcknowledgedBy(S2, 0) with { Failover = FailoverState.Initial };
+        var leader = Given.Leader(term: 4).AcknowledgedBy(S2, 0);
 
         var deposed = leader.Receive(S2, new AppendEntriesReply(T(5), R(1), new AppendResult.StaleTerm()), afterMs: 30).State;
 
@@ -56,10 +55,6 @@ public class LeaseHandoverTests
         Assert.Equal(Time(startMs), waiting.NextDeadline);
         Assert.True(waiting.TickAtDeadline().State.LeaseEnd.IsSome);
     }
-
-    [Fact]
-    public void Missing_report_means_the_full_time() =>
-        Assert.Equal(new(Ms(150), Ms(150)), CreateCandidate().VotedBy(S2, report: null).GetReason<Reason.OldLeaseAwaited>());
 
     [Theory]
     [InlineData(false)]
@@ -92,20 +87,9 @@ public class LeaseHandoverTests
     [Fact]
     public void TimeoutNow_passes_on_what_the_sender_still_has_to_wait()
     {
-        var leader = WithPeer(Confirm(CreateCandidate().VotedBy(S2, Report(120, 30)).State), CreateInfo(leaseReads: false));
+        var leader = Confirm(CreateCandidate().VotedBy(S2, Report(120, 30)).State);
 
         Assert.Equal(Report(119, 29), leader.TransferLeadership(S2).MessageTo<TimeoutNow>(S2).Leases);
-    }
-
-    [Fact]
-    public void Transfer_to_an_older_version_waits_for_the_old_lease()
-    {
-        var leader = WithPeer(Confirm(CreateCandidate().VotedBy(S2, Report(120)).State), CreateInfo(leaseReads: null));
-
-        var step = leader.TransferLeadership(S2);
-
-        Assert.Empty(step.ReceiversOf<TimeoutNow>());
-        Assert.Contains(S2, step.State.TickAfter(119).ReceiversOf<TimeoutNow>());
     }
 
     [Fact]
@@ -113,7 +97,7 @@ public class LeaseHandoverTests
     {
         var candidate = CreateFollower(leaseReads: true).Receive(S3, new TimeoutNow(T(3), R(9)) { Leases = Report(60, 20) }).State;
 
-        Assert.Equal(new(Ms(60), Ms(20)), candidate.VotedBy(S2, report: null).GetReason<Reason.OldLeaseAwaited>());
+        Assert.Equal(new(Ms(60), Ms(20)), candidate.VotedBy(S2, report: default).GetReason<Reason.OldLeaseAwaited>());
     }
 
     [Fact]
@@ -121,15 +105,20 @@ public class LeaseHandoverTests
     {
         var candidate = CreateFollower(leaseReads: true).Receive(S3, new TimeoutNow(T(3), R(9))).State;
 
-        Assert.True(Confirm(candidate.VotedBy(S2, report: null).State).LeaseEnd.IsSome);
+        Assert.True(Confirm(candidate.VotedBy(S2, report: default).State).LeaseEnd.IsSome);
     }
 
     [Fact]
     public void Leader_keeps_its_timeouts_while_it_waits()
     {
         var shorter = Timeouts.From(Given.Settings) with { MinElectionTimeout = Ms(100) };
-        var waiting = WithPeer(Confirm(CreateCandidate().VotedBy(S2, Report(120)).State), CreateInfo(false))
-            .WithInfo(CreateInfo(false) with { ConfiguredTimeouts = shorter });
+        var leader = Confirm(CreateCandidate().VotedBy(S2, Report(120)).State);
+        var stored = leader.Identity.Stored;
+        var waiting = leader.WithStored(stored with
+        {
+            Info = stored.Info with { ConfiguredTimeouts = shorter },
+            Peers = stored.Peers.Map(peer => peer with { ConfiguredTimeouts = shorter }),
+        });
 
         Assert.Equal(Ms(150), GetNextTimeout(waiting));
         Assert.Equal(Ms(100), GetNextTimeout(waiting with { Failover = FailoverState.Initial }));
@@ -143,13 +132,6 @@ public class LeaseHandoverTests
 
     private static NodeState Confirm(NodeState leader) => leader.Persisted().State.AcknowledgedBy(S2, afterMs: 0);
 
-    private static LeaseReport? GetVoteReport(NodeState voter, ulong term = 4) =>
+    private static LeaseReport GetVoteReport(NodeState voter, ulong term = 4) =>
         voter.Receive(S2, EarlyRequest(term), afterMs: 0).Reply<RequestVoteReply>().Leases;
-
-    private static NodeState WithPeer(NodeState state, NodeInfo peer) => state with
-    {
-        Identity = new(
-            new(CreateInfo(false), Map((S2, peer)), TimeSpan.Zero, ClusterConfiguration.Empty),
-            new(ClusterConfiguration.Empty, MonotonicTime.Never), MonotonicTime.Zero),
-    };
 }

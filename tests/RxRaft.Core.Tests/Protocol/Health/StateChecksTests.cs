@@ -8,13 +8,12 @@ public class StateChecksTests
     private static readonly StateDigest Own = new(Index(5), Schema: 1, Value: 7), Other = Own with { Value = 8 };
 
     [Theory]
-    [InlineData(2, 1, true)]
-    [InlineData(1, 1, false)]
-    [InlineData(2, 0, false)]
-    [InlineData(2, 10_000, false)]
-    public void Leader_appends_a_check_after_the_interval_at_library_level_2(int level, int intervalMs, bool appends)
+    [InlineData(1, true)]
+    [InlineData(0, false)]
+    [InlineData(10_000, false)]
+    public void Leader_appends_a_check_after_the_interval(int intervalMs, bool appends)
     {
-        var log = CreateLeader(level, intervalMs).TickAtDeadline().State.Log;
+        var log = CreateLeader(intervalMs).TickAtDeadline().State.Log;
 
         Assert.Equal(appends, log[log.LastIndex].Payload is Payload.CheckState);
     }
@@ -60,10 +59,6 @@ public class StateChecksTests
     private static NodeState Report(NodeState node, NodeId from, StateDigest digest) =>
         node.Receive(from, new ReportDigest(node.CurrentTerm, digest)).State;
 
-    private static NodeState CreateLeader(int level = 2, int intervalMs = 1)
-    {
-        var leader = Given.EstablishedLeader(settings: Given.Settings with { StateCheckInterval = Ms(intervalMs) });
-        var metadata = ClusterMetadata.Empty with { LibraryLevel = level, Timeouts = new(Ms(150), Ms(300), Ms(50), 0.05) };
-        return leader.SnapshotTaken(new(leader.LastLog, leader.Configuration with { Metadata = metadata }, Size: 1)).State;
-    }
+    private static NodeState CreateLeader(int intervalMs = 1) =>
+        Given.EstablishedLeader(settings: Given.Settings with { StateCheckInterval = Ms(intervalMs) });
 }

@@ -2,7 +2,7 @@ using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Tests;
 
-/// <summary>Single steps of S1 with an identity. The tests in Simulation/Deployments show the same rules in whole clusters.</summary>
+/// <summary>Single steps of S1, from a blank disk. The tests in Simulation/Deployments show the same rules in whole clusters.</summary>
 public class IdentityTests
 {
     private static readonly Timeouts Long = new(Ms(1_000), Ms(2_000), Ms(100), 0.05);
@@ -10,7 +10,7 @@ public class IdentityTests
     [Fact]
     public void Start_is_durable_before_the_node_announces_it()
     {
-        var restart = Boot(S1, GetStorage(Member()), startId: 7);
+        var restart = Boot(S1, Given.StorageOf(Member()), startId: 7);
 
         Assert.Equal(2UL, Assert.IsType<Effect.Persist>(restart.Effects[0]).Metadata!.Info.StartCount);
         Assert.Equal([S2, S3], restart.ReceiversOf<Discover>());
@@ -20,14 +20,14 @@ public class IdentityTests
     public void Storage_counts_as_an_old_copy_from_the_proof_until_it_is_trusted()
     {
         var member = Member();
-        var proof  = new SenderRejected(T(0), SenderRejectionCause.EarlierStart, member.Identity!.Info with { StartCount = 9 });
+        var proof  = new SenderRejected(T(0), SenderRejectionCause.EarlierStart, member.Identity.Info with { StartCount = 9 });
 
-        var restarted = Boot(S1, GetStorage(member.Receive(S2, proof).State), startId: 7).State;
+        var restarted = Boot(S1, Given.StorageOf(member.Receive(S2, proof).State), startId: 7).State;
         var trusted   = restarted.Process(new Input.TrustStorage(Samples.Request(1))).State;
 
-        Assert.False(RestoredStorage.IsOldCopy(GetStorage(member), S1));
-        Assert.True(RestoredStorage.IsOldCopy(GetStorage(restarted), S1));
-        Assert.False(RestoredStorage.IsOldCopy(GetStorage(trusted), S1));
+        Assert.False(RestoredStorage.IsOldCopy(Given.StorageOf(member), S1));
+        Assert.True(RestoredStorage.IsOldCopy(Given.StorageOf(restarted), S1));
+        Assert.False(RestoredStorage.IsOldCopy(Given.StorageOf(trusted), S1));
     }
 
     [Fact]
@@ -59,9 +59,40 @@ public class IdentityTests
     [Fact]
     public void Node_below_the_library_level_of_the_cluster_is_rejected()
     {
-        var step = Member().Receive(S2, Messages.Heartbeat(5) with { Sender = InfoOf(S2) with { LibraryLevel = 2 } });
+        var upgraded = Raft.Boot(S1, ClusterConfiguration.Empty, Given.Settings, CreateStorageAtLevel(2), 7, maxLibraryLevel: 2);
+
+        var step = upgraded.State.Receive(S2, Messages.Heartbeat(5) with { Sender = InfoOf(S2) });
 
         Assert.Equal((T(0), SenderRejectionCause.OldVersion), (step.State.CurrentTerm, step.Reply<SenderRejected>().Cause));
+    }
+
+    [Fact]
+    public void Node_does_not_start_with_a_log_of_a_higher_library_level() => Assert.EndsWith(
+        "needs a newer version of RxRaft",
+        Assert.Throws<InvariantViolationException>(() => Boot(S1, CreateStorageAtLevel(ClusterMetadata.MaxLibraryLevel + 1))).Rule,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Message_without_a_sender_is_reported_and_not_handled()
+    {
+        var step = Member().Process(new Input.Receive(S2, Messages.Heartbeat(5)));
+
+        Assert.Equal((T(0), SenderRejectionCause.Anonymous), (step.State.CurrentTerm, step.GetReason<Reason.NodeRejected>().Cause));
+        Assert.Empty(step.Effects);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 2)]
+    [InlineData(3, 2)]
+    public void Leader_raises_the_library_level_to_the_lowest_of_all_members(int levelOfS3, int expected)
+    {
+        var leader = Leader();
+        leader = leader.WithInfo(leader.Identity.Info with { LibraryLevel = 2 }).Applied().State;
+
+        leader = AnswerHeartbeats(leader, InfoOf(S2) with { LibraryLevel = 3 }, InfoOf(S3) with { LibraryLevel = levelOfS3 });
+
+        Assert.Equal(expected, leader.Configuration.Metadata.LibraryLevel);
     }
 
     [Theory]
@@ -72,15 +103,10 @@ public class IdentityTests
     public void Leader_activates_the_feature_level_that_all_members_allow(int maxOfS3, int? limitOfS3, int expected)
     {
         var leader = Leader();
-        leader = leader.WithInfo(leader.Identity!.Info with { MaxFeatureLevel = 3 }).Process(new Input.Applied(leader.CommitIndex)).State;
+        leader = leader.WithInfo(leader.Identity.Info with { MaxFeatureLevel = 3 }).Process(new Input.Applied(leader.CommitIndex)).State;
 
-        for (var heartbeats = 0; heartbeats < 2; heartbeats++)
-        {
-            var reply = Messages.AppendSucceeded(leader) with { Applied = new(leader.CommitIndex, StateMachineLoad.Low) };
-            leader = leader.Receive(S2, reply with { Sender = InfoOf(S2) with { MaxFeatureLevel = 4 } }).State
-                .Receive(S3, reply with { Sender = InfoOf(S3) with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 } }).State;
-            leader = leader.TickAt(leader.NextDeadline).State;
-        }
+        leader = AnswerHeartbeats(
+            leader, InfoOf(S2) with { MaxFeatureLevel = 4 }, InfoOf(S3) with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 });
 
         Assert.Equal(expected, leader.Configuration.Metadata.FeatureLevel);
     }
@@ -144,6 +170,26 @@ public class IdentityTests
     }
 
     [Fact]
+    public void Node_with_the_id_of_a_voter_but_another_disk_is_no_voter()
+    {
+        var first = new InstallSnapshot(T(1), R(1), new(At(1, 7), Member().Configuration, Size: 1), 0, new byte[1]);
+
+        var wiped = Boot(S1, startId: 99).State.Receive(S2, first with { Sender = InfoOf(S2) }).State;
+
+        Assert.Equal((true, false), (wiped.Configuration.IsVoter(S1), wiped.IsVoter));
+    }
+
+    [Fact]
+    public void Disk_with_fewer_starts_than_it_has_had_is_rejected()
+    {
+        var member = Member().Receive(S2, Messages.PreVote(0) with { Sender = InfoOf(S2) with { StartCount = 3 } }).State;
+
+        var step = member.Receive(S2, Messages.PreVote(0) with { Sender = InfoOf(S2) with { StartCount = 2 } });
+
+        Assert.Equal(SenderRejectionCause.EarlierStart, step.Reply<SenderRejected>().Cause);
+    }
+
+    [Fact]
     public void Copy_of_a_disk_with_the_same_start_count_is_rejected() => Assert.Equal(
         SenderRejectionCause.EarlierStart,
         Member().Receive(S2, Messages.PreVote(0) with { Sender = InfoOf(S2) with { StartId = 99 } }).Reply<SenderRejected>().Cause);
@@ -151,9 +197,9 @@ public class IdentityTests
     [Fact]
     public void Rejection_of_a_delayed_message_from_before_a_restart_changes_nothing()
     {
-        var restarted = Boot(S1, GetStorage(Member()), startId: 7).State;
+        var restarted = Boot(S1, Given.StorageOf(Member()), startId: 7).State;
 
-        restarted.Receive(S2, new SenderRejected(T(0), SenderRejectionCause.EarlierStart, restarted.Identity!.Info))
+        restarted.Receive(S2, new SenderRejected(T(0), SenderRejectionCause.EarlierStart, restarted.Identity.Info))
             .ChangesNothing(restarted);
     }
 
@@ -177,7 +223,7 @@ public class IdentityTests
     [Fact]
     public void Restarted_node_neither_votes_nor_campaigns_before_its_promise_ends()
     {
-        var restarted = Boot(S1, GetStorage(FollowSlowLeader().State), startId: 7).State;
+        var restarted = Boot(S1, Given.StorageOf(FollowSlowLeader().State), startId: 7).State;
         var request = Messages.PreVote(1) with { Sender = InfoOf(S3) };
 
         Assert.False(restarted.Receive(S3, request, afterMs: 999).Reply<PreVoteReply>().VoteGranted);
@@ -186,17 +232,21 @@ public class IdentityTests
     }
 
     private static Transition Boot(NodeId node, PersistentState? storage = null, ulong? startId = null) =>
-        Raft.Boot(node, ClusterOf(3), Given.Settings, storage ?? PersistentState.Empty, startId ?? node.Value);
+        Raft.Boot(node, ClusterConfiguration.Of(1, 2, 3), Given.Settings, storage ?? PersistentState.Empty, startId ?? node.Value);
 
     private static DiscoverReply BlankReplyOf(NodeId node) =>
-        Boot(node).State.Receive(S1, Boot(S1).MessageTo<Discover>(node)).Reply<DiscoverReply>();
+        Boot(node).State.Receive(S1, Boot(S1).SentTo<Discover>(node)).SentTo<DiscoverReply>(S1);
 
     private static NodeState Member() => Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State.Receive(S3, BlankReplyOf(S3)).State;
 
-    private static NodeInfo InfoOf(NodeId node) => Boot(node).State.Identity!.Info with { Cluster = Member().Identity!.Info.Cluster };
+    private static NodeInfo InfoOf(NodeId node) => Boot(node).State.Identity.Info with { Cluster = Member().Identity.Info.Cluster };
 
-    private static PersistentState GetStorage(NodeState node) =>
-        new(node.CurrentTerm, node.VotedFor, node.Log) { Metadata = node.Identity!.Stored };
+    private static PersistentState CreateStorageAtLevel(int level)
+    {
+        var first = Member().Configuration;
+        var raised = Snapshot.CreateInitial(first with { Metadata = first.Metadata with { LibraryLevel = level } });
+        return Given.StorageOf(Member()) with { Log = RaftLog.FromSnapshot(raised) };
+    }
 
     private static Transition FollowSlowLeader() =>
         Member().Receive(S2, Messages.Heartbeat(1) with { Sender = InfoOf(S2) with { Timeouts = Long } });
@@ -208,9 +258,22 @@ public class IdentityTests
         return Commit(candidate.Persisted().State.Receive(S2, Messages.VoteGranted(1) with { Sender = InfoOf(S2) }).State);
     }
 
+    /// <summary>Both followers answer two heartbeats, and have applied the whole log.</summary>
+    private static NodeState AnswerHeartbeats(NodeState leader, NodeInfo s2, NodeInfo s3)
+    {
+        for (var heartbeats = 0; heartbeats < 2; heartbeats++)
+        {
+            var reply = Messages.AppendSucceeded(leader) with { Applied = new(leader.CommitIndex, StateMachineLoad.Low) };
+            leader = leader.Receive(S2, reply with { Sender = s2 }).State.Receive(S3, reply with { Sender = s3 }).State;
+            leader = leader.TickAtDeadline().State;
+        }
+
+        return leader;
+    }
+
     private static NodeState Commit(NodeState leader) =>
         leader.Persisted().State.Receive(S2, Messages.AppendSucceeded(leader) with { Sender = InfoOf(S2) }).State;
 
-    private static Transition AskToJoin(NodeState leader) =>
-        leader.Receive(S4, Raft.Boot(S4, ClusterOf(4), Given.Settings, PersistentState.Empty, startId: 4).MessageTo<Discover>(S1));
+    private static Transition AskToJoin(NodeState leader) => leader.Receive(
+        S4, Raft.Boot(S4, ClusterConfiguration.Of(1, 2, 3, 4), Given.Settings, PersistentState.Empty, startId: 4).SentTo<Discover>(S1));
 }

@@ -75,24 +75,23 @@ public class JointConsensusTests
     [Fact]
     public void Uncommitted_configuration_survives_a_restart()
     {
-        var boot = Raft.Boot(S1, Old, Given.Settings, PersistentState.Empty);
-        var storage = PersistentState.Empty.Apply(boot.Persist()!);
-        var step = boot.State.Receive(S2, Configure(OldAndNew));
+        var follower = Given.Started(term: 0, Old);
+        var step = follower.Receive(S2, Configure(OldAndNew));
 
-        var after = Raft.Boot(S1, ClusterConfiguration.Empty, Given.Settings, storage.Apply(step.Persist()!)).State;
+        var after = follower.Restart(Given.StorageOf(follower).Apply(step.Persist()!)).State;
 
         Assert.Equal((OldAndNew, LogIndex.Zero), (after.Configuration, after.CommitIndex));
     }
 
     [Fact]
-    public void Start_configuration_is_used_only_with_empty_storage()
+    public void Listed_members_do_not_replace_the_stored_configuration()
     {
-        var boot = Raft.Boot(S1, Old, Given.Settings, PersistentState.Empty);
+        var stored = Given.StorageOf(Given.Started(term: 0, Old));
 
-        var second = Raft.Boot(S1, ClusterOf(5), Given.Settings, PersistentState.Empty.Apply(boot.Persist()!));
+        var second = Raft.Boot(S1, ClusterConfiguration.Of(1, 2, 3, 4, 5), Given.Settings, stored, startId: 7);
 
         Assert.Equal(Old, second.State.Configuration);
-        Assert.Empty(second.Effects);
+        Assert.Same(stored.Log, second.State.Log);
     }
 
     [Fact]

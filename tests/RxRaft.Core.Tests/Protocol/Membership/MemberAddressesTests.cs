@@ -10,20 +10,6 @@ public class MemberAddressesTests
         Assert.Equal(["S1", "S2", "S3"], Member().Configuration.Metadata.Addresses.Values);
 
     [Fact]
-    public void Log_gets_no_addresses_while_a_member_has_an_older_version() =>
-        Assert.Empty(Heartbeat(Leader(levelOfS3: 3)).Configuration.Metadata.Addresses);
-
-    [Fact]
-    public void Addresses_are_recorded_after_the_last_member_is_upgraded()
-    {
-        var leader = Leader(levelOfS3: 3);
-
-        for (var i = 0; i < 3; i++) leader = Heartbeat(Answer(Commit(leader).Applied().State, S3, Restarted(S3, "S3")));
-
-        Assert.Equal(["S1", "S2", "S3"], leader.Configuration.Metadata.Addresses.Values);
-    }
-
-    [Fact]
     public void Unchanged_addresses_cause_no_entry() => Assert.Equal(Leader().LastLog, Heartbeat(Leader()).LastLog);
 
     [Fact]
@@ -105,12 +91,10 @@ public class MemberAddressesTests
     public void Address_given_for_a_new_member_outlasts_its_first_announcement() =>
         Assert.Equal("nat", AddressOf(Heartbeat(Answer(LeaderWithLearner(), S4, InfoOf(S4))), S4));
 
-    [Theory]
-    [InlineData(4, "S2 is the address of S2")]
-    [InlineData(3, "addresses need library level 4")]
-    public void Address_that_cannot_be_recorded_is_rejected(int level, string expected) => Assert.StartsWith(
-        expected,
-        Leader(level).ChangeMembership(new MembershipChange.Add(S4) { Address = "S2" }).Answer<RequestOutcome.Rejected>().Reason,
+    [Fact]
+    public void Address_that_cannot_be_recorded_is_rejected() => Assert.StartsWith(
+        "S2 is the address of S2",
+        Leader().ChangeMembership(new MembershipChange.Add(S4) { Address = "S2" }).Answer<RequestOutcome.Rejected>().Reason,
         StringComparison.Ordinal);
 
     [Fact]
@@ -142,22 +126,19 @@ public class MemberAddressesTests
 
         for (ulong id = 10; id < 200; id++) member = member.Receive(new(id), request).State;
 
-        Assert.InRange(member.Identity!.Stored.Peers.Count, 3, 67);
+        Assert.InRange(member.Identity.Stored.Peers.Count, 3, 67);
         Assert.Contains(S2, member.Identity.Stored.Peers.Keys);
     }
 
     private static Transition Boot(NodeId node) =>
-        Raft.Boot(node, ClusterOf(3), Given.Settings, PersistentState.Empty, node.Value, address: $"{node}");
+        Raft.Boot(node, ClusterConfiguration.Of(1, 2, 3), Given.Settings, PersistentState.Empty, node.Value, address: $"{node}");
 
-    private static NodeState Member(int levelOfS3 = 4) => Seq(S2, S3).Fold(Boot(S1).State, (state, node) =>
-    {
-        var reply = Boot(node).State.Receive(S1, Boot(S1).MessageTo<Discover>(node)).Reply();
-        return state.Receive(node, node == S3 ? reply with { Sender = reply.Sender! with { LibraryLevel = levelOfS3 } } : reply).State;
-    });
+    private static NodeState Member() => Seq(S2, S3).Fold(Boot(S1).State, (state, node) =>
+        state.Receive(node, Boot(node).State.Receive(S1, Boot(S1).SentTo<Discover>(node)).SentTo<DiscoverReply>(S1)).State);
 
-    private static NodeState Leader(int levelOfS3 = 4)
+    private static NodeState Leader()
     {
-        var preCandidate = Member(levelOfS3).TickAt(Member().ElectionDeadline).State;
+        var preCandidate = Member().TickAt(Member().ElectionDeadline).State;
         var candidate = preCandidate.Receive(S2, Messages.PreVoteGranted(preCandidate) with { Sender = InfoOf(S2) }).State;
         return Commit(candidate.Persisted().State.Receive(S2, Messages.VoteGranted(1) with { Sender = InfoOf(S2) }).State);
     }
@@ -165,7 +146,7 @@ public class MemberAddressesTests
     private static NodeState LeaderWithLearner() =>
         Commit(Leader().ChangeMembership(new MembershipChange.AddLearner(S4) { Address = "nat" }).State);
 
-    private static NodeInfo InfoOf(NodeId node) => Boot(node).State.Identity!.Info with { Cluster = Member().Identity!.Info.Cluster };
+    private static NodeInfo InfoOf(NodeId node) => Boot(node).State.Identity.Info with { Cluster = Member().Identity.Info.Cluster };
 
     private static NodeInfo Restarted(NodeId node, string address, ulong start = 2) =>
         InfoOf(node) with { StartCount = start, Address = address };

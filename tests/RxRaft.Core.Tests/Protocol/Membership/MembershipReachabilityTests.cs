@@ -31,7 +31,7 @@ public class MembershipReachabilityTests
     public void Learner_that_has_caught_up_and_then_failed_is_not_promoted()
     {
         var cluster = new TestCluster(Given.Settings, S1, S2, S3);
-        cluster.Start(S4, ClusterConfiguration.Empty);
+        cluster.StartBlank(S4);
         cluster.ElectLeader();
         Change(cluster, new MembershipChange.AddLearner(S4));
         cluster.Stop(S4);

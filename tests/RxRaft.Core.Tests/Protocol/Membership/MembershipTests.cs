@@ -55,7 +55,7 @@ public class MembershipTests
         var committed = learner.State.Persisted().State.AcknowledgedBy(S2);                 // S4 still has no entries
         Assert.Equal([WithLearners(3, S4)], GetNewConfigurations(leader, committed));
 
-        var joint = committed.AcknowledgedBy(S4);
+        var joint = committed.AcknowledgedBy(S4).PassReachabilityCheck();
         ClusterConfiguration both = new ClusterConfiguration.Joint(ClusterOf(3).Members, ClusterOf(4).Members, Set<NodeId>());
         Assert.Equal([WithLearners(3, S4), both], GetNewConfigurations(leader, joint));
 

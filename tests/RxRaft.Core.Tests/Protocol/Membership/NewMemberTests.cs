@@ -21,8 +21,13 @@ public class NewMemberTests
         var nearlyCaughtUp = leader.Receive(S4, Messages.AppendSucceeded(leader, through: 9)).State;
 
         Assert.Equal((Index(8), Index(11)), (leader.Log.ConfigurationIndex, leader.CommitIndex));
-        Assert.Equal(WithLearners(3, S4), tooFarBehind.Configuration);
-        Assert.IsType<ClusterConfiguration.Joint>(nearlyCaughtUp.Configuration);
+        Assert.Equal((WithLearners(3, S4), false), (tooFarBehind.Configuration, ChecksReachability(tooFarBehind)));
+        Assert.True(ChecksReachability(nearlyCaughtUp));
+        Assert.IsType<ClusterConfiguration.Joint>(nearlyCaughtUp.PassReachabilityCheck().Configuration);
+
+        // The last step before the joint configuration.
+        static bool ChecksReachability(NodeState node) =>
+            node.GetLeaderRole().Requests.Change.Exists(change => change.CheckRound != Round.Zero);
     }
 
     [Fact]
@@ -93,7 +98,6 @@ public class NewMemberTests
 
         var after = leader.Receive(S2, new AppendEntriesReply(T(4), leader.Round, new AppendResult.NeverJoined()));
 
-        Assert.Equal(S2, after.GetReason<Reason.FollowerExcluded>().Follower);
         Assert.True(after.State.LeaseEnd.IsNone);
         Assert.Equal(leader.GetStepDownTime(), after.State.GetStepDownTime());
         Assert.Empty(after.Effects);
@@ -124,7 +128,7 @@ public class NewMemberTests
         cluster.ProposeCommands(3);
 
         cluster.Stop(wiped);
-        cluster.Start(wiped, ClusterConfiguration.Empty);
+        cluster.StartBlank(wiped);
         cluster.ProposeCommands(3);
         cluster.Run(500);
         Assert.Equal(LogPosition.Zero, cluster[wiped].LastLog);
@@ -175,7 +179,7 @@ public class NewMemberTests
         var cluster = new TestCluster(Given.SettingsWith(new() { MaxAppendBytes = 1 }), S1);
         cluster.ElectLeader();
         cluster.ProposeCommands(5);
-        cluster.Start(S2, ClusterConfiguration.Empty);
+        cluster.StartBlank(S2);
         cluster.IsLost = (_, to, message) =>
             to == S2 && message is AppendEntries { PrevLog.Index.Value: > 1, Entries.IsEmpty: false };
 
@@ -201,7 +205,7 @@ public class NewMemberTests
         var after = leader.Receive(S4, Messages.AppendSucceeded(leader, through: matchIndex)).State;
 
         Assert.Equal((Index(matchIndex), Index(matchIndex + 5)), (leader.CommitIndex, leader.LastLog.Index));
-        Assert.IsType<ClusterConfiguration.Joint>(after.Configuration);
+        Assert.IsType<ClusterConfiguration.Joint>(after.PassReachabilityCheck().Configuration);
     }
 
     /// <summary>On a slow connection, many heartbeats arrive before the entry with the configuration.</summary>

@@ -140,7 +140,7 @@ public class LinearizableReadsFollowerTests
         var before = Follower.Read(1).State;
         var reply = new ReadIndexReply(T(3), before.GetReadRound(), Index(2));
 
-        var restarted = Raft.Boot(S1, ClusterConfiguration.Empty, Given.Settings with { Seed = 3 }, new(T(3), None, before.Log)).State;
+        var restarted = before.Restart(settings: Given.Settings with { Seed = 3 }).State;
         var requested = restarted.Receive(S2, Messages.Heartbeat(3, At(1, 4), commit: 2)).State.Read(2).State;
 
         requested.Receive(S2, reply).IsIgnored(requested, IgnoreCause.EarlierRound);
@@ -157,7 +157,7 @@ public class LinearizableReadsFollowerTests
         var before = Follower.Read(1).State;
         var reply = new ReadIndexReply(T(3), before.GetReadRound(), Index(2));
 
-        var restarted = Raft.Boot(S1, ClusterConfiguration.Empty, Given.Settings, new(T(3), None, before.Log)).State;
+        var restarted = before.Restart().State;
         var follower = restarted.Receive(S2, Messages.Heartbeat(3, At(1, 4), round: 1 + laterRounds), afterMs: 151).State
             .Receive(S2, Messages.Heartbeat(3, At(1, 4), commit: 2, round: 1 + laterRounds), afterMs).State;
         var requested = follower.Read(2).State;

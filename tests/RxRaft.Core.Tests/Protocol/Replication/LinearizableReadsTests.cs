@@ -111,7 +111,7 @@ public class LinearizableReadsTests
     {
         var leader = ClientScenario.CreateLeader()
             .ChangeMembership(new MembershipChange.Replace(Set(S1, S4, S5), Set<NodeId>())).State.Persisted().State;
-        leader = leader.AcknowledgedBy(S2).AcknowledgedBy(S4).AcknowledgedBy(S5);
+        leader = leader.AcknowledgedBy(S2).AcknowledgedBy(S4).AcknowledgedBy(S5).PassReachabilityCheck();
         Assert.IsType<ClusterConfiguration.Joint>(leader.Configuration);
 
         var requested = leader.Read(1).State;

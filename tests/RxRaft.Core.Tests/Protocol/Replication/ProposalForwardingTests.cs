@@ -72,7 +72,7 @@ public class ProposalForwardingTests
 
         var after = leader.Receive(S3, new Forward(T(4), Seq(First, ClientScenario.CreateProposal(2, bytes: 2))));
 
-        Assert.Equal(First.Payload, after.State.Log[after.State.LastLog.Index].Payload);
+        Assert.Equal(First.Payload, after.State.Log[after.State.LastLog.Index].GetProposed());
         Assert.Equal(Second.Request, after.MessageTo<ForwardReply>(S3).Request);
         Assert.IsType<RequestOutcome.Rejected>(after.MessageTo<ForwardReply>(S3).Outcome);
         Assert.Empty(after.Answers());
@@ -105,7 +105,7 @@ public class ProposalForwardingTests
     public void Client_receives_the_leaders_rejection_once()
     {
         var follower = Given.FollowerOf(S2).Propose(First, Second).State;
-        var rejection = new ForwardReply(T(3), First.Request, new RequestOutcome.Rejected("MaxCommandBytes is 1"));
+        var rejection = new ForwardReply(T(3), First.Request, new RequestOutcome.Rejected(RejectionCause.TooLarge, "MaxCommandBytes is 1"));
 
         var rejected = follower.Receive(S2, rejection);
 
@@ -129,7 +129,7 @@ public class ProposalForwardingTests
         foreach (var (rejection, log) in new[] { (rejectedAfterwards, rejectedAfterwards.State.Log), (rejectedBefore, acceptedLater.Log) })
         {
             Assert.IsType<RequestOutcome.Busy>(rejection.MessageTo<ForwardReply>(S3).Outcome);
-            Assert.Equal(First.Payload, log[log.LastIndex].Payload);
+            Assert.Equal(First.Payload, log[log.LastIndex].GetProposed());
             Assert.Equal(new RequestOutcome.Unknown(), GetClientOutcome(rejection));
         }
     }
@@ -143,7 +143,7 @@ public class ProposalForwardingTests
         var rejected = accepted.TickAt(accepted.GetStepDownTime()).State.Receive(S3, forward);
 
         Assert.IsType<RequestOutcome.NotLeader>(rejected.MessageTo<ForwardReply>(S3).Outcome);
-        Assert.Equal(First.Payload, rejected.State.Log[rejected.State.LastLog.Index].Payload);
+        Assert.Equal(First.Payload, rejected.State.Log[rejected.State.LastLog.Index].GetProposed());
         Assert.Equal(new RequestOutcome.Unknown(), GetClientOutcome(rejected));
     }
 
@@ -204,7 +204,7 @@ public class ProposalForwardingTests
         cluster.Process(leader, new Input.Propose(command));
         cluster.Run(100);
 
-        Assert.Equal(4, cluster[leader].Log.EntriesAfter(LogIndex.Zero).Count(entry => entry.Payload.Equals(command[0].Payload)));
+        Assert.Equal(4, cluster[leader].Log.EntriesAfter(LogIndex.Zero).Count(entry => entry.GetProposed().Equals(command[0].Payload)));
         Assert.All(followers, node => Assert.Equal("a", cluster.GetReplicatedState(node).State));
     }
 

@@ -27,7 +27,7 @@ public class ProposalsTests
         var committed = leader.Receive(S2, Messages.AppendSucceeded(leader));
         var replaced = committed.State.Receive(S3, Messages.Heartbeat(5));
 
-        Assert.Equal(Samples.Proposal(1).Payload, committed.Effects.OfType<Effect.Apply>().Single().Entries[0].Payload);
+        Assert.Equal(Samples.Proposal(1).Payload, committed.Effects.OfType<Effect.Apply>().Single().Entries[0].GetProposed());
         Assert.Empty(committed.Answers().Concat(replaced.Answers()));
     }
 

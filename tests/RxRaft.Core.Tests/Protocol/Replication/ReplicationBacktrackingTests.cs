@@ -85,7 +85,7 @@ public class ReplicationBacktrackingTests
     public void Logs_of_Figure_7_agree_after_one_round_trip_per_term_plus_two(string name, ulong[] followerTerms)
     {
         var leader = Given.Leader(term: 8, log: Logs.Of(1, 1, 1, 4, 4, 5, 5, 6, 6, 6));
-        var follower = NodeState.Boot(S2, ClusterOf(3), Given.Settings, new(T(7), None, Logs.Of(followerTerms)));
+        var follower = FoundedCluster.Boot(S2, ClusterOf(3), Given.Settings, new(T(7), None, Logs.Of(followerTerms))).State;
 
         var roundTrips = ReplicateUntilIdle(leader, follower, out var updatedFollower);
 
@@ -178,14 +178,16 @@ public class ReplicationBacktrackingTests
     }
 
     [Fact]
-    public void Excluded_follower_receives_no_messages()
+    public void Excluded_follower_receives_only_the_rejection()
     {
         var leader = Given.EstablishedLeader().Propose(8).State.Persisted().State.AcknowledgedBy(S2).AcknowledgedBy(S3);
         for (var i = 0; leader.GetProgress(S3) is not FollowerProgress.Excluded && i < 3; i++)      // S3 has lost its log
             leader = leader.Receive(S3, Messages.AppendConflicted(leader, LogPosition.Zero)).State.TickAtDeadline().State;
 
         Assert.IsType<FollowerProgress.Excluded>(leader.GetProgress(S3));
-        Assert.Equal([S2], leader.TickAtDeadline().Sends().Select(send => send.To));
+        var heartbeats = leader.TickAtDeadline();
+        Assert.Equal([S2], heartbeats.Sends().Where(send => send.Message is not SenderRejected).Select(send => send.To));
+        Assert.Equal(SenderRejectionCause.LostEntries, heartbeats.MessageTo<SenderRejected>(S3).Cause);
     }
 
     [Fact]

@@ -12,6 +12,9 @@ public class ReplicationWindowTests
 {
     private const int EntrySize = 32 + 8;       // a command of 8 bytes
 
+    /// <summary>What the leader adds to the first command of each step.</summary>
+    private const int TimeSize = 4;
+
     [Fact]
     public void Leader_sends_entries_while_it_writes_them_to_its_own_disk()
     {
@@ -71,7 +74,7 @@ public class ReplicationWindowTests
     {
         var leader = Given.EstablishedLeader(settings: Given.SettingsWith(new() { MaxInflightBytes = maxInflightBytes }));
 
-        for (var i = 0; i < 10; i++) leader = leader.Propose(8).State;
+        for (var i = 0; i < 10; i++) leader = leader.Propose(8 - TimeSize).State;
 
         Assert.Equal(appends, GetProgress(leader).InflightAppends.Count);
         Assert.True(GetProgress(leader).InflightAppends.Sum(inflight => inflight.Size) < maxInflightBytes + EntrySize);
@@ -86,7 +89,7 @@ public class ReplicationWindowTests
     {
         var leader = Given.EstablishedLeader(settings: Given.SettingsWith(new() { MaxAppendBytes = maxAppendBytes }));
 
-        var step = leader.Propose(8, 8, 8, 8, 8);
+        var step = leader.Propose(8 - TimeSize, 8, 8, 8, 8);
 
         Assert.Equal(entryCounts, step.AppendsTo(S2).Select(append => append.Entries.Count));
         Assert.Equal(Index(6), step.AppendsTo(S2)[^1].LastIndex);
@@ -222,7 +225,7 @@ public class ReplicationWindowTests
     private static FollowerProgress.Replicate GetProgress(NodeState leader) => (FollowerProgress.Replicate)leader.GetProgress(S2);
 
     /// <summary>Creates S2 with the first entries of the leader's log.</summary>
-    private static NodeState CreateFollower(NodeState leader, ulong logLength) => Raft.Boot(
+    private static NodeState CreateFollower(NodeState leader, ulong logLength) => FoundedCluster.Boot(
         S2, ClusterOf(3), Given.Settings, new(leader.CurrentTerm, S1, leader.Log.TruncateAfter(Index(logLength)))).State;
 
     /// <summary>Sends a heartbeat, and delivers all messages that follow from it. Returns the number of round trips.</summary>

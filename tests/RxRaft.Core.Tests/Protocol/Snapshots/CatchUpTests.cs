@@ -14,7 +14,7 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario();
 
-        scenario.Run(seconds: 5);
+        scenario.RunFor(seconds: 5);
 
         Assert.True(scenario.HasCaughtUp);
     }
@@ -24,7 +24,7 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario(NoTrailingEntries) { LinkBytesPerSecond = 8 * Megabyte };
 
-        scenario.Run(seconds: 60);
+        scenario.RunFor(seconds: 60);
 
         Assert.Equal((true, StateBytes), (scenario.HasCaughtUp, scenario.SentSnapshotBytes));
     }
@@ -34,9 +34,9 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario(NoTrailingEntries) { RestoreTime = TimeSpan.FromSeconds(20) };
 
-        scenario.Run(seconds: 30);
+        scenario.RunFor(seconds: 30);
 
-        Assert.NotEmpty(scenario.Reasons.OfType<Reason.EntriesRejected>());
+        Assert.NotEmpty(scenario.GetReasons<Reason.EntriesRejected>());
         Assert.Equal((true, 1), (scenario.HasCaughtUp, scenario.Installations));
     }
 
@@ -45,9 +45,9 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario(NoTrailingEntries);
 
-        scenario.Run(seconds: 35);
+        scenario.RunFor(seconds: 35);
 
-        Assert.True(scenario.Leader.GetLeaderRole().CatchUps.IsEmpty);
+        Assert.True(scenario.Sender.GetLeaderRole().CatchUps.IsEmpty);
         Assert.InRange(scenario.LogBytes, 0, 21 * Megabyte);
     }
 
@@ -55,10 +55,10 @@ public class CatchUpTests
     public void Transfer_continues_after_an_interruption_longer_than_the_election_timeout()
     {
         var scenario = new TransferScenario();
-        scenario.Run(seconds: 2);
+        scenario.RunFor(seconds: 2);
 
         Interrupt(scenario, seconds: 15);
-        scenario.Run(seconds: 6);
+        scenario.RunFor(seconds: 6);
 
         Assert.True(scenario.HasCaughtUp);
         Assert.InRange(scenario.SentSnapshotBytes, StateBytes, StateBytes + 5 * Megabyte);
@@ -80,7 +80,7 @@ public class CatchUpTests
             WrittenBytesPerSecond = 0,
         };
 
-        scenario.Run(seconds: 1.05 * StateBytes / scenario.LinkBytesPerSecond + 10 * scenario.RoundTrip.TotalSeconds);
+        scenario.RunFor(seconds: 1.05 * StateBytes / scenario.LinkBytesPerSecond + 10 * scenario.RoundTrip.TotalSeconds);
 
         Assert.Equal((1, StateBytes), (scenario.Installations, scenario.SentSnapshotBytes));
     }
@@ -92,7 +92,7 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario { LinkBytesPerSecond = megabytesPerSecond * Megabyte };
 
-        scenario.Run(seconds: 8);
+        scenario.RunFor(seconds: 8);
 
         Assert.InRange(scenario.MaxQueueTime, TimeSpan.Zero, Given.Settings.MinElectionTimeout);
     }
@@ -102,7 +102,7 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario();
 
-        scenario.Run(seconds: 3);
+        scenario.RunFor(seconds: 3);
 
         Assert.Equal(Limits.Default.MaxInflightBytes, scenario.MaxInflightBytes);
     }
@@ -111,10 +111,10 @@ public class CatchUpTests
     public void Transfer_regains_its_speed_after_the_round_trip_has_grown()
     {
         var scenario = new TransferScenario { RoundTrip = Ms(10) };
-        scenario.Run(seconds: 0.2);
+        scenario.RunFor(seconds: 0.2);
 
         scenario.RoundTrip = Ms(200);
-        scenario.Run(seconds: 10);
+        scenario.RunFor(seconds: 10);
 
         Assert.Equal(1, scenario.Installations);
     }
@@ -129,10 +129,10 @@ public class CatchUpTests
             LinkBytesPerSecond = megabytesPerSecond * Megabyte,
         };
 
-        scenario.Run(seconds: 60);
+        scenario.RunFor(seconds: 60);
 
         Assert.InRange(scenario.MaxLogBytes, 180 * Megabyte, 201 * Megabyte);        // the log shrinks with the next snapshot
-        Assert.True(scenario.Reasons.OfType<Reason.CatchUpAbandoned>().First().IsOverBudget);
+        Assert.True(scenario.GetReasons<Reason.CatchUpAbandoned>().First().IsOverBudget);
     }
 
     [Fact]
@@ -140,9 +140,9 @@ public class CatchUpTests
     {
         var scenario = new TransferScenario(NoTrailingEntries with { CatchUpGracePeriod = Ms(5_000) }) { LinkBytesPerSecond = 30_000 };
 
-        scenario.Run(seconds: 40);
+        scenario.RunFor(seconds: 40);
 
-        Assert.False(Assert.Single(scenario.Reasons.OfType<Reason.CatchUpAbandoned>()).IsOverBudget);
+        Assert.False(Assert.Single(scenario.GetReasons<Reason.CatchUpAbandoned>()).IsOverBudget);
         Assert.InRange(scenario.MaxLogBytes, 0, 80 * Megabyte);
     }
 
@@ -150,13 +150,13 @@ public class CatchUpTests
     public void Follower_that_dies_is_given_up_and_catches_up_when_it_returns()
     {
         var scenario = new TransferScenario(NoTrailingEntries) { LinkBytesPerSecond = 8 * Megabyte };
-        scenario.Run(seconds: 1);
+        scenario.RunFor(seconds: 1);
 
         Interrupt(scenario, seconds: 33);
         Assert.InRange(scenario.LogBytes, 0, 20 * Megabyte);
-        scenario.Run(seconds: 70);
+        scenario.RunFor(seconds: 70);
 
-        Assert.False(Assert.Single(scenario.Reasons.OfType<Reason.CatchUpAbandoned>()).IsOverBudget);
+        Assert.False(Assert.Single(scenario.GetReasons<Reason.CatchUpAbandoned>()).IsOverBudget);
         Assert.True(scenario.HasCaughtUp);
     }
 
@@ -164,10 +164,10 @@ public class CatchUpTests
     public void Leader_that_is_short_of_space_keeps_nothing_for_a_follower()
     {
         var scenario = new TransferScenario(NoTrailingEntries) { LinkBytesPerSecond = 2 * Megabyte };
-        scenario.Run(seconds: 15);
+        scenario.RunFor(seconds: 15);
 
         scenario.Process(S1, new Input.DiskSpaceChanged(DiskSpace.Low));
-        scenario.Run(seconds: 1);
+        scenario.RunFor(seconds: 1);
 
         Assert.InRange(scenario.LogBytes, 0, Megabyte);
     }
@@ -184,7 +184,7 @@ public class CatchUpTests
     private static void Interrupt(TransferScenario scenario, double seconds)
     {
         scenario.IsLinkDown = true;
-        scenario.Run(seconds);
+        scenario.RunFor(seconds);
         scenario.IsLinkDown = false;
     }
 }

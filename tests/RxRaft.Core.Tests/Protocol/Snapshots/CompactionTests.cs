@@ -93,8 +93,7 @@ public class CompactionTests
     public void New_member_takes_no_snapshot_before_it_knows_the_configuration()
     {
         var configure = new LogEntry(At(1, 5), new Payload.Configure(ClusterOf(3)));
-        var newMember = Raft.Boot(
-            S1, ClusterConfiguration.Empty, Given.Settings with { Snapshots = new() { Entries = 4 } }, PersistentState.Empty).State;
+        var newMember = Given.Started(0, ClusterConfiguration.Empty, settings: Given.Settings with { Snapshots = new() { Entries = 4 } });
         newMember = newMember.Receive(S2, Messages.Append(3, LogPosition.Zero, [1, 1, 1, 1], commit: 4)).State;
 
         var configured = newMember.Receive(S2, Messages.Heartbeat(3, At(1, 4), commit: 5) with { Entries = Seq1(configure) }).State;
@@ -111,7 +110,8 @@ public class CompactionTests
     [InlineData(1_000, 1, 3 + 13)]
     public void Next_snapshot_waits_for_running_installation_but_not_forever(int entries, int bytesFactor, ulong lastApplied)
     {
-        var bytes = 2L * Logs.Entry(1, 1).Size + LogEntry.SizeOf(Payload.Noop.Instance) + 13 * LogEntry.SizeOf(Samples.Proposal(1).Payload);
+        var timed = (Payload.Command)Samples.Proposal(1).Payload with { TimeSincePrevious = Ms(1) };
+        var bytes = 2L * Logs.Entry(1, 1).Size + LogEntry.SizeOf(Payload.Noop.Instance) + 13 * LogEntry.SizeOf(timed);
         var policy = new SnapshotPolicy { Entries = entries, Bytes = bytesFactor * bytes / 4, TrailingEntries = 1 };
         var leader = ClientScenario.CreateLeader(log: Logs.Of(1, 1), settings: Given.Settings with { Snapshots = policy })
             .SnapshotTaken(new(At(1, 2), ClusterOf(3), Size: 1)).State;
@@ -252,9 +252,9 @@ public class CompactionTests
     public void Restarted_node_restores_the_snapshot_before_it_applies_entries()
     {
         var (snapshot, follower) = CreateCompactedFollower(commit: 6);
-        var boot = Raft.Boot(S1, ClusterConfiguration.Empty, EveryFourEntries, new(T(3), None, follower.Log));
+        var boot = follower.Restart();
 
-        Assert.Equal(new Effect.RestoreSnapshot(snapshot), Assert.Single(boot.Effects));
+        Assert.Equal(new Effect.RestoreSnapshot(snapshot), Assert.Single(boot.Effects.OfType<Effect.RestoreSnapshot>()));
         Assert.Equal((Index(6), LogIndex.Zero), (boot.State.CommitIndex, boot.State.LastApplied));
 
         var after = boot.State.Receive(S2, Messages.Heartbeat(3, At(1, 10), commit: 8));
@@ -265,7 +265,7 @@ public class CompactionTests
     public void One_applied_input_may_cover_the_restored_snapshot_and_later_entries()
     {
         var (_, follower) = CreateCompactedFollower(commit: 6);
-        var restarted = Raft.Boot(S1, ClusterConfiguration.Empty, EveryFourEntries, new(T(3), None, follower.Log)).State;
+        var restarted = follower.Restart().State;
 
         var after = restarted.Receive(S2, Messages.Heartbeat(3, At(1, 10), commit: 8)).State.Applied(8).State;
 

@@ -20,7 +20,7 @@ public class SnapshotInstallationClusterTests
         for (var written = 0; cluster[leader].Log.Base != cluster[leader].LastLog; written++)
             if (written < 100) cluster.ProposeCommands(1); else Assert.Fail("the log never becomes empty");
 
-        cluster.Start(S4, ClusterConfiguration.Empty);
+        cluster.StartBlank(S4);
         cluster.Process(leader, new Input.ChangeMembership(Samples.Request(90), new MembershipChange.Add(S4)));
         cluster.Run(500);
 

@@ -55,9 +55,9 @@ public class SnapshotRequestsTests
     public void Request_does_not_restart_the_transfer_of_a_snapshot()
     {
         var scenario = new TransferScenario();
-        scenario.Run(seconds: 1);
+        scenario.RunFor(seconds: 1);
 
-        Assert.Contains("is sending its snapshot", scenario.Leader.Process(Request).Answer<RequestOutcome.Rejected>().Reason);
+        Assert.Contains("is sending its snapshot", scenario.Sender.Process(Request).Answer<RequestOutcome.Rejected>().Reason);
     }
 
     private static NodeState CreateFollower(ulong commit) => Given.Follower()

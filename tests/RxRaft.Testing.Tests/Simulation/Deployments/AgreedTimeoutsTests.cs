@@ -11,13 +11,13 @@ public sealed class AgreedTimeoutsTests
     [Fact]
     public void Leader_with_longer_timeouts_than_its_followers_loses_its_lease_in_time()
     {
-        for (var seed = 1UL; seed <= 20; seed++) Assert.NotEqual(S1, IsolateLeaderWithLongTimeouts(seed, ClusterOrigin.Blank));
+        for (var seed = 1UL; seed <= 20; seed++) Assert.NotEqual(S1, IsolateLeaderWithLongTimeouts(seed, Raft.Step));
     }
 
     [Fact]
-    public void Leases_overlap_at_library_level_1() => Assert.Equal(
+    public void Leases_overlap_if_each_node_uses_its_own_timeouts() => Assert.Equal(
         "Lease Safety",
-        Assert.Throws<PropertyViolationException>(() => IsolateLeaderWithLongTimeouts(1, ClusterOrigin.LibraryLevel1)).Property);
+        Assert.Throws<PropertyViolationException>(() => IsolateLeaderWithLongTimeouts(1, IdentityDefects.UseOwnTimeouts)).Property);
 
     [Fact]
     public void Timeouts_change_when_the_last_voter_is_restarted_with_them()
@@ -137,9 +137,9 @@ public sealed class AgreedTimeoutsTests
     });
 
     /// <returns>The next leader. The simulation checks that the two leases do not overlap.</returns>
-    private static NodeId IsolateLeaderWithLongTimeouts(ulong seed, ClusterOrigin origin)
+    private static NodeId IsolateLeaderWithLongTimeouts(ulong seed, Func<NodeState, Input, Transition> step)
     {
-        using var store = StartWithValue(nodes: 3, origin: origin, seed: seed);
+        using var store = StartWithValue(nodes: 3, seed: seed, step: step);
         RollOut(store, Long, S1);
         Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[store.Leader].TransferLeadershipAsync(S1)));
         store.RunForMilliseconds(50);

@@ -73,8 +73,8 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Two_wiped_nodes_become_a_second_cluster_at_library_level_1() =>
-        Assert.Throws<PropertyViolationException>(() => WipeTwoWhileThirdIsDown(ClusterOrigin.LibraryLevel1));
+    public void Two_wiped_nodes_become_a_second_cluster_if_they_trust_their_lists() =>
+        Assert.Throws<PropertyViolationException>(() => WipeTwoWhileThirdIsDown(IdentityDefects.TrustListsAndSenders));
 
     [Fact]
     public void Explicit_bootstrap_begins_without_a_missing_member_which_joins_later()
@@ -131,9 +131,9 @@ public sealed class BootstrapTests
         return store;
     }
 
-    private static KeyValueCluster WipeTwoWhileThirdIsDown(ClusterOrigin origin = ClusterOrigin.Blank)
+    private static KeyValueCluster WipeTwoWhileThirdIsDown(Func<NodeState, Input, Transition>? step = null)
     {
-        var store = StartWithValue(nodes: 3, origin: origin);
+        var store = StartWithValue(nodes: 3, step: step);
         store.Cluster.Crash(S3);
         store.Redeploy(S1, StorageBackup.Blank);
         store.Redeploy(S2, StorageBackup.Blank);

@@ -9,11 +9,14 @@ public sealed class DeploymentFaultsTests
         [new FaultKinds { TimeoutChanges = true }, new FaultKinds { ScaleUps = true }, new FaultKinds { DetachedDisks = true }];
 
     [Theory, MemberData(nameof(Mistakes))]
-    public void Mistake_violates_safety_only_at_library_level_1(FaultKinds faults)
+    public void Mistake_violates_safety_only_without_its_guard(FaultKinds faults)
     {
-        var seed = Enumerable.Range(1, 500).First(seed => Run(faults, seed, ClusterOrigin.LibraryLevel1) is PropertyViolationException);
+        Func<NodeState, Input, Transition> defect =
+            faults.TimeoutChanges ? IdentityDefects.UseOwnTimeouts : IdentityDefects.TrustListsAndSenders;
 
-        for (var other = seed; other < seed + 10; other++) Assert.Null(Run(faults, other, ClusterOrigin.Bootstrapped));
+        var seed = Enumerable.Range(1, 500).First(seed => Run(faults, seed, defect) is PropertyViolationException);
+
+        for (var other = seed; other < seed + 10; other++) Assert.Null(Run(faults, other, Raft.Step));
     }
 
     [Fact]
@@ -26,9 +29,10 @@ public sealed class DeploymentFaultsTests
             mistake => Assert.Contains(mistake, plans, StringComparison.Ordinal));
     }
 
-    private static Exception? Run(FaultKinds faults, int seed, ClusterOrigin origin)
+    private static Exception? Run(FaultKinds faults, int seed, Func<NodeState, Input, Transition> step)
     {
-        using var store = Deployments.StartWithValue(nodes: 3, newNodes: faults.ScaleUps ? 4 : 0, origin, (ulong)seed);
+        using var store = Deployments.StartWithValue(
+            nodes: 3, newNodes: faults.ScaleUps ? 4 : 0, ClusterOrigin.Bootstrapped, (ulong)seed, step);
         var injector = new FaultInjector(store.Cluster, new SeededRandom((ulong)seed), faults with { LeadershipTransfers = true });
         return Record.Exception(() => injector.Inject(40));
     }

@@ -19,9 +19,9 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
-    public void Scaling_up_creates_a_second_cluster_at_library_level_1()
+    public void Scaling_up_creates_a_second_cluster_if_new_nodes_trust_their_lists()
     {
-        using var store = StartWithValue(nodes: 1, newNodes: 2, ClusterOrigin.LibraryLevel1);
+        using var store = StartWithValue(nodes: 1, newNodes: 2, step: IdentityDefects.TrustListsAndSenders);
 
         Assert.Throws<PropertyViolationException>(() => ScaleUp(store, oldNodes: 1));
     }

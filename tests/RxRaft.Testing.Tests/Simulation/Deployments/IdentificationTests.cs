@@ -5,13 +5,11 @@ namespace RxRaft.Tests;
 /// <summary>Wiped, restored and foreign storage is exposed, and counts in no quorum (§3.8).</summary>
 public sealed class IdentificationTests
 {
-    [Theory]
-    [InlineData(ClusterOrigin.Blank)]
-    [InlineData(ClusterOrigin.LibraryLevel1)]
-    public void Node_of_another_cluster_with_the_same_name_is_rejected_and_keeps_its_log(ClusterOrigin origin)
+    [Fact]
+    public void Node_of_another_cluster_with_the_same_name_is_rejected_and_keeps_its_log()
     {
         using var store = StartWithValue(nodes: 3);
-        using var other = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 2) with { Origin = origin });
+        using var other = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 2) with { Origin = ClusterOrigin.Blank });
         var (node, term) = (store.Follower, store.Cluster.GetState(store.Leader).CurrentTerm);
         var foreign = other.Cluster.GetDurableState(node) with { CurrentTerm = new(9), VotedFor = None };
 
@@ -40,9 +38,9 @@ public sealed class IdentificationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Voter_that_lost_a_write_elects_a_leader_without_it_at_library_level_1(bool isRestored)
+    public void Voter_that_lost_a_write_elects_a_leader_without_it_if_senders_are_trusted(bool isRestored)
     {
-        using var store = StartWithValue(nodes: 3, origin: ClusterOrigin.LibraryLevel1);
+        using var store = StartWithValue(nodes: 3, step: IdentityDefects.TrustListsAndSenders);
 
         Assert.Throws<PropertyViolationException>(() => LoseLatestWrite(store, isRestored));
     }

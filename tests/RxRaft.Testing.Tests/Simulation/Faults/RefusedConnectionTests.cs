@@ -116,7 +116,7 @@ public sealed class RefusedConnectionTests
         using var store = Start(leaseReads: true, step: (state, input) =>
         {
             var step = Raft.Step(state, input);
-            var failover = step.State.Failover!;
+            var failover = step.State.Failover;
             var awaited = waitsWithLease ? failover.AwaitedLeases with { WithReads = default } : default;
             return step with { State = step.State with { Failover = failover with { AwaitedLeases = awaited } } };
         });

@@ -63,14 +63,6 @@ public sealed class IdempotencyKeyTests
         Assert.Equal(2, cluster.Await(Deposit(cluster, S3, "new")));
     }
 
-    [Fact]
-    public void Key_is_rejected_while_older_nodes_could_not_read_it()
-    {
-        using var cluster = Accounts.Start(new OldAccount(), origin: ClusterOrigin.LibraryLevel1);
-
-        Assert.Matches("need library level 3", cluster.AwaitRejection(Deposit(cluster, S1, "key")));
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -1,8 +1,9 @@
 using System.Linq;
+using Google.Protobuf;
 
 namespace RxRaft.Tests;
 
-/// <summary>Transport and storage decode configurations in different formats, but accept and reject the same ones.</summary>
+/// <summary>Transport and storage accept and reject the same configurations.</summary>
 public sealed class ConfigurationDecodingTests
 {
     [Theory]
@@ -15,8 +16,8 @@ public sealed class ConfigurationDecodingTests
             Assert.Throws<InvalidFrameException>(() => DecodeFromAppendEntries(voterIds, newVoterIds, learnerIds)).Message);
         Assert.Equal($"Invalid configuration: {problem}",
             Assert.Throws<InvalidFrameException>(() => DecodeFromInstallSnapshot(voterIds, newVoterIds, learnerIds)).Message);
-        Assert.Contains($"a configuration: {problem}",
-            Assert.Throws<StorageCorruptionException>(() => DecodeFromStorage(voterIds, NoneIfEmpty(newVoterIds), learnerIds)).Message,
+        Assert.Contains($"a Configuration: Invalid configuration: {problem}",
+            Assert.Throws<StorageCorruptionException>(() => DecodeFromStorage(voterIds, newVoterIds, learnerIds)).Message,
             StringComparison.Ordinal);
     }
 
@@ -34,26 +35,17 @@ public sealed class ConfigurationDecodingTests
 
         Assert.Equal(expected, DecodeFromAppendEntries(ParseIds(voters), ParseIds(newVoters), ParseIds(learners)));
         Assert.Equal(expected, DecodeFromInstallSnapshot(ParseIds(voters), ParseIds(newVoters), ParseIds(learners)));
-        Assert.Equal(expected, DecodeFromStorage(ParseIds(voters), NoneIfEmpty(ParseIds(newVoters)), ParseIds(learners)));
+        Assert.Equal(expected, DecodeFromStorage(ParseIds(voters), ParseIds(newVoters), ParseIds(learners)));
     }
-
-    /// <summary>Only the storage format records the kind of a configuration. In messages, a joint one is one with new voters.</summary>
-    [Fact]
-    public void Stored_joint_configuration_without_new_voters_is_rejected() =>
-        Assert.Contains(
-            "a configuration: Old voters S1, new voters none: a joint configuration needs at least one of each",
-            Assert.Throws<StorageCorruptionException>(() => DecodeFromStorage([1], Some(System.Array.Empty<ulong>()), [])).Message,
-            StringComparison.Ordinal);
 
     private static ClusterConfiguration DecodeFromAppendEntries(ulong[] voters, ulong[] newVoters, ulong[] learners)
     {
         var columns = new Proto.Payloads
         {
-            RunKind    = { 3 },
-            RunLength  = { 1 },
-            RunTerm    = { 1 },
-            NodeCounts = { (uint)voters.Length, (uint)newVoters.Length, (uint)learners.Length },
-            Nodes      = { voters, newVoters, learners },
+            RunKind        = { 3 },
+            RunLength      = { 1 },
+            RunTerm        = { 1 },
+            Configurations = { ToProto(voters, newVoters, learners) },
         };
         var append = Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(TestFrames.Decode(
             TestFrames.Encode((ushort)Proto.Kind.AppendEntries, new Proto.AppendEntries { Entries = columns }))));
@@ -64,30 +56,28 @@ public sealed class ConfigurationDecodingTests
         Assert.IsType<RaftMessage.InstallSnapshot>(Assert.Single(TestFrames.Decode(
             TestFrames.Encode((ushort)Proto.Kind.InstallSnapshot, new Proto.InstallSnapshot
             {
-                Configuration = new() { Voters = { voters }, NextVoters = { newVoters }, Learners = { learners } },
+                Configuration = ToProto(voters, newVoters, learners),
             })))).Snapshot.Configuration;
 
     /// <summary>Decodes a stored change with one entry, see Storage/README.md.</summary>
-    private static ClusterConfiguration DecodeFromStorage(ulong[] voters, Option<ulong[]> newVoters, ulong[] learners)
+    private static ClusterConfiguration DecodeFromStorage(ulong[] voters, ulong[] newVoters, ulong[] learners)
     {
         var buffer = new StorageByteWriter();
         buffer.WriteBytes([LogEncoding.Change, 1, 0, 0, 0, 1, 1, 1, LogEncoding.Configure]);
-        buffer.WriteByte(newVoters.IsSome ? LogEncoding.Joint : LogEncoding.Simple);
-        foreach (var ids in Seq1(voters).Concat(newVoters.ToSeq()).Concat(Seq1(learners)))
-        {
-            buffer.WriteVarint((ulong)ids.Length);
-            foreach (var id in ids) buffer.WriteVarint(id);
-        }
+        var configuration = ToProto(voters, newVoters, learners).ToByteArray();
+        buffer.WriteVarint((ulong)configuration.Length);
+        buffer.WriteBytes(configuration);
 
         var record = new StorageByteReader(buffer.Written.ToArray(), "log", 0).ReadRecord();
         var entry  = Assert.Single(Assert.IsType<LogRecord.Change>(record).Persist.Entries);
         return Assert.IsType<Payload.Configure>(entry.Payload).Configuration;
     }
 
+    private static Proto.Configuration ToProto(ulong[] voters, ulong[] newVoters, ulong[] learners) =>
+        new() { Voters = { voters }, NextVoters = { newVoters }, Learners = { learners } };
+
     private static ulong[] ParseIds(string text) =>
         [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(id => ulong.Parse(id, null))];
-
-    private static Option<ulong[]> NoneIfEmpty(ulong[] ids) => ids.Length == 0 ? None : Some(ids);
 
     private static Set<NodeId> ParseNodes(string text) => toSet(ParseIds(text).Select(id => new NodeId(id)));
 }

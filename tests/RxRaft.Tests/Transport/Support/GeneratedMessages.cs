@@ -34,7 +34,7 @@ internal static class GeneratedMessages
             {
                 MaxFeatureLevel = level - 1,
                 FeatureLevelLimit = usesOther ? level : null,
-                ServesLeaseReads = level % 2 == 0 ? usesOther : null,
+                ServesLeaseReads = level % 2 == 0,
                 Address = usesOther ? $"node:{level}" : null,
             });
 
@@ -90,7 +90,7 @@ internal static class GeneratedMessages
         Number.Select(leader => (RequestOutcome)new RequestOutcome.NotLeader(new NodeId(leader))),
         Text.Select(detail => (RequestOutcome)new RequestOutcome.Busy(detail)),
         Gen.Const((RequestOutcome)new RequestOutcome.Unknown()),
-        Text.Select(detail => (RequestOutcome)new RequestOutcome.Rejected(detail)));
+        Gen.Select(Gen.Enum<RejectionCause>(), Text, (cause, detail) => (RequestOutcome)new RequestOutcome.Rejected(cause, detail)));
 
     private static readonly Gen<RaftMessage> Append =
         Gen.Select(Term, Round, Position, Gen.Select(Gen.ULong[0, 3], AnyPayload).Array[0, 30], Index,
@@ -127,7 +127,7 @@ internal static class GeneratedMessages
         Gen.Select(Term, Position, Gen.Bool, Round, (term, lastLog, isTransfer, round) =>
             (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None) { IsEarly = round.Value % 2 == 1 }),
         Gen.Select(Term, Gen.Bool, Leases, (term, isGranted, leases) =>
-            (RaftMessage)new RequestVoteReply(term, isGranted) { Leases = isGranted ? leases : null }),
+            (RaftMessage)new RequestVoteReply(term, isGranted) { Leases = isGranted ? leases : default }),
         Gen.Select(Term, Round, Result, Gen.Bool, Position, Gen.Enum<StateMachineLoad>(), (term, round, result, isShort, applied, load) =>
             (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort, Applied = new(applied.Index, load) }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
@@ -143,7 +143,7 @@ internal static class GeneratedMessages
         Gen.Select(Term, Request, Outcome, (term, request, outcome) => (RaftMessage)new ForwardReply(term, request, outcome)));
 
     public static readonly Gen<RaftMessage> Message =
-        Gen.Select(WithoutSender, Gen.Bool, Sender, (message, hasSender, sender) => message with { Sender = hasSender ? sender : null });
+        Gen.Select(WithoutSender, Gen.Bool, Sender, (message, hasSender, sender) => hasSender ? message with { Sender = sender } : message);
 
     /// <summary>Whether two messages are equal. Compares the data of snapshot chunks by content, not by reference.</summary>
     public static bool AreEqual(RaftMessage left, RaftMessage right) =>

@@ -20,7 +20,7 @@ internal static class RawClient
     /// <summary>The first bytes that S2 sends to S1: the preface and a Hello, which a test can change.</summary>
     public static byte[] EncodeHello(Action<Proto.Hello>? change = null)
     {
-        var hello = Handshake.CreateHello(TestCluster, S2, S1);
+        var hello = Handshake.CreateHello(TestClusterId, S2, S1);
         change?.Invoke(hello);
         return Handshake.EncodeWithPreface(Proto.Kind.Hello, hello).ToArray();
     }

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RxRaft.Tests;
 
-/// <summary>Certificates of two authorities, for the nodes of <see cref="TestTransport.TestCluster"/>.</summary>
+/// <summary>Certificates of two authorities, for the nodes of <see cref="TestTransport.TestClusterId"/>.</summary>
 internal static class TestCertificates
 {
     /// <summary>The authority that all nodes trust.</summary>
@@ -26,8 +26,8 @@ internal static class TestCertificates
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={node}", key, HashAlgorithmName.SHA256);
         var names   = new SubjectAlternativeNameBuilder();
-        if (useDnsName) names.AddDnsName(NodeCertificate.GetDnsName(TestTransport.TestCluster, node));
-        else names.AddUri(new Uri(NodeCertificate.GetUriName(TestTransport.TestCluster, node)));
+        if (useDnsName) names.AddDnsName(NodeCertificate.GetDnsName(TestTransport.TestClusterId, node));
+        else names.AddUri(new Uri(NodeCertificate.GetUriName(TestTransport.TestClusterId, node)));
         request.CertificateExtensions.Add(names.Build());
         var serialNumber = new byte[] { 1, 2, (byte)node.Value };
         using var issued = request.Create(

@@ -13,7 +13,7 @@ internal sealed class TestTransport : IAsyncDisposable
     /// <summary>Maximum time to wait for something that must happen.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    public static readonly ClusterId TestCluster = new("Test");
+    public static readonly ClusterId TestClusterId = new("Test");
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
 
     private readonly ConcurrentQueue<Input.Receive> receivedMessages = new();
@@ -37,7 +37,7 @@ internal sealed class TestTransport : IAsyncDisposable
     public IReadOnlyCollection<TransportEvent> RaisedEvents => raisedEvents;
 
     /// <summary>Options with short reconnect delays. Port 0 selects a free port.</summary>
-    public static TcpTransportOptions CreateOptions(NodeId self, int port = 0) => new(TestCluster, self, new(IPAddress.Loopback, port))
+    public static TcpTransportOptions CreateOptions(NodeId self, int port = 0) => new(TestClusterId, self, new(IPAddress.Loopback, port))
     {
         MinReconnectDelay = TimeSpan.FromMilliseconds(5),
         MaxReconnectDelay = TimeSpan.FromMilliseconds(100),

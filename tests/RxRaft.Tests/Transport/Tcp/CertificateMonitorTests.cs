@@ -20,7 +20,7 @@ public sealed class CertificateMonitorTests : IDisposable
     {
         Save(first);
         var watched = TlsOptions.WatchPemFiles(GetPath("crt"), GetPath("key"), GetPath("ca"));
-        tls     = new(watched with { RevocationMode = X509RevocationMode.Offline }, TestCluster, clock);
+        tls     = new(watched with { RevocationMode = X509RevocationMode.Offline }, TestClusterId, clock);
         monitor = new(CreateOptions(S1) with { Platform = new() { Clock = clock } }, tls, events.Add);
     }
 

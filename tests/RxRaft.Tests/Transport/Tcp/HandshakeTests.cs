@@ -9,21 +9,20 @@ public sealed class HandshakeTests
     private static readonly NodeId S1 = new(1), S2 = new(2);
 
     [Theory]
-    [InlineData(1, 1, 1)]
-    [InlineData(0, 1, 1)]
-    [InlineData(1, 9, 2)]
-    [InlineData(0, 9, 2)]
-    public void Nodes_use_the_latest_version_that_both_support(uint minVersion, uint maxVersion, uint version) =>
-        Assert.Equal(new HandshakeResult.Accepted(S2, version, KeepAlive.Capability | OperatorChannel.Capability),
-            EvaluateHello(hello => (hello.MinVersion, hello.MaxVersion, hello.Capabilities) = (minVersion, maxVersion, 0xff)));
+    [InlineData(3, 3)]
+    [InlineData(1, 3)]
+    [InlineData(3, 9)]
+    public void Node_that_also_supports_this_version_is_accepted(uint minVersion, uint maxVersion) => Assert.Equal(
+        new HandshakeResult.Accepted(S2), EvaluateHello(hello => (hello.MinVersion, hello.MaxVersion) = (minVersion, maxVersion)));
 
     [Theory]
-    [InlineData(3, 9)]
+    [InlineData(4, 9)]
+    [InlineData(1, 2)]
     [InlineData(0, 0)]
     [InlineData(9, 1)]
     public void Node_without_a_common_version_is_rejected(uint minVersion, uint maxVersion) =>
         AssertRejected(ConnectionRejectionReason.NoCommonVersion,
-            $"The connecting node supports versions {minVersion} to {maxVersion}, but S1 supports 1 to 2",
+            $"The connecting node supports versions {minVersion} to {maxVersion}, but S1 supports only version 3",
             hello => (hello.MinVersion, hello.MaxVersion) = (minVersion, maxVersion));
 
     [Fact]

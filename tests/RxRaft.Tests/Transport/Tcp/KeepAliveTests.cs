@@ -229,26 +229,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    public async Task Peer_of_an_earlier_version_gets_neither_pings_nor_pongs()
-    {
-        using var server = new TcpListener(IPAddress.Loopback, 0);
-        server.Start();
-        await using var node = Start(CreateOptions(S1) with { HandshakeTimeout = Never, KeepAliveInterval = LongerThanOverdue / 4 });
-        node.Transport.AddPeer(S2, server.LocalEndpoint);
-        using var outbound = await server.AcceptTcpClientAsync();
-        using var inbound = await RawClient.Connect(node);
-        await outbound.GetStream().WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome { Version = 2 }));
-        await inbound.GetStream().WriteAsync(RawClient.EncodeHello(hello => hello.Capabilities = 0));
-        foreach (var client in new[] { outbound, inbound }) await client.GetStream().ReadAtLeastAsync(new byte[1_000], 1);
-
-        await inbound.GetStream().WriteAsync(TestFrames.Encode(Heartbeat));
-        await Observable.Timer(LongerThanOverdue);
-
-        Assert.Equal((0, 0), (outbound.Available, inbound.Available));
-        Assert.Empty(node.RaisedEvents.OfType<TransportEvent.Disconnected>());
-    }
-
-    [Fact]
     public async Task Pongs_that_this_process_has_not_read_yet_are_no_silence()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);

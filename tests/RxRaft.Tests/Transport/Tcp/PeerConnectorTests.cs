@@ -41,7 +41,7 @@ public sealed class PeerConnectorTests
     {
         var (address, peerTls) = (FreePorts.GetEndPoint(), TestCertificates.CreateTlsOptions(S2));
         await using var connector = new PeerConnector(
-            Options, S2, address, new(TestCertificates.CreateTlsOptions(S1), TestCluster, TimeProvider.System), monitor);
+            Options, S2, address, new(TestCertificates.CreateTlsOptions(S1), TestClusterId, TimeProvider.System), monitor);
         await using (StartPeer(address.Port, peerTls)) await Connect(connector);
 
         await using var peer = StartPeer(address.Port, new(peerTls.Certificate, [TestCertificates.OtherAuthority]));

@@ -70,7 +70,7 @@ public sealed class PeerTableTests
         await using var node = Start(CreateOptions(S1) with { Tls = TestCertificates.CreateTlsOptions(S1), HandshakeTimeout = MaxWait });
         var options = CreateOptions(S2) with { GetOwnAddresses = () => Seq1("localhost:7000"), HandshakeTimeout = MaxWait };
         using var connection = new OutboundConnection(
-            options, S1, node.Transport.LocalEndPoint, new(TestCertificates.CreateTlsOptions(S3), TestCluster, TimeProvider.System));
+            options, S1, node.Transport.LocalEndPoint, new(TestCertificates.CreateTlsOptions(S3), TestClusterId, TimeProvider.System));
         await connection.OpenAsync(options.Platform.Resolve, default);
 
         await Assert.ThrowsAsync<ConnectionRejectedException>(() => connection.HandshakeAsync(isTentative: false, default));

@@ -1,13 +1,13 @@
 using System.Buffers;
 using System.Text;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>
 /// A state machine whose state is a text. A command appends to the text; its result is the text before, or null if that was
 /// empty.
 /// </summary>
-internal sealed class TextStateMachine : IStateMachine<string, string, string?>, ISerializer<string>
+public sealed class TextStateMachine : IStateMachine<string, string, string?>, ISerializer<string>
 {
     public static readonly TextStateMachine Instance = new();
 

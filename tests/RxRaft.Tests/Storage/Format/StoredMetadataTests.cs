@@ -6,25 +6,10 @@ using static RxRaft.Tests.BankExample;
 
 namespace RxRaft.Tests;
 
-/// <summary>Version 2 of the storage format, and directories of version 1.</summary>
-public sealed class FormatVersionTests : IDisposable
+/// <summary>What a directory keeps about its node and its cluster.</summary>
+public sealed class StoredMetadataTests : IDisposable
 {
     private readonly TemporaryDirectory directory = new();
-
-    /// <summary>The files are those of a single node after 20 deposits, of which the first ones are in a snapshot.</summary>
-    [Fact]
-    public async Task Directory_of_version_1_keeps_its_data_and_gets_an_identity()
-    {
-        Directory.CreateDirectory(directory.Path);
-        foreach (var file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Storage", "WrittenByVersion1")))
-            File.Copy(file, directory.GetFilePath(Path.GetFileName(file)));
-
-        var (first, second) = (await RunAndDeposit(1), await RunAndDeposit(1));
-
-        Assert.Equal((21, 22), (first.Balance, second.Balance));
-        Assert.Equal(first.Info.Cluster, second.Info.Cluster);
-        Assert.Equal(2, File.ReadAllBytes(directory.GetFilePath("identity"))[8]);
-    }
 
     [Fact]
     public async Task Identity_and_start_count_survive_the_deletion_of_old_segments()
@@ -53,7 +38,7 @@ public sealed class FormatVersionTests : IDisposable
             Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 15, TrailingEntries = 2 } },
         }, new Bank());
 
-        await WaitUntil(state => state.Identity!.Info.Cluster != ClusterIdentity.None);
+        await WaitUntil(state => state.Identity.Info.Cluster != ClusterIdentity.None);
         var balance = 0L;
         for (var i = 0; i < count; i++)
         {
@@ -61,7 +46,7 @@ public sealed class FormatVersionTests : IDisposable
             balance = await node.ProposeAsync(new Deposit(account, 1)).WaitAsync(TestTransport.MaxWait);
         }
 
-        return (balance, node.State.Identity!.Info, node.State.Configuration.Metadata);
+        return (balance, node.State.Identity.Info, node.State.Configuration.Metadata);
 
         Task WaitUntil(Func<NodeState, bool> condition) => node.Transitions.FirstAsync(step => condition(step.State))
             .Timeout(TestTransport.MaxWait).ToTask(System.Reactive.Concurrency.TaskPoolScheduler.Default);

@@ -1,0 +1,60 @@
+namespace RxRaft;
+
+/// <summary>Why a request was rejected. Programs decide by this; <see cref="RequestOutcome.Rejected.Reason"/> is for people.</summary>
+/// <remarks>The numbers are part of the formats of messages and snapshots, and must not change.</remarks>
+public enum RejectionCause
+{
+    /// <summary>A later version of RxRaft has sent a cause that this one does not know.</summary>
+    Other = 0,
+
+    /// <summary>The request can never succeed as it is: for example, its id, address or query is unknown, or no voter is left.</summary>
+    InvalidRequest = 1,
+
+    /// <summary>The command exceeds <see cref="Limits.MaxCommandBytes"/>, or the request does not fit into a frame.</summary>
+    TooLarge = 2,
+
+    /// <summary>Another membership change, leadership transfer or bootstrap has not ended. Repeat the request later.</summary>
+    ChangeInProgress = 3,
+
+    /// <summary>A new voter, or the target of a leadership transfer, did not catch up in time. A new voter remains a learner.</summary>
+    NotCaughtUp = 4,
+
+    /// <summary>Too few of the voters that the request names have answered.</summary>
+    NoQuorum = 5,
+
+    /// <summary>The target of the request is not a voter.</summary>
+    NotAVoter = 6,
+
+    /// <summary>The node has been removed from the cluster. Use another node.</summary>
+    NotAMember = 7,
+
+    /// <summary>This node must not create a cluster: one exists, the lists of members differ, or another node has a lower id.</summary>
+    CannotBootstrap = 8,
+
+    /// <summary>The request is only for a cluster without a leader.</summary>
+    LeaderExists = 9,
+
+    /// <summary>The command needs a feature level that is not active, or a new voter lacks the active one.</summary>
+    UnsupportedFeatureLevel = 10,
+
+    /// <summary>The leader, or a follower that its quorum needs, is short of disk space.</summary>
+    LowDiskSpace = 11,
+
+    /// <summary>All of <see cref="Limits.MaxIdempotencyKeys"/> are in use. Repeat the request when some have expired.</summary>
+    TooManyIdempotencyKeys = 12,
+
+    /// <summary>The node's state machine has stopped applying, or is stalled. Use another node.</summary>
+    ApplyStopped = 13,
+
+    /// <summary>The node has no state yet, because it has not joined or has applied nothing. Wait, or use another node.</summary>
+    NoState = 14,
+
+    /// <summary>The snapshot could not be written, or not be read back.</summary>
+    SnapshotFailed = 15,
+
+    /// <summary>A follower is receiving the current snapshot. Repeat the request later.</summary>
+    SnapshotInUse = 16,
+
+    /// <summary>A query of a remote client has thrown an exception, or its result cannot be sent.</summary>
+    QueryFailed = 17,
+}

@@ -1,0 +1,106 @@
+using System.Collections.Generic;
+using System.IO;
+using System.Linq;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace RxRaft.Architecture;
+
+/// <summary>A folder names only folders to its left, in the order that src/README.md gives for its project.</summary>
+/// <remarks>The compiler says what each name means. Comments may refer to anything.</remarks>
+public sealed class LayerTests
+{
+    /// <summary>The name for the files that are directly in the folder of the project.</summary>
+    private const string TopLevel = "*.cs";
+
+    public static TheoryData<string> Projects => ["RxRaft.Core", "RxRaft"];
+
+    [Theory, MemberData(nameof(Projects))]
+    public void Page_gives_each_folder_one_layer(string project) =>
+        Assert.Equal(GetSources(project).Select(file => GetFolder(file.Path)).Distinct().Order(), GetLayers(project).Order());
+
+    [Theory, MemberData(nameof(Projects))]
+    public void Folders_name_only_folders_to_their_left(string project) =>
+        Findings.None(FindUpwardNames(GetSources(project), GetLayers(project), GetGlobalUsings(project)));
+
+    [Theory]
+    [InlineData("class A { B b; }", "B")]
+    [InlineData("class A { int n = B.Limit; }", "B")]
+    [InlineData("class A { int n = 1.Twice(); }", "Twice")]
+    [InlineData("class A { int B; int n => B; }", "")]
+    [InlineData("/// <see cref=\"B\"/>\nclass A;", "")]
+    public void Upward_names_are_found(string low, string names)
+    {
+        SourceFile[] files =
+        [
+            new("src/P/Low/A.cs", low),
+            new("src/P/High/B.cs", "class B { public const int Limit = 1; A a; }"),
+            new("src/P/High/C.cs", "static class C { public static int Twice(this int n) => n; }"),
+        ];
+
+        Assert.Equal(names, string.Join(' ', FindUpwardNames(files, ["Low", "High"], "").Select(finding => finding.Split(' ')[2])));
+    }
+
+    private static IEnumerable<string> FindUpwardNames(IReadOnlyList<SourceFile> files, List<string> layers, string globalUsings)
+    {
+        var trees = files.Select(file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path)).ToList();
+        var compilation = CSharpCompilation.Create("Layers", [.. trees, CSharpSyntaxTree.ParseText(globalUsings)], GetReferences());
+        var declared = trees.SelectMany(tree => GetDeclaredNames(tree).Select(name => (Name: name, Layer: GetLayer(tree)))).ToList();
+
+        foreach (var tree in trees)
+        {
+            // Asking the compiler is slow, so only names that a higher layer declares are looked up.
+            var higherNames = declared.Where(name => name.Layer > GetLayer(tree)).Select(name => name.Name).ToHashSet();
+            var model = compilation.GetSemanticModel(tree);
+            foreach (var name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>())
+                if (higherNames.Contains(name.Identifier.Text)
+                    && model.GetSymbolInfo(name).Symbol?.Locations.FirstOrDefault()?.SourceTree is { } target
+                    && GetLayer(target) > GetLayer(tree))
+                    yield return $"{tree.FilePath}:{GetLine(name)} names {name.Identifier.Text} of {target.FilePath}";
+        }
+
+        int GetLayer(SyntaxTree tree) => layers.IndexOf(GetFolder(tree.FilePath));
+    }
+
+    /// <summary>The types and extension members of a file: every other member is reached through one of them.</summary>
+    private static IEnumerable<string> GetDeclaredNames(SyntaxTree tree) =>
+        tree.GetRoot().DescendantNodes().Select(FindDeclaredName).OfType<string>();
+
+    private static string? FindDeclaredName(SyntaxNode node) => node switch
+    {
+        BaseTypeDeclarationSyntax type => type.Identifier.Text,
+        DelegateDeclarationSyntax type => type.Identifier.Text,
+        MethodDeclarationSyntax method when IsInStaticClass(method) => method.Identifier.Text,
+        PropertyDeclarationSyntax property when IsInStaticClass(property) => property.Identifier.Text,
+        _ => null,
+    };
+
+    private static bool IsInStaticClass(SyntaxNode member) =>
+        member.Ancestors().OfType<ClassDeclarationSyntax>().Any(type => type.Modifiers.Any(SyntaxKind.StaticKeyword));
+
+    private static int GetLine(SyntaxNode node) => node.GetLocation().GetLineSpan().StartLinePosition.Line + 1;
+
+    private static string GetFolder(string path) => path.Split('/') is [_, _, var folder, _, ..] ? folder : TopLevel;
+
+    private static IReadOnlyList<SourceFile> GetSources(string project) => Repository.Files("*.cs", $"src/{project}");
+
+    /// <summary>Reads a line such as <c>RxRaft.Core/  Primitives &lt; State</c>, which may continue in the next lines.</summary>
+    private static List<string> GetLayers(string project)
+    {
+        var order = Regex.Match(Repository.Read("src/README.md"), $@"^{Regex.Escape(project)}/ +(\S+(\s+< \S+)+)", RegexOptions.Multiline);
+        return [.. order.Groups[1].Value.Split('<', StringSplitOptions.TrimEntries)];
+    }
+
+    private static string GetGlobalUsings(string project) => string.Concat(
+        from item in XDocument.Parse(Repository.Read($"src/{project}/{project}.csproj")).Descendants("Using")
+        let alias = item.Attribute("Alias") is { } name ? $"{name.Value} = " : ""
+        select $"global using {(item.Attribute("Static") is null ? alias : "static ")}{item.Attribute("Include")!.Value};");
+
+    /// <summary>The assemblies of this process, which include all that the projects depend on. Sources take precedence over them.</summary>
+    private static IEnumerable<MetadataReference> GetReferences() =>
+        ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Select(path => MetadataReference.CreateFromFile(path));
+}
