@@ -7,23 +7,24 @@ namespace RxRaft.Tool;
 /// <summary>When <c>rxraft add</c> repeats its request. The endpoints refuse the first attempt, and accept the second.</summary>
 public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<SingleReplica>
 {
-    private const string TooSlow = "Rejected: S4 did not catch up in time and remains a learner";
+    private const RejectionCause TooSlow = RejectionCause.NotCaughtUp;
 
     [Theory]
     [InlineData(TooSlow, 0.1, 500, true, "S4 is a voter")]
     [InlineData(TooSlow, 0.1, 500, false, "S4 is a voter")]         // the request for its report waits behind a snapshot
     [InlineData(TooSlow, 0.1, 0, true, "S4 is a voter")]            // it has caught up since
     [InlineData(TooSlow, 60.0, 500, false, "S4 does not answer at db-4:7000")]
-    [InlineData("Rejected: db-2:7000 is the address of S2", 0.1, 500, true, "is the address of S2")]
+    [InlineData(RejectionCause.InvalidRequest, 0.1, 500, true, "the text of the refusal")]
     public async Task Request_is_repeated_only_while_the_node_catches_up(
-        string refusal, double silence, ulong lag, bool hasReport, string expected)
+        RejectionCause cause, double silence, ulong lag, bool hasReport, string expected)
     {
         var status = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>();
+        var refusal = Results.Problem("the text of the refusal", statusCode: 409, extensions: [new("cause", $"{cause}")]);
         var attempts = 0;
         await using var app = WebApplication.Create(
             ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);
         app.MapGet("/raft", () => status with { Members = [new(4, "db-4:7000", false, lag, silence, hasReport ? status.Node : null)] });
-        app.MapPut("/raft/members/4", () => attempts++ == 0 ? Results.Problem(refusal, statusCode: 409) : Results.Json(status));
+        app.MapPut("/raft/members/4", () => attempts++ == 0 ? refusal : Results.Json(status));
         await app.StartAsync();
 
         Assert.Contains(expected, $"{await ToolRun.Run("add", "4", "--url", app.Urls.Single())}", StringComparison.Ordinal);

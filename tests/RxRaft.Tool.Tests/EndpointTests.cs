@@ -36,6 +36,15 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         AssertProblem(url, request, status, detail, body);
 
     [Fact]
+    public async Task Rejection_names_its_cause_for_programs()
+    {
+        using var response = await http.DeleteAsync($"{url}/raft/members/1");
+
+        var problem = await response.Content.ReadFromJsonAsync<ProblemDetails>();
+        Assert.Equal(nameof(RejectionCause.InvalidRequest), $"{problem!.Extensions["cause"]}");
+    }
+
+    [Fact]
     public Task Long_body_is_not_read() => AssertProblem(url, "PUT leader", 413, "4096 bytes", new(' ', 5000));
 
     [Fact]
