@@ -38,13 +38,11 @@ internal static class ProbeProgram
     }
 
     private static bool IsReady(Dictionary<string, string> info) =>
-        info["raft_leader"].Length > 0 && info.GetValueOrDefault("raft_health") != "unhealthy";
+        info["raft_leader"].Length > 0 && info["raft_health"] != "unhealthy";
 
-    /// <returns>Empty for a healthy node, and for older versions that do not report their health.</returns>
+    /// <returns>Empty for a healthy node.</returns>
     private static string FormatHealth(Dictionary<string, string> info) =>
-        info.TryGetValue("raft_health", out var health) && health != "healthy"
-            ? $"; {health}: {info["raft_health_reason"]}"
-            : "";
+        info["raft_health"] == "healthy" ? "" : $"; {info["raft_health"]}: {info["raft_health_reason"]}";
 
     private static int Fail(TextWriter errors, ProbeOptions options, string problem)
     {

@@ -62,7 +62,7 @@ public sealed class StateMachineStallsTests
     }
 
     [Theory]
-    [InlineData(0, false)]      // an older version
+    [InlineData(0, false)]
     [InlineData(1, false)]
     [InlineData(2, true)]
     public void Stopped_leader_transfers_as_soon_as_a_voter_has_applied_more(ulong applied, bool transfers) =>

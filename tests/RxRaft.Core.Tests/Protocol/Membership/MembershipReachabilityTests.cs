@@ -55,10 +55,9 @@ public class MembershipReachabilityTests
     }
 
     [Fact]
-    public void Replies_from_before_the_change_do_not_count_at_library_level_2()
+    public void Replies_from_before_the_change_do_not_count()
     {
-        var metadata = ClusterMetadata.Empty with { LibraryLevel = 2, Timeouts = Timeouts.From(Given.Settings) };
-        var leader = ClientScenario.CreateLeader(cluster: ClusterOf(3) with { Metadata = metadata });
+        var leader = ClientScenario.CreateLeader();
 
         var checking = leader.ChangeMembership(new MembershipChange.Remove(S3)).State.AcknowledgedBy(S3);
 
