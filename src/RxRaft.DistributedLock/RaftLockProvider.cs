@@ -19,14 +19,14 @@ public sealed class RaftLockProvider
     /// <summary>Creates a provider without a host, in a process that is no voter. It connects in the background.</summary>
     /// <param name="options">The group, whose voters have called <c>AddRxRaftLocks</c>.</param>
     /// <param name="expiry">See <see cref="RaftLockOptions.Expiry"/>. Default: 10 s.</param>
-    /// <param name="clockDriftBound">The maximum relative difference between the clock rates of two processes, from 0.01 to 0.5.</param>
+    /// <param name="clockDriftBound">See <see cref="ProtocolSettings.ClockDriftBound"/>, which has the default. From 0.01 to 0.5.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
-    public static RaftLockProvider Connect(RemoteClientOptions options, TimeSpan? expiry = null, double clockDriftBound = 0.05)
+    public static RaftLockProvider Connect(RemoteClientOptions options, TimeSpan? expiry = null, double? clockDriftBound = null)
     {
         var lockOptions = new RaftLockOptions
         {
             Expiry = expiry ?? RaftLockOptions.DefaultExpiry,
-            Settings = ProtocolSettings.Default with { ClockDriftBound = clockDriftBound },
+            Settings = ProtocolSettings.Default with { ClockDriftBound = clockDriftBound ?? ProtocolSettings.Default.ClockDriftBound },
         };
         if (lockOptions.FindProblems().FirstOrDefault() is { } problem) throw new ArgumentException(problem);
 
