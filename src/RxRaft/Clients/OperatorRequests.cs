@@ -1,4 +1,3 @@
-using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -6,14 +5,14 @@ namespace RxRaft;
 
 /// <summary>Submits the requests of operators to a node, and waits for their outcomes. Thread-safe.</summary>
 /// <remarks>They are rare, so each one is an input of its own, without a queue, a timeout or retries.</remarks>
+/// <param name="node">The node.</param>
+/// <param name="requests">The requests that wait for an answer.</param>
+/// <param name="ids">Generates the ids of requests.</param>
+/// <param name="membership">Knows which members the transport can reach.</param>
+/// <param name="inputs">Gets each request on the thread of its caller.</param>
 internal sealed class OperatorRequests(
-    LocalNodeView node, PendingRequests requests, RequestIdGenerator ids, TransportMembership membership)
+    LocalNodeView node, PendingRequests requests, RequestIdGenerator ids, TransportMembership membership, IObserver<Input> inputs)
 {
-    private readonly Subject<Input> inputs = new();
-
-    /// <summary>Emits each request on the thread of its caller. The node's input queue serializes them.</summary>
-    public IObservable<Input> Inputs => inputs;
-
     /// <summary>Submits a request, and waits for its outcome.</summary>
     public async Task<RequestOutcome> Submit(Func<RequestId, Input> createInput, CancellationToken cancellationToken)
     {

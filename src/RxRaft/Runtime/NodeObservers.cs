@@ -6,11 +6,10 @@ using System.Runtime.CompilerServices;
 namespace RxRaft;
 
 /// <summary>Publishes the steps of a node, and protects the node and its observers from an observer that throws.</summary>
+/// <param name="transitions">Replays the latest step. It is never disposed, because observers may subscribe after the stop.</param>
 /// <param name="report">Gives the node an input. Called from any thread, also within a step.</param>
-internal sealed class NodeObservers(Action<Input> report)
+internal sealed class NodeObservers(ReplaySubject<Transition> transitions, Action<Input> report)
 {
-    private readonly ReplaySubject<Transition> transitions = new(bufferSize: 1);
-
     /// <summary>The latest step and every later one. An observer that throws halts the node, unless it has a <see cref="Guard"/>.</summary>
     public IObservable<Transition> Transitions => transitions.WithExceptionSafeCompletion();
 

@@ -13,6 +13,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly TransportMembership membership;
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
+    private readonly Subject<Input> operatorInputs = new();         // likewise
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
@@ -38,8 +39,8 @@ internal sealed class NodeRuntime : IDisposable
         View = new LocalNodeView(bootTransition.State, now);
         Clients = new ClientRequests(
             View, queue, Threads, new RequestIdGenerator(startId), options.RequestTimeout, options.Settings.HeartbeatInterval);
-        Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership);
-        Observers = new NodeObservers(Report);
+        Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
+        Observers = new NodeObservers(new ReplaySubject<Transition>(bufferSize: 1), Report);
         LeaderWork = new LeaderWorkRunner(Observers.ObserveLease(now, Threads.Timers), Threads.LeaderWork, Threads.CancelLeaderWork);
     }
 
@@ -100,7 +101,7 @@ internal sealed class NodeRuntime : IDisposable
         return new InputSources(
             Local: Seq(stateMachineResults, diskSpace, refusals, foreignPeers, measurements, reports, Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
-            OperatorRequests: Operators.Inputs);
+            OperatorRequests: operatorInputs);
     }
 
     /// <summary>Returns a step function that also writes to the journal, if the node has one.</summary>
