@@ -111,11 +111,19 @@ internal static class Bootstrap
     private static Transition Store(NodeState state, ClusterConfiguration first)
     {
         var stored = state.Identity.Stored;
-        return (state with { Log = state.Log.WithSnapshot(Snapshot.CreateInitial(first), LogPosition.Zero) })
+        return CampaignSoonIfAlone(state with { Log = state.Log.WithSnapshot(Snapshot.CreateInitial(first), LogPosition.Zero) })
             .WithStored(stored with { Info = stored.Info with { Cluster = first.Metadata.Identity }, FirstConfiguration = first })
             .WithReason(new Reason.ClusterBootstrapped(first.Metadata.Identity, first))
             .Then(Answer, new RequestOutcome.Done());
     }
+
+    /// <summary>The only voter of a new cluster does not wait for an election timeout, because there can be no other leader.</summary>
+    /// <remarks>
+    /// After a restart it waits like every node: its storage may be an old copy from before other voters joined, and their leader needs
+    /// time to reach it. In term 0, it has never answered a leader, so no lease relies on it.
+    /// </remarks>
+    private static NodeState CampaignSoonIfAlone(NodeState state) =>
+        state.IsQuorumAlone && state.CurrentTerm == Term.Zero ? state with { ElectionDeadline = state.Now } : state;
 
     private static Transition Answer(NodeState state, RequestOutcome outcome) =>
         state.Identity.Discovery.Bootstrap.Case is (RequestId request, MonotonicTime)
