@@ -53,6 +53,24 @@ public sealed class SourceTests
     public void Types_are_partial_only_for_source_generators() =>
         Findings.None(AllFiles.Where(file => !IsCompletedByGenerator(file)).SelectMany(file => FindUses(file, ForbiddenOutsideGenerators)));
 
+    /// <summary>The build does not check this, and <c>dotnet format</c> would analyze the whole solution again for it.</summary>
+    [Fact]
+    public void Usings_are_sorted_with_System_first() =>
+        Findings.None(AllFiles.Where(file => !HasSortedUsings(file.Text)).Select(file => $"{file.Path}: run dotnet format"));
+
+    [Theory]
+    [InlineData("using System.IO;\nusing System.Linq;\nusing CliWrap;\nusing static A.B;\n", true)]
+    [InlineData("using System.Linq;\nusing System.IO;\n", false)]
+    [InlineData("using CliWrap;\nusing System.IO;\n", false)]
+    public void Order_of_usings_is_recognized(string text, bool isSorted) => Assert.Equal(isSorted, HasSortedUsings(text));
+
+    [Fact]
+    public void Projects_are_in_the_solution_and_link_no_sources() => Findings.None(
+        from project in Repository.Files("*.csproj", "src", "tests", "samples")
+        where !Repository.Read("RxRaft.sln").Contains(project.Path.Replace('/', '\\'), StringComparison.Ordinal)
+            || project.Text.Contains("<Compile Include", StringComparison.Ordinal)
+        select $"{project.Path}: add it to RxRaft.sln, and share code by a project such as RxRaft.TestSupport");
+
     [Fact]
     public void Tests_neither_sleep_nor_are_skipped() =>
         Findings.None(Repository.Files("*.cs", "tests").SelectMany(file => FindUses(file, ForbiddenInTests)));
@@ -89,6 +107,13 @@ public sealed class SourceTests
     private static IReadOnlyList<SourceFile> AllFiles => Repository.Files("*.cs", "src", "tests", "samples");
 
     private static SourceFile CreateFile(int columns) => new("F.cs", new string('x', columns) + "\n");
+
+    private static bool HasSortedUsings(string text)
+    {
+        var names = Regex.Matches(text, @"^using ([\w.]+);", RegexOptions.Multiline).Select(match => match.Groups[1].Value).ToList();
+        return names.SequenceEqual(
+            names.OrderBy(name => name.Split('.')[0] != "System").ThenBy(name => name, StringComparer.OrdinalIgnoreCase));
+    }
 
     private static bool IsCompletedByGenerator(SourceFile file) =>
         Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\])", RegexOptions.Multiline);
