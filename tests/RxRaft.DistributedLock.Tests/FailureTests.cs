@@ -264,6 +264,7 @@ public sealed class FailureTests
 
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(8)]
+    [Trait(Category.Name, Category.Slow)]
     public void Lock_has_one_holder_and_growing_tokens_whatever_fails(ulong seed)
     {
         using var group = new SimulatedLocks(seed);

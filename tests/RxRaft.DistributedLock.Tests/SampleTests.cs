@@ -6,6 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.DistributedLock;
 
 /// <summary>The sample, with its real processes. A slow machine only makes this take longer.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class SampleTests : IDisposable
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");

@@ -13,6 +13,7 @@ public sealed class StateMachineTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait(Category.Name, Category.Slow)]
     public void Results_are_linearizable_in_a_swarm(int seed)
     {
         var machine = new CountedTime();

@@ -12,6 +12,7 @@ public sealed class DisasterRecoveryTests
     [Theory]
     [InlineData("test", 10)]
     [InlineData("staging", 50_000)]         // without a snapshot, the joining nodes replay the whole log
+    [Trait(Category.Name, Category.Slow)]
     public async Task Backup_under_load_restores_all_acknowledged_writes_and_their_keys(string name, int snapshotEntries)
     {
         using var old = new DurableHosts(snapshotEntries: snapshotEntries);

@@ -11,6 +11,7 @@ namespace RxRaft.Hosting;
 public sealed class WebApplicationTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Leader_hands_over_while_an_open_stream_delays_the_shutdown()
     {
         await using var hosts = CreateHosts();

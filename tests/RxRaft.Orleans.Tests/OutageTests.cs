@@ -5,6 +5,7 @@ using Orleans.Storage;
 namespace RxRaft.Orleans;
 
 /// <summary>What a silo that is no voter does while its group is away, and when it comes back with less data.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class OutageTests : IAsyncLifetime
 {
     private static readonly string[] ShortRequests = ["RequestTimeout=00:00:01"];

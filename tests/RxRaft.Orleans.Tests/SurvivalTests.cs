@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace RxRaft.Orleans;
 
 /// <summary>Silos are processes here. After each fault no grain is active twice, no increment is lost, and all reminders fire.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private ProcessCluster cluster = null!;

@@ -16,6 +16,7 @@ public sealed class NodeProgramTests : IDisposable
     private readonly string root = Directory.CreateTempSubdirectory("rxraft-console-").FullName;
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Killed_leader_is_replaced_and_recovers_from_its_storage_after_restart()
     {
         var cluster = FormatCluster(FreePorts.GetPorts(3));
@@ -45,6 +46,7 @@ public sealed class NodeProgramTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Child_processes_end_when_the_process_of_the_cluster_is_killed()
     {
         using var cluster = SampleProcess.Start("cluster", "--processes", "2", "--data", Path.Combine(root, "cluster"));
@@ -57,6 +59,7 @@ public sealed class NodeProgramTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Leader_transfers_leadership_on_quit_and_node_survives_end_of_input()
     {
         var cluster = FormatCluster(FreePorts.GetPorts(2));

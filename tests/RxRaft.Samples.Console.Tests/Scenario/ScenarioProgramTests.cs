@@ -12,6 +12,7 @@ public sealed class ScenarioProgramTests
             ProgramRun.Execute("scenario", "--seed", "7").Lines.Tail, ProgramRun.Execute("scenario", "--seed", "8").Lines.Tail);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Every_expectation_is_fulfilled_for_100_seeds()
     {
         for (var seed = 1UL; seed <= 100; seed++)

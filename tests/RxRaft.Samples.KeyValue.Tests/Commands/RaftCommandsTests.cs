@@ -18,6 +18,7 @@ public sealed class RaftCommandsTests
         error, Assert.IsType<Reply.Error>(CommandTestExtensions.CreatePlan(request).Case).Text, StringComparison.Ordinal);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Node_with_a_lost_disk_is_replaced_with_the_commands_that_the_warning_names()
     {
         using var cluster = new StoreCluster("--log", "warning");

@@ -4,6 +4,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Samples.KeyValue;
 
+[Trait(Category.Name, Category.Slow)]
 public sealed class FailoverWarmupTests
 {
     private const int TooManyOpenFiles = 10024;

@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RxRaft.Samples.KeyValue;
 
 [Collection(RealTimeCollection.Name)]
+[Trait(Category.Name, Category.Slow)]
 public sealed class NodeHostTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Samples.KeyValue;
 
 [Collection(RealTimeCollection.Name)]
+[Trait(Category.Name, Category.Slow)]
 public sealed class ClusterProgramTests : IDisposable
 {
     private const int KilledBySignal = 128 + 9;             // the exit code after SIGKILL

@@ -7,6 +7,7 @@ namespace RxRaft.Samples.KeyValue;
 
 /// <summary>The guarantees for clients while node processes are killed.</summary>
 [Collection(RealTimeCollection.Name)]
+[Trait(Category.Name, Category.Slow)]
 public sealed class NodeFailureTests
 {
     private const int KilledBySignal = 128 + 9;             // the exit code after SIGKILL

@@ -13,6 +13,7 @@ public sealed class ProbeProgramTests
         "disk_directory:/daten/größe/ünïcödé\r\nraft_role:leader\r\nraft_term:3\r\nraft_leader:1\r\n";
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Probe_reports_whether_a_node_runs_and_knows_a_leader()
     {
         using var cluster = new StoreCluster();

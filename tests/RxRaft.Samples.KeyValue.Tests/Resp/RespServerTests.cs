@@ -8,6 +8,7 @@ namespace RxRaft.Samples.KeyValue;
 
 /// <summary>StackExchange.Redis and plain text against a cluster. The programs of Redis have a test project of their own.</summary>
 [Collection(RealTimeCollection.Name)]
+[Trait(Category.Name, Category.Slow)]
 public sealed class RespServerTests(LocalCluster cluster) : IClassFixture<LocalCluster>
 {
     [Theory]

@@ -9,6 +9,7 @@ public sealed class StoreStateMachineTests
     private static readonly Key K = Key.FromText("k");
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void State_machine_behaves_like_a_mutable_dictionary() => Generators.Batches.Array[0, 40].Sample(batches =>
     {
         var (store, reference) = (Store.Empty, new ReferenceStore());

@@ -80,6 +80,7 @@ public sealed class UnusableFileTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Random_records_with_valid_checksums_are_shown_or_rejected(bool isCluster)
     {
         var (file, random) = (isCluster ? new("example", ExampleRecordingTests.RecordExample()) : Journal, new SeededRandom(1));

@@ -79,6 +79,7 @@ public sealed class LinearizabilitySearchTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Violation_with_many_lost_operations_is_found_in_a_bounded_number_of_attempts()
     {
         var history = CreateLostAppends(9);

@@ -51,11 +51,13 @@ public sealed class ModelCheckerDefectTests
 
     /// <summary>Figure 8 of the paper.</summary>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Commit_of_an_entry_of_an_older_term_is_detected() => AssertDetected(
         Defects.CommitEntriesOfAnyTerm, "Leader Completeness",
         ConflictingLogs with { Bounds = SmallBounds with { Terms = 5, Timeouts = 3, Entries = 3, InFlight = 2 } });
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Read_without_contact_to_a_quorum_is_stale() =>
         AssertDetected(ModelCheckerDefects.ReadWithoutQuorum, "Linearizable reads", CreateOptions(SmallBounds with { Reads = 1 }));
 

@@ -6,6 +6,7 @@ namespace RxRaft.Tests;
 public sealed class RunCheckTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Liveness_failure_is_shrunk_to_the_faults_that_cause_it()
     {
         var shrunk = ShrinkFailure(Defects.NeverDecreaseNextIndex, SimulationFailure.Liveness);

@@ -11,6 +11,7 @@ public sealed class ScheduleRunnerTests
     private static readonly NodeId S1 = new(1), S2 = new(2);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Replay_of_a_recorded_run_has_the_same_events()
     {
         var snapshots = 0;

@@ -155,6 +155,7 @@ public sealed class PendingRequestsTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Requests_that_are_added_during_closing_are_answered_exactly_once()
     {
         const int Rounds = 300;

@@ -156,6 +156,7 @@ public sealed class RaftClientTests
 
     /// <remarks>Takes a second in real time. It would take minutes if each waiting command made every step slower.</remarks>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Burst_of_four_times_the_proposal_limit_is_applied_completely()
     {
         var configuration = ClusterConfiguration.Of(1, 2, 3);

@@ -8,6 +8,7 @@ public sealed class NodeBackupsTests
     private static readonly ClusterConfiguration ThreeVoters = ClusterConfiguration.Of(1, 2, 3);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Node_without_a_quorum_gives_no_backup_by_default()
     {
         await using var node = StartAlone(CreateUsedStorage(), TimeSpan.FromMilliseconds(50));

@@ -53,6 +53,7 @@ public sealed class LatestValueSubjectTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Observers_miss_no_value_when_they_subscribe_while_batches_are_published()
     {
         var stopped = false;

@@ -16,6 +16,7 @@ public sealed class FileStorageProcessTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Acknowledged_entries_survive_fifty_kills_of_the_process()
     {
         var seed    = Environment.TickCount;

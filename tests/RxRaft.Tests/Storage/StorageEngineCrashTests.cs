@@ -23,6 +23,7 @@ public sealed class StorageEngineCrashTests
     [InlineData(8)]
     [InlineData(9)]
     [InlineData(10)]
+    [Trait(Category.Name, Category.Slow)]
     public void Storage_recovers_from_a_crash_between_any_two_calls(int seed)
     {
         var (scenario, files, driver) = ExecuteWithCrashes(seed, OperationCount, AssertRecovers);
@@ -36,6 +37,7 @@ public sealed class StorageEngineCrashTests
     [InlineData(11)]
     [InlineData(12)]
     [InlineData(13)]
+    [Trait(Category.Name, Category.Slow)]
     public void Storage_recovers_from_a_crash_during_the_recovery_from_another_crash(int seed) =>
         ExecuteWithCrashes(seed, OperationCountForTwoCrashes, crash =>
         {

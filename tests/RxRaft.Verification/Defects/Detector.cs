@@ -92,7 +92,8 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
     /// <summary>Returns the first failed test, or the violated property with the seed or the number of states.</summary>
     private string FindFirstFailure(string output)
     {
-        var test = Regex.Match(output, @"^\s*Failed (?:[\w.]+\.)?(\w+\.\w+)", RegexOptions.Multiline);
+        // This is the line of xunit. That of the test platform can be missing, because a stop after a failure can crash the test host.
+        var test = Regex.Match(output, @"^\[xUnit\.net [^\]]*\]\s+(?:[\w.]+\.)?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
         if (test.Success) return test.Groups[1].Value;
 
         var seed = Regex.Match(output, @"^FAILED (seed \d+), ([^:\n]+)", RegexOptions.Multiline);

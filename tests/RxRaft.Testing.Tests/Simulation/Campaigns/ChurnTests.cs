@@ -16,6 +16,7 @@ public sealed class ChurnTests : ChurnCampaign
 }
 
 /// <summary>The same with frequent snapshots, sent in small chunks.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class SnapshotChurnTests : ChurnCampaign
 {
     [Theory]
@@ -29,6 +30,7 @@ public sealed class SnapshotChurnTests : ChurnCampaign
 }
 
 /// <summary>The same with membership changes and leadership transfers.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class MembershipChurnTests : ChurnCampaign
 {
     [Theory]

@@ -8,6 +8,7 @@ public sealed class CrashPointTestTests
     private static readonly CrashPointTest<Map<string, string>, KeyValueCommand, Option<string>> ShortTest = CreateTest(Raft.Step);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Cluster_survives_a_crash_at_every_point_of_a_run()
     {
         var points = ShortTest.FindCrashPoints(seed: 1);

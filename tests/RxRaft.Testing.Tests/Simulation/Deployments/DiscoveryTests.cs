@@ -40,6 +40,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Removed_node_stays_removed_even_with_blank_storage()
     {
         using var store = StartWithValue(nodes: 3);

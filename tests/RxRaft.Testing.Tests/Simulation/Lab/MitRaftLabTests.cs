@@ -15,6 +15,7 @@ public sealed class MitRaftLabTests
 
     [Theory]
     [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
+    [Trait(Category.Name, Category.Slow)]
     public void Thousand_rounds_of_multiple_elections(string network) =>
         AssertPassed(MitRaftLab.RunMultipleElections(1_000, seed: 1, Campaign.GetNetworkFaults(network), new TestScheduler()));
 

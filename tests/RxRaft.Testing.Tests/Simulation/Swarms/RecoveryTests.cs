@@ -7,6 +7,7 @@ public sealed class RecoveryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait(Category.Name, Category.Slow)]
     public void Cluster_has_recovered_only_when_all_nodes_run_and_agree(bool hasCrashedNode)
     {
         using var store = new StateMachineCluster<Map<string, string>, KeyValueCommand, Option<string>>(

@@ -111,6 +111,7 @@ public sealed class SwarmCommandTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Liveness_failure_can_be_shrunk()
     {
         var seed = new SeedRange(1, 100).Seeds.First(candidate =>

@@ -11,6 +11,7 @@ public sealed class StorageReaderTests
     [InlineData(31)]
     [InlineData(33)]
     [InlineData(40)]
+    [Trait(Category.Name, Category.Slow)]
     public void Flipped_bit_is_rejected_or_has_no_effect(int seed)
     {
         var (files, expected) = CreateStorage(seed);
