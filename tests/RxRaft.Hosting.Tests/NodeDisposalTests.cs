@@ -89,7 +89,7 @@ public sealed class NodeDisposalTests
     {
         var hosts = await StartWithEndlessWork(leadershipTransferTimeout: "00:00:00.050");
         using var timeout = new CancellationTokenSource();
-        var stop = hosts.First.StopAsync(timeout.Token);
+        var stop = hosts.GetService<RaftHost>().StopAsync(timeout.Token);       // directly, so that it comes before the disposal
 
         await hosts.GetService<RaftNode>().DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
 
