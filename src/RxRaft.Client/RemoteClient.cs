@@ -38,6 +38,18 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
     public NodeId? CurrentNode => sender.Route.Connection?.Node;
 
+    /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null: no check.</summary>
+    /// <remarks>
+    /// The identity is a number other than 0. It changes only if the cluster is founded anew, recovered or restored, and may then have
+    /// lost data. An exception ends the request or observation, and reaches its caller. Called on any thread, also on several at once.
+    /// Set it before the first request.
+    /// </remarks>
+    public Action<ulong>? CheckClusterIdentity
+    {
+        get => sender.CheckClusterIdentity;
+        set => sender.CheckClusterIdentity = value;
+    }
+
     /// <summary>Observes the whole state, like a query. Each value must fit into a frame, 4 MiB by default.</summary>
     public IObservable<(LogIndex Index, TState State)> States => Observe(new Wire.Query(), stateMachine.StateSerializer);
 

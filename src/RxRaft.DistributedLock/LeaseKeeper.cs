@@ -22,10 +22,10 @@ internal sealed class LeaseKeeper : IDisposable
     private long lastNumber;
     private bool isScheduled, isObserving, isDisposed;
 
-    /// <param name="scheduler">Its timers must be punctual also when the thread pool is busy.</param>
+    /// <param name="scheduler">A <see cref="LeaseScheduler"/>, or one with virtual time.</param>
     public LeaseKeeper(LockConnection connection, TimeSpan expiry, double clockDriftBound, IScheduler scheduler, LockMetrics metrics)
     {
-        (this.connection, this.scheduler, this.metrics, clock) = (connection, scheduler, metrics, NodeClock.Start(scheduler));
+        (this.connection, this.scheduler, this.metrics, clock) = (connection, scheduler, metrics, scheduler.StartStopwatch());
 
         // The drift counts twice. The second time is the margin for a late timer, and for work that needs a moment to stop.
         Duration = expiry * (1 - clockDriftBound) * (1 - clockDriftBound);
@@ -186,7 +186,7 @@ internal sealed class LeaseKeeper : IDisposable
                 if (leases.Remove(number, out var lease)) ended.Add(lease);
         }
 
-        LostTokens.Cancel([.. ended.Where(lease => lease.IsHeld).Select(lease => lease.Lost)]);
+        LeaseScheduler.CancelLostLeases([.. ended.Where(lease => lease.IsHeld).Select(lease => lease.Lost)]);
         foreach (var lease in ended)
         {
             lease.WaitEnded.TrySetResult(false);

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
@@ -13,8 +12,8 @@ internal sealed partial class LockMetrics
 
     public LockMetrics(string cluster, IMeterFactory? meterFactory, ILoggerFactory loggerFactory)
     {
-        logger = loggerFactory.CreateExceptionSafeLogger("RxRaft.DistributedLock");
-        if (meterFactory?.Create(new(RaftMetrics.MeterName) { Tags = [new("rxraft.cluster.name", cluster)] }) is not { } meter) return;
+        logger = loggerFactory.CreateLogger("RxRaft.DistributedLock");
+        if (meterFactory?.Create(new("RxRaft") { Tags = [new("rxraft.cluster.name", cluster)] }) is not { } meter) return;
 
         acquireDuration = meter.CreateHistogram<double>(
             "rxraft.lock.acquire.duration", "s", "Time of attempts to acquire a lock, by outcome", tags: null,
@@ -50,7 +49,19 @@ internal sealed partial class LockMetrics
         Interlocked.Increment(ref lost);
 
         // A logger may block, and the caller has to report the loss of other locks in time.
-        ThreadPool.QueueUserWorkItem(_ => LogLost(logger, lease.Target.Name, lease.Token, reason));
+        ThreadPool.QueueUserWorkItem(_ => TryLogLost(lease, reason));
+    }
+
+    private void TryLogLost(Lease lease, string reason)
+    {
+        try
+        {
+            LogLost(logger, lease.Target.Name, lease.Token, reason);
+        }
+        catch (Exception)
+        {
+            // On the thread pool, a logger that fails would end the process.
+        }
     }
 
     [LoggerMessage(EventId = 1, EventName = "LockLost", Level = LogLevel.Warning, Message = "Lost '{Name}' with token {Token}: {Reason}")]

@@ -73,7 +73,7 @@ public sealed class RaftLockProvider
         var id = Guid.NewGuid();
         var grants = remote.Observe(LockStateMachine.Grants, id).Select(value => value.Result);
         var connection = new LockConnection(id, remote.ProposeAsync, grants);
-        var timers = new DedicatedThreadScheduler("RxRaft locks", BootTimeTimer.TryCreate());
+        var timers = new LeaseScheduler("RxRaft locks");
         return new(new(connection, options.Expiry, options.Settings.ClockDriftBound, timers, metrics), () =>
         {
             timers.Dispose();

@@ -23,7 +23,7 @@ public static class RaftLockServiceCollectionExtensions
     public static IServiceCollection AddRxRaftLocks(this IServiceCollection services, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddRxRaftLocks(options => StrictOptionsBinder.Bind(section, options));
+        return services.AddRxRaftLocks(options => options.ReadFrom(section));
     }
 
     /// <inheritdoc cref="AddRxRaftLocks(IServiceCollection, IConfiguration)"/>

@@ -75,6 +75,30 @@ public static class RaftServiceCollectionExtensions
     }
 
     /// <summary>
+    /// Adds a <see cref="RaftGroup"/>, with which a library brings a state machine of its own into an application, and a
+    /// <see cref="RemoteClient{TState, TCommand, TResult}"/> for it as a singleton.
+    /// </summary>
+    /// <param name="services">Services of the application. They can contain several groups, each with its own type of options.</param>
+    /// <param name="key">Names the group in errors and in <c>MapRaft</c>. It is also the key of its service.</param>
+    /// <param name="stateMachine">Must behave the same on every node.</param>
+    /// <param name="configureNode">
+    /// Called once, only in voters, with the services of the application. It must call <see cref="RaftBuilder.ServeClients"/>.
+    /// </param>
+    /// <returns>The options, which the caller still has to configure. The host does not start if one is wrong.</returns>
+    /// <exception cref="ArgumentException">The key is empty.</exception>
+    /// <exception cref="InvalidOperationException">The services already contain a group with this key.</exception>
+    public static OptionsBuilder<TOptions> AddRaftGroup<TOptions, TState, TCommand, TResult>(
+        this IServiceCollection services, string key, IStateMachine<TState, TCommand, TResult> stateMachine,
+        Action<RaftBuilder, IServiceProvider> configureNode) where TOptions : RaftGroupOptions
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        ArgumentNullException.ThrowIfNull(configureNode);
+        return RaftGroupRegistration.Add<TOptions, TState, TCommand, TResult>(services, key, stateMachine, configureNode);
+    }
+
+    /// <summary>
     /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
     /// is not stopping. Such a node is degraded if it is a learner, has an alarm, or exceeds a limit in <see cref="RaftHealthOptions"/>.
     /// Do not restart a process because of this check: see <see cref="AddRaftLiveness"/>.

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Options;
-using RxRaft.Hosting;
 
 namespace RxRaft.Orleans;
 
@@ -12,8 +11,7 @@ internal sealed class OrleansMetrics
 
     public OrleansMetrics(IMeterFactory meterFactory, IOptions<RxRaftClusteringOptions> options)
     {
-        var meter = meterFactory.Create(
-            new MeterOptions(RaftMetrics.MeterName) { Tags = [new("rxraft.cluster.name", options.Value.Cluster)] });
+        var meter = meterFactory.Create(new MeterOptions("RxRaft") { Tags = [new("rxraft.cluster.name", options.Value.Cluster)] });
         duration = meter.CreateHistogram<double>(
             "rxraft.orleans.request.duration", "s", "Time of a request to the group, by operation and outcome", tags: null,
             new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] });

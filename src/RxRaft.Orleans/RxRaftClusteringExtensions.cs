@@ -8,7 +8,6 @@ using Orleans.Messaging;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
 using Orleans.Storage;
-using RxRaft.Hosting;
 using RxRaft.Orleans;
 
 namespace Orleans.Hosting;
@@ -104,7 +103,7 @@ public static class RxRaftClusteringExtensions
     private static Action<RxRaftClusteringOptions> BindTo(IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
-        return options => StrictOptionsBinder.Bind(section, options);
+        return options => options.ReadFrom(section);
     }
 
     private static OptionsBuilder<RxRaftClusteringOptions> AddGroup(

@@ -36,7 +36,7 @@ internal sealed class SiloGuard : IDisposable
         onStopping = stopping.Register(() => LimitStatusUpdates(options.Value.RequestTimeout));
         onStopped = lifetime.ApplicationStopped.Register(() => TryRefuse("The silo has stopped"));      // its process may keep running
         this.group = group;
-        group.Sender.CheckClusterIdentity = CheckIdentity;
+        client.CheckClusterIdentity = CheckIdentity;
 
         // Orleans may send nothing for half a minute. An observation gets an answer, with the identity, after each reconnection.
         observation = client.Observe(OrleansQueries.Ping, true).Subscribe(_ => { }, _ => { });

@@ -13,10 +13,11 @@ namespace RxRaft.Hosting;
 
 /// <summary>A group that a library uses within an application: a client in every process, and a node in those that are voters.</summary>
 /// <remarks>
+/// <c>AddRaftGroup</c> adds it as a service under its key. Thread-safe.
 /// The node has services of its own, so that the application can have further nodes. It starts before all hosted services and stops after
 /// them, in whatever order they were added, because they may need it for both.
 /// </remarks>
-internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
+public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
@@ -31,7 +32,7 @@ internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
     /// <param name="options">Already validated.</param>
     /// <param name="application">The services of the application.</param>
     /// <param name="addNode">Calls <c>AddRaft</c>. The options that it gives are ignored.</param>
-    public RaftGroup(string key, RaftGroupOptions options, IServiceProvider application, Action<IServiceCollection> addNode)
+    internal RaftGroup(string key, RaftGroupOptions options, IServiceProvider application, Action<IServiceCollection> addNode)
     {
         (Key, this.options, resolved) = (key, options, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head);
         var loggerFactory = application.GetRequiredService<ILoggerFactory>();
@@ -48,15 +49,16 @@ internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         nodeServices = services.BuildServiceProvider();
     }
 
+    /// <summary>The library's name for the group, in errors and in <c>MapRaft</c>.</summary>
     public string Key { get; }
 
-    /// <summary>The services of <c>AddRaft</c>; null unless this process is a voter.</summary>
+    /// <summary>The services of <c>AddRaft</c>, among them the <see cref="RaftNode"/>; null unless this process is a voter.</summary>
     public IServiceProvider? NodeServices => nodeServices;
 
     /// <summary>Connects at its first use.</summary>
-    public RequestSender Sender => sender.Value;
+    internal RequestSender Sender => sender.Value;
 
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    async Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken)
     {
         if (nodeServices is null)
         {
@@ -73,15 +75,15 @@ internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         }
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    Task IHostedService.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public async Task StoppedAsync(CancellationToken cancellationToken)
+    async Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken)
     {
         // A host calls this twice if the application stops it while RunAsync waits. These services allow that.
         foreach (var service in started.OfType<IHostedLifecycleService>())
@@ -89,7 +91,7 @@ internal sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         foreach (var service in started) await service.StopAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public async ValueTask DisposeAsync()
+    async ValueTask IAsyncDisposable.DisposeAsync()
     {
         if (sender.IsValueCreated) await Sender.DisposeAsync().ConfigureAwait(false);
         if (nodeServices is not null) await nodeServices.DisposeAsync().ConfigureAwait(false);

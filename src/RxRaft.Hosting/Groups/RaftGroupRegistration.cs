@@ -9,16 +9,9 @@ namespace RxRaft.Hosting;
 /// <summary>Adds a <see cref="RaftGroup"/> to the services of an application.</summary>
 internal static class RaftGroupRegistration
 {
-    /// <summary>Adds a group, its validated options, and a <see cref="RemoteClient{TState, TCommand, TResult}"/> as a singleton.</summary>
-    /// <param name="services">The services of the application.</param>
-    /// <param name="key">Names the group in errors and in <c>MapRaft</c>.</param>
-    /// <param name="stateMachine">The state machine of the nodes.</param>
-    /// <param name="configureNode">
-    /// Called in voters, with the services of the application. It must call <see cref="RaftBuilder.ServeClients"/>.
-    /// </param>
-    /// <exception cref="InvalidOperationException">The services already contain this group.</exception>
-    public static OptionsBuilder<TOptions> AddRaftGroup<TOptions, TState, TCommand, TResult>(
-        this IServiceCollection services, string key, IStateMachine<TState, TCommand, TResult> stateMachine,
+    /// <summary>See <see cref="RaftServiceCollectionExtensions.AddRaftGroup"/>.</summary>
+    public static OptionsBuilder<TOptions> Add<TOptions, TState, TCommand, TResult>(
+        IServiceCollection services, string key, IStateMachine<TState, TCommand, TResult> stateMachine,
         Action<RaftBuilder, IServiceProvider> configureNode) where TOptions : RaftGroupOptions
     {
         if (services.Any(service => service.IsKeyedService && service.ServiceType == typeof(RaftGroup) && key.Equals(service.ServiceKey)))

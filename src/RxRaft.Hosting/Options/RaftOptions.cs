@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using Microsoft.Extensions.Configuration;
 
 namespace RxRaft.Hosting;
 
@@ -113,6 +114,16 @@ public class RaftOptions
     {
         ArgumentNullException.ThrowIfNull(hostName);
         return OptionParsing.ParseIdFromHostName(hostName).Case is NodeId id ? id.Value : null;
+    }
+
+    /// <summary>Sets the options from a configuration section, as <c>AddRaft</c> does. Also sets those of a derived class.</summary>
+    /// <param name="section">Contains the properties of this object's type.</param>
+    /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
+    /// <remarks>Unknown names, and durations that would mean days, are reported with all other problems when the host starts.</remarks>
+    public void ReadFrom(IConfiguration section)
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        StrictOptionsBinder.Bind(section, this);
     }
 
     /// <summary>Returns a copy for one node. It shares all other options with this object.</summary>

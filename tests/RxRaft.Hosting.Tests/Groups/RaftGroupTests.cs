@@ -53,7 +53,7 @@ public sealed class RaftGroupTests : IDisposable
         using var host = CreateHost("a");
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => host.Services.GetRequiredService<RaftGroup>().StartingAsync(new(canceled: true)));
+            () => ((IHostedLifecycleService)host.Services.GetRequiredService<RaftGroup>()).StartingAsync(new(canceled: true)));
     }
 
     [Theory]

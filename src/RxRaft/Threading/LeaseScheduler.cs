@@ -1,0 +1,46 @@
+using System.Reactive.Concurrency;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>A scheduler for code that holds a lease of its own, such as a lock, and must notice its end in time. Thread-safe.</summary>
+/// <remarks>
+/// Its timers run one at a time on a thread of its own, so they are punctual also when the thread pool is busy. Its stopwatches count
+/// the time in which the machine is suspended, and on Linux so do its timers. A leader keeps its lease in the same way (§6.4.1).
+/// Work that blocks delays all other timers, and an exception that escapes from it ends the process.
+/// </remarks>
+public sealed class LeaseScheduler : LocalScheduler, IDisposable
+{
+    private readonly DedicatedThreadScheduler thread;
+
+    /// <summary>Creates a scheduler. Its thread starts with the first timer.</summary>
+    /// <param name="threadName">The name of the thread in debuggers and stack dumps.</param>
+    /// <exception cref="ArgumentException">The name is empty.</exception>
+    public LeaseScheduler(string threadName)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(threadName);
+        thread = new(threadName, BootTimeTimer.TryCreate());
+    }
+
+    /// <summary>Cancels the tokens of lost leases. Their callbacks neither wait for the thread pool, nor run on this thread.</summary>
+    /// <param name="sources">The sources of the tokens. All are cancelled when this returns, after about 20 ms at the latest.</param>
+    /// <remarks>Exceptions of callbacks are ignored.</remarks>
+    public static void CancelLostLeases(params CancellationTokenSource[] sources)
+    {
+        ArgumentNullException.ThrowIfNull(sources);
+        LostTokens.Cancel(sources);
+    }
+
+    /// <inheritdoc/>
+    public override IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
+    {
+        ArgumentNullException.ThrowIfNull(action);
+        return thread.Schedule(state, dueTime, (_, current) => action(this, current));
+    }
+
+    /// <summary>Starts a monotonic stopwatch that counts the time in which the machine is suspended.</summary>
+    public override IStopwatch StartStopwatch() => NodeClock.Start(thread);
+
+    /// <summary>Ends the thread after its current work. Timers that have not fired never do.</summary>
+    public void Dispose() => thread.Dispose();
+}
