@@ -6,9 +6,9 @@ namespace RxRaft.AspNetCore;
 /// <param name="Address">The node's Raft address as host:port; null if the leader knows it.</param>
 /// <param name="IsVoter">False for a learner, which receives the log but counts in no quorum.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record AddMemberRequest(string? Address = null, bool IsVoter = true);
+internal sealed record AddMemberRequest(string? Address = null, bool IsVoter = true);
 
 /// <summary>The optional body of <c>PUT /raft/leader</c>.</summary>
 /// <param name="Id">The new leader; null for the other voter whose log is most complete.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record TransferLeadershipRequest(ulong? Id = null);
+internal sealed record TransferLeadershipRequest(ulong? Id = null);

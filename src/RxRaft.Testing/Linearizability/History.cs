@@ -25,7 +25,7 @@ public sealed class History<TCommand, TResult>
     public static readonly History<TCommand, TResult> Empty = new([], Set<int>());
 
     /// <summary>The events in the order in which they happened.</summary>
-    public Seq<HistoryEvent<TCommand, TResult>> Events { get; }
+    internal Seq<HistoryEvent<TCommand, TResult>> Events { get; }
 
     /// <summary>
     /// The operations in the order of their invocations, without rejected ones. The outcome of an operation is unknown
@@ -68,7 +68,7 @@ public sealed class History<TCommand, TResult>
     /// <exception cref="ArgumentException">
     /// The event is an invocation, but the client is still waiting; or it is another event, but the client is not waiting.
     /// </exception>
-    public History<TCommand, TResult> Add(HistoryEvent<TCommand, TResult> currentEvent)
+    internal History<TCommand, TResult> Add(HistoryEvent<TCommand, TResult> currentEvent)
     {
         var isInvocation = currentEvent is HistoryEvent<TCommand, TResult>.Invoked;
         if (isInvocation == waitingClients.Contains(currentEvent.Client))

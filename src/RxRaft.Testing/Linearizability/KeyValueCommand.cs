@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>A command for a key-value store of strings. Its result is the value before the command, if there was one.</summary>
-public abstract record KeyValueCommand
+internal abstract record KeyValueCommand
 {
     private KeyValueCommand(string key) => Key = key;
 

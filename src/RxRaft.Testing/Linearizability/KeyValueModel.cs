@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>The sequential specification of a key-value store of strings.</summary>
-public sealed class KeyValueModel : ISequentialModel<Map<string, string>, KeyValueCommand, Option<string>>
+internal sealed class KeyValueModel : ISequentialModel<Map<string, string>, KeyValueCommand, Option<string>>
 {
     /// <summary>The only instance.</summary>
     public static readonly KeyValueModel Instance = new();

@@ -10,7 +10,7 @@ namespace RxRaft.Testing;
 /// once in 1,000 steps, and every 32nd of each replay. Commands from a saved state have their length, but consist of zeros. No content
 /// of the file causes an exception: see <see cref="Problem"/>. Use it on one thread, after its index is complete.
 /// </remarks>
-public sealed class IndexedRun
+internal sealed class IndexedRun
 {
     private const int StateInterval = 32;
     private const int RecentCount = 256;

@@ -1,4 +1,6 @@
-namespace RxRaft.Testing;
+using RxRaft.Testing;
+
+namespace RxRaft.Protocol;
 
 /// <summary>The first step of a journal in which two versions of the algorithm differ, for the same state and input.</summary>
 /// <param name="Number">The number of the step, counted from the start of the node.</param>

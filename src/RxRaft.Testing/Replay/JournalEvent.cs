@@ -7,11 +7,11 @@ namespace RxRaft.Testing;
 /// <param name="Node">The node, if the event is about one.</param>
 /// <param name="Text">A description, such as <c>Crashed</c>.</param>
 /// <param name="CutLinks">For <see cref="JournalEventKind.LinksChanged"/>: all directions that are cut from now on.</param>
-public sealed record JournalEvent(
+internal sealed record JournalEvent(
     JournalEventKind Kind, int Offset, TimeSpan At, NodeId? Node, string Text, Seq<(NodeId From, NodeId To)> CutLinks);
 
 /// <summary>The kind of a <see cref="JournalEvent"/>. The numbers are those of journal.proto.</summary>
-public enum JournalEventKind
+internal enum JournalEventKind
 {
     /// <summary>A kind that this version does not know.</summary>
     Unknown = 0,

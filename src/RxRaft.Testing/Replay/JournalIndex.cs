@@ -11,7 +11,7 @@ namespace RxRaft.Testing;
 /// Reading it verifies all checksums and decodes the checkpoints, but decodes no input and replays nothing. It accepts any bytes: the
 /// index covers the records before the first <see cref="Problem"/>. Use it, and its runs, on one thread.
 /// </remarks>
-public sealed class JournalIndex
+internal sealed class JournalIndex
 {
     private const long MaxTicks = 36_500 * TimeSpan.TicksPerDay;        // sums of times from a crafted file must not overflow
     private const int MinItemLimit = 1 << 16;

@@ -1,8 +1,9 @@
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
+using RxRaft.Testing;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Protocol;
 
 /// <summary>Replays the journal of a node: runs the algorithm again on the recorded inputs.</summary>
 public static class JournalReplay

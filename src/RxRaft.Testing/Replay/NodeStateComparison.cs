@@ -5,7 +5,7 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>Compares and describes the states of nodes, field by field.</summary>
-public static class NodeStateComparison
+internal static class NodeStateComparison
 {
     private const string MissingValue = "-";
 

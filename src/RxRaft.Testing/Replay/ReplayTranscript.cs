@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 /// Describes the replay of a journal as lines of text, in the format of <see cref="Transcript"/> with the number of each step.
 /// </summary>
 /// <remarks>Times are those of the node's own clock, from its start.</remarks>
-public static class ReplayTranscript
+internal static class ReplayTranscript
 {
     /// <summary>Returns the lines of one event. For a step: its input, its reasons, and the messages that it sends.</summary>
     public static Seq<string> GetLines(ReplayEvent replayEvent) => replayEvent switch

@@ -5,4 +5,4 @@ namespace RxRaft.Testing;
 /// <param name="Input">The input; null at position 0, and if it cannot be decoded.</param>
 /// <param name="Transition">The result. If the step has failed, it has the state before, or a recorded one, and nothing else.</param>
 /// <param name="Failure">The message of the exception, if decoding or the step has failed; otherwise null.</param>
-public sealed record ReplayedStep(NodeState? StateBefore, Input? Input, Transition Transition, string? Failure);
+internal sealed record ReplayedStep(NodeState? StateBefore, Input? Input, Transition Transition, string? Failure);

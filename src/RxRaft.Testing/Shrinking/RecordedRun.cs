@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// <param name="ClockRates">For each node, the speed of its clock relative to virtual time.</param>
 /// <param name="Seed">The seed of the original run.</param>
 /// <param name="Events">The events, ordered by time.</param>
-public sealed record RecordedRun(
+internal sealed record RecordedRun(
     Seq<NodeId> Nodes, Map<NodeId, double> ClockRates, ulong Seed, Seq<ScheduleEvent> Events)
 {
     /// <summary>The first start of each node in the original run, even if <see cref="Events"/> no longer contains it.</summary>

@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>A check at the end of a schedule, for properties that only a complete run can show.</summary>
-public abstract class RunCheck
+internal abstract class RunCheck
 {
     private protected RunCheck() { }
 

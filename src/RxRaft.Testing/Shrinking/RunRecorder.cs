@@ -9,7 +9,7 @@ namespace RxRaft.Testing;
 /// <remarks>
 /// The cluster must use the algorithm that <see cref="WrapAlgorithm"/> returns. Call <see cref="Attach"/> before the cluster starts.
 /// </remarks>
-public sealed class RunRecorder
+internal sealed class RunRecorder
 {
     private const string NotAttached = "The recorder is not attached to a cluster: call Attach before the cluster starts";
     private readonly List<ScheduleEvent> scheduleEvents = [];

@@ -1,14 +1,27 @@
 namespace RxRaft.Testing;
 
 /// <summary>A minimal failing schedule, with the events that it causes.</summary>
-/// <param name="Schedule">The schedule. If any single event is removed, it no longer fails in the same way.</param>
-/// <param name="Failure">The violated property.</param>
-/// <param name="Events">The events that the schedule causes, up to the failure.</param>
-/// <param name="OriginalEventCount">Number of events in the original schedule.</param>
-/// <param name="AttemptCount">Number of replays that were necessary to shrink the schedule.</param>
-public sealed record ShrinkResult(
-    RecordedRun Schedule, SimulationFailure Failure, Seq<SimulationEvent> Events, int OriginalEventCount, int AttemptCount)
+/// <remarks>If any single event is removed from the schedule, it no longer fails in the same way.</remarks>
+public sealed record ShrinkResult
 {
+    internal ShrinkResult(
+        RecordedRun schedule, SimulationFailure failure, Seq<SimulationEvent> events, int originalEventCount, int attemptCount) =>
+        (Schedule, Failure, Events, OriginalEventCount, AttemptCount) = (schedule, failure, events, originalEventCount, attemptCount);
+
+    /// <summary>The violated property.</summary>
+    public SimulationFailure Failure { get; }
+
+    /// <summary>The events that the schedule causes, up to the failure.</summary>
+    public Seq<SimulationEvent> Events { get; }
+
+    /// <summary>Number of events in the original schedule.</summary>
+    public int OriginalEventCount { get; }
+
+    /// <summary>Number of replays that were necessary to shrink the schedule.</summary>
+    public int AttemptCount { get; }
+
+    internal RecordedRun Schedule { get; }
+
     /// <summary>The events as text, one line each: what each node receives, and its reasons.</summary>
     public Seq<string> Transcript => Events.Filter(IsShown)
         .Bind(simulationEvent => simulationEvent is SimulationEvent.Delivered delivered

@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 /// Shrinks a failing schedule to a minimal one that fails in the same way: with the same <see cref="SimulationFailure.Kind"/>.
 /// </summary>
 /// <param name="algorithmFactory">Creates the algorithm, once for each replay.</param>
-public sealed class Shrinker(Func<Func<NodeState, Input, Transition>> algorithmFactory)
+internal sealed class Shrinker(Func<Func<NodeState, Input, Transition>> algorithmFactory)
 {
     /// <summary>
     /// Creates a property to check in addition to those of the Raft paper, once for each replay. The property returns its name if an

@@ -4,7 +4,7 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>Creates sequence diagrams of a run in the syntax of Mermaid.</summary>
-public static class MermaidDiagram
+internal static class MermaidDiagram
 {
     /// <summary>Creates a diagram from messages and notes.</summary>
     /// <param name="items">

@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 /// each for sender and receiver; then 8 bytes for every number, 1 for every flag or case, 4 for every count, and the bytes
 /// of the commands. <see cref="RaftMessage.Sender"/> and <see cref="ClusterMetadata"/> are not counted.
 /// </remarks>
-public static class MessageSize
+internal static class MessageSize
 {
     private const int FrameBytes = 4 + 1 + 8 + 8;
     private const int NumberBytes = 8;

@@ -30,7 +30,7 @@ public sealed class Backup : IDisposable
     /// <summary>Writes the file, with asynchronous writes only. It is neither compressed nor encrypted.</summary>
     /// <param name="destination">Is flushed, but not synced to a disk or closed. It need not be seekable.</param>
     /// <param name="progress">Receives the number of bytes written so far.</param>
-    /// <param name="cancellationToken">Ends the writing. <see cref="BackupFile.Verify"/> rejects the incomplete file.</param>
+    /// <param name="cancellationToken">Ends the writing. The tool <c>rxraft</c> rejects the incomplete file.</param>
     /// <exception cref="StorageCorruptionException">The node's snapshot file is damaged.</exception>
     /// <exception cref="ObjectDisposedException">The backup was disposed.</exception>
     public async Task WriteToAsync(Stream destination, IProgress<long>? progress = null, CancellationToken cancellationToken = default)

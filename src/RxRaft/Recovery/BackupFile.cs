@@ -7,7 +7,7 @@ using System.Threading;
 namespace RxRaft.Storage;
 
 /// <summary>Reads the files that <see cref="Backup"/> writes. Storage/README.md, beside the source code, describes the format.</summary>
-public static class BackupFile
+internal static class BackupFile
 {
     internal const int HeaderLength = 24;
 

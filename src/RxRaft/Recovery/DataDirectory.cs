@@ -9,7 +9,7 @@ namespace RxRaft.Storage;
 /// No method needs the state machine. Each reads and writes on the calling thread, holds the log in memory as a node does, and locks the
 /// directory until it returns. On Linux, files that root creates get the owner of the existing storage, or else of the directory.
 /// </remarks>
-public static class DataDirectory
+internal static class DataDirectory
 {
     /// <summary>Reads and checks all files. Changes and creates nothing. Damage is part of the report, not an exception.</summary>
     /// <param name="directory">The data directory.</param>

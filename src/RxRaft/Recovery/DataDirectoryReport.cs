@@ -7,7 +7,7 @@ namespace RxRaft.Storage;
 /// <param name="Cluster">The name of the cluster; null if the file <c>identity</c> is damaged.</param>
 /// <param name="Node">The id of the node; null if that file is damaged.</param>
 /// <remarks>With <see cref="Damage"/>, the values describe the log before the damage, and are 0 if that cannot be read either.</remarks>
-public sealed record DataDirectoryReport(string Directory, string? Cluster, ulong? Node)
+internal sealed record DataDirectoryReport(string Directory, string? Cluster, ulong? Node)
 {
     /// <summary>The <see cref="Protocol.ClusterIdentity"/> as text.</summary>
     public required string ClusterIdentity { get; init; }
@@ -74,15 +74,15 @@ public sealed record DataDirectoryReport(string Directory, string? Cluster, ulon
 /// <param name="Id">Its node id.</param>
 /// <param name="IsVoter">False for a learner.</param>
 /// <param name="Address">Its host and port; null if the log does not record them.</param>
-public sealed record StoredMember(ulong Id, bool IsVoter, string? Address);
+internal sealed record StoredMember(ulong Id, bool IsVoter, string? Address);
 
 /// <summary>Damage in a data directory.</summary>
 /// <param name="File">The path of the file.</param>
 /// <param name="Offset">Where the damage begins, in bytes; 0 also if the file is missing.</param>
 /// <param name="Message">One line with the file, the offset and the problem.</param>
-public sealed record StorageDamage(string File, long Offset, string Message);
+internal sealed record StorageDamage(string File, long Offset, string Message);
 
 /// <summary>The result of <see cref="DataDirectory.Inspect"/>. It is in memory, and keeps no file open.</summary>
 /// <param name="Report">The summary.</param>
 /// <param name="Log">The entries; in a damaged directory those before the damage, if they can be read.</param>
-public sealed record DataDirectoryContents(DataDirectoryReport Report, RaftLog Log);
+internal sealed record DataDirectoryContents(DataDirectoryReport Report, RaftLog Log);

@@ -11,6 +11,6 @@ namespace RxRaft.Storage;
 /// <param name="LastIndex">The index of the last entry that was kept.</param>
 /// <param name="LastTerm">The term of that entry.</param>
 /// <param name="Warnings">What the operator must check or do, one line each.</param>
-public sealed record NewClusterReport(
+internal sealed record NewClusterReport(
     string Directory, string Cluster, string ClusterIdentity, ulong Node, ulong Term, ulong LastIndex, ulong LastTerm,
     IReadOnlyList<string> Warnings);

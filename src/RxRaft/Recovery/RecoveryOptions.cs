@@ -3,7 +3,7 @@ using System.Collections.Generic;
 namespace RxRaft.Storage;
 
 /// <summary>What an operator knows about the other nodes of a cluster without a quorum. Each other voter must be named once.</summary>
-public sealed record RecoveryOptions
+internal sealed record RecoveryOptions
 {
     /// <summary>The ids of the members whose data is permanently lost.</summary>
     public IReadOnlyList<ulong> Lost { get; init; } = [];
@@ -28,10 +28,10 @@ public sealed record RecoveryOptions
 /// <param name="Node">Its id.</param>
 /// <param name="LastTerm">The term of its last entry; not its current term.</param>
 /// <param name="LastIndex">The index of its last entry.</param>
-public sealed record Survivor(ulong Node, ulong LastTerm, ulong LastIndex);
+internal sealed record Survivor(ulong Node, ulong LastTerm, ulong LastIndex);
 
 /// <summary>A recovery would be unsafe or unnecessary. Nothing was changed. The message says what to do, in one line.</summary>
-public sealed class RecoveryRefusedException : Exception
+internal sealed class RecoveryRefusedException : Exception
 {
     internal RecoveryRefusedException(string message) : base(message) { }
 }

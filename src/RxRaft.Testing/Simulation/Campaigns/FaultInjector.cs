@@ -4,7 +4,7 @@ namespace RxRaft.Testing;
 /// <param name="cluster">The cluster.</param>
 /// <param name="random">Chooses the faults, the nodes and the times.</param>
 /// <param name="faultKinds">The kinds of faults to inject.</param>
-public sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random, FaultKinds faultKinds)
+internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random, FaultKinds faultKinds)
 {
     private readonly StorageLossRecovery storageLossRecovery = new(cluster, faultKinds.RestoredBackups);
     private readonly DeploymentFaults deployments = new(cluster, random);

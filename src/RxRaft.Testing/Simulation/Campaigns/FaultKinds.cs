@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// Message loss, latency and clock drift are separate: see <see cref="NetworkFaults"/>, <see cref="StorageFaults"/> and
 /// <see cref="SimulatedClusterOptions.MaxClockDrift"/>.
 /// </remarks>
-public sealed record FaultKinds
+internal sealed record FaultKinds
 {
     /// <summary>Nodes, often the leader, are isolated from all others and reconnected. By default true.</summary>
     public bool NodeIsolations { get; init; } = true;

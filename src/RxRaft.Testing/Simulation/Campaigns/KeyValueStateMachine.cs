@@ -6,7 +6,7 @@ using System.Text;
 namespace RxRaft.Testing;
 
 /// <summary>A replicated key-value store of strings: <see cref="KeyValueModel"/> with serialization.</summary>
-public sealed class KeyValueStateMachine : IStateMachine<Map<string, string>, KeyValueCommand, Option<string>>
+internal sealed class KeyValueStateMachine : IStateMachine<Map<string, string>, KeyValueCommand, Option<string>>
 {
     /// <summary>The only instance.</summary>
     public static readonly KeyValueStateMachine Instance = new();

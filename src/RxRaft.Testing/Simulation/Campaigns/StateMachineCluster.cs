@@ -11,7 +11,7 @@ namespace RxRaft.Testing;
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients receive.</typeparam>
-public class StateMachineCluster<TState, TCommand, TResult> : IDisposable
+internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
 {
     private readonly Dictionary<LogIndex, TState> statesByIndex = [];
     private readonly IEqualityComparer<TState> stateComparer;

@@ -12,7 +12,7 @@ namespace RxRaft.Testing;
 /// <param name="cluster">The cluster that serves the clients.</param>
 /// <param name="definition">The commands that the clients send.</param>
 /// <param name="random">Chooses the commands, the nodes and the times.</param>
-public sealed class Workload<TState, TCommand, TResult>(
+internal sealed class Workload<TState, TCommand, TResult>(
     StateMachineCluster<TState, TCommand, TResult> cluster, WorkloadDefinition<TState, TCommand, TResult> definition, SeededRandom random)
 {
     private readonly List<Task> clientTasks = [];

@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>Predefined workloads.</summary>
-public static class WorkloadDefinitions
+internal static class WorkloadDefinitions
 {
     private static readonly Seq<string> Keys = Seq("a", "b", "c");
 

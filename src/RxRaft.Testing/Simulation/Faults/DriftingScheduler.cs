@@ -8,7 +8,7 @@ namespace RxRaft.Testing;
 /// Time on this scheduler per time on the other, above 0: with 1.02 this clock is 2 % fast, with 0.1 everything runs in slow
 /// motion.
 /// </param>
-public sealed class DriftingScheduler(IScheduler inner, double rate)
+internal sealed class DriftingScheduler(IScheduler inner, double rate)
     : IScheduler, IStopwatchProvider, IServiceProvider
 {
     private readonly DateTimeOffset start = inner.Now;

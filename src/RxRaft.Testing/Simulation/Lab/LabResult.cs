@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 /// <param name="Traffic">Counters of the messages that the nodes sent.</param>
 /// <param name="MaxCommitIndex">The highest commit index of any node.</param>
 /// <param name="Failure">The cause of the failure; none if the test passed.</param>
-public sealed record LabResult(
+internal sealed record LabResult(
     string TestName, int NodeCount, TimeSpan VirtualTime, NetworkTraffic Traffic, ulong MaxCommitIndex, Option<string> Failure)
 {
     /// <summary>Whether the test passed.</summary>

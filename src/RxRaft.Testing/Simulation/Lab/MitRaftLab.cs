@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 /// Like the lab, these tests find the leader by waiting about half a second and then reading the state of all nodes.
 /// Therefore durations and the numbers of RPCs and bytes can be compared with published runs.
 /// </remarks>
-public sealed class MitRaftLab
+internal sealed class MitRaftLab
 {
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(450);
     private static readonly TimeSpan ShortLeaderPollInterval = TimeSpan.FromMilliseconds(100);

@@ -8,7 +8,7 @@ namespace RxRaft.Testing;
 /// branch coverage of a run.
 /// </summary>
 /// <remarks>The causes inside a reason, such as <see cref="StepDownCause"/>, are counted too.</remarks>
-public sealed record ReasonCounts
+internal sealed record ReasonCounts
 {
     /// <summary>No reason has occurred.</summary>
     public static readonly ReasonCounts Empty = new(Map<string, long>());

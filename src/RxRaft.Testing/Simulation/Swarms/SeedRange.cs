@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 /// <summary>A range of consecutive seeds.</summary>
 /// <param name="First">The first seed, inclusive.</param>
 /// <param name="Last">The last seed, inclusive. The range is empty if it is below the first.</param>
-public readonly record struct SeedRange(ulong First, ulong Last)
+internal readonly record struct SeedRange(ulong First, ulong Last)
 {
     /// <summary>The number of seeds.</summary>
     public ulong Count => Last < First ? 0 : Last - First + 1;

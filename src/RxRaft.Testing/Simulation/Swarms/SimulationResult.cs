@@ -1,14 +1,24 @@
 namespace RxRaft.Testing;
 
 /// <summary>The result of one simulated run.</summary>
-/// <param name="Seed">The seed of the run.</param>
-/// <param name="Description">The plan of the run, or its crash, in one line.</param>
-/// <param name="VirtualTime">The duration in virtual time.</param>
-/// <param name="Reasons">The branches of the algorithm that were taken.</param>
-/// <param name="Failure">The failure; none if the run passed.</param>
-public sealed record SimulationResult(
-    ulong Seed, string Description, TimeSpan VirtualTime, ReasonCounts Reasons, Option<SimulationFailure> Failure)
+public sealed record SimulationResult
 {
+    internal SimulationResult(
+        ulong seed, string description, TimeSpan virtualTime, ReasonCounts reasons, Option<SimulationFailure> failure) =>
+        (Seed, Description, VirtualTime, Reasons, Failure) = (seed, description, virtualTime, reasons, failure);
+
+    /// <summary>The seed of the run.</summary>
+    public ulong Seed { get; init; }
+
+    /// <summary>The plan of the run, or its crash, in one line.</summary>
+    public string Description { get; init; }
+
+    /// <summary>The duration in virtual time.</summary>
+    public TimeSpan VirtualTime { get; init; }
+
+    /// <summary>The failure; none if the run passed.</summary>
+    public Option<SimulationFailure> Failure { get; init; }
+
     /// <summary>The crash point of a <see cref="CrashPointTest{TState, TCommand, TResult}"/>; none for other tests.</summary>
     public Option<CrashPoint> InjectedCrash { get; init; }
 
@@ -17,4 +27,7 @@ public sealed record SimulationResult(
     /// <see cref="SwarmTest{TState, TCommand, TResult}.FailureDirectory"/>.
     /// </summary>
     public Option<string> FailureFile { get; init; }
+
+    /// <summary>The branches of the algorithm that were taken.</summary>
+    internal ReasonCounts Reasons { get; init; }
 }

@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Testing;
 
 /// <summary>Executes many independent simulated runs in parallel.</summary>
-public sealed class SimulationRunner
+internal sealed class SimulationRunner
 {
     /// <summary>The number of runs at the same time. By default the number of processors.</summary>
     public int WorkerCount { get; init; } = Environment.ProcessorCount;

@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 /// <param name="Elapsed">The elapsed real time.</param>
 /// <param name="Reasons">The branches of the algorithm that were taken.</param>
 /// <param name="Failures">The results of the failed runs, in the order of their completion.</param>
-public sealed record SimulationSummary(
+internal sealed record SimulationSummary(
     ulong CompletedRuns, TimeSpan VirtualTime, TimeSpan Elapsed, ReasonCounts Reasons, Seq<SimulationResult> Failures)
 {
     /// <summary>The summary of no runs.</summary>

@@ -9,7 +9,7 @@ namespace RxRaft.Testing;
 /// Groce et al., <i>Swarm Testing</i>, 2012: runs that each omit some kinds of faults find more defects than runs that all
 /// have a little of every kind.
 /// </remarks>
-public sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Faults, int FaultCount, int ClientCount)
+internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Faults, int FaultCount, int ClientCount)
 {
     private static readonly int DefaultMaxSessions = Limits.Default.MaxSessions;
     private static readonly Seq<int> ClusterSizes = Seq(3, 5, 3, 5, 4, 7, 2, 6, 1);

@@ -11,8 +11,8 @@ namespace RxRaft.Testing;
 /// <param name="definition">The state machine and the commands of its clients.</param>
 /// <remarks>
 /// Each run first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
-/// (liveness). Finally the results of all clients must be linearizable. A run uses one thread and is independent of others:
-/// see <see cref="SimulationRunner"/>.
+/// (liveness). Finally the results of all clients must be linearizable. A run uses one thread and is independent of others, so
+/// several can run in parallel.
 /// </remarks>
 public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
 {
@@ -53,7 +53,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure | alarmCheck.Failure);
     }
 
-    /// <summary>Reduces a failing run to a short schedule of events that fails in the same way: see <see cref="Shrinker"/>.</summary>
+    /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
     /// <param name="seed">The seed of the run.</param>
     /// <returns>The short schedule; none if the run passes, or if its recorded events do not reproduce the failure.</returns>
     public Option<ShrinkResult> Shrink(ulong seed)
@@ -70,7 +70,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     /// <summary>Creates the check that decides whether a part of a run fails in the same way as the whole.</summary>
     /// <param name="property">The <see cref="SimulationFailure.Property"/> that did not hold.</param>
     /// <param name="seed">The seed of the run.</param>
-    public RunCheck CreateRunCheck(string property, ulong seed) => property switch
+    internal RunCheck CreateRunCheck(string property, ulong seed) => property switch
     {
         SimulationFailure.Liveness => RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
         SimulationFailure.Linearizability => RunCheck.ForLinearizability(definition),
