@@ -1,0 +1,110 @@
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.IO;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace RxRaft.Architecture;
+
+/// <summary>The public API is small enough to be promised. What is not promised is marked as experimental.</summary>
+public sealed class PublicApiTests
+{
+    private const string ProtocolNamespace = "RxRaft.Protocol";
+    private const string DiagnosticId = "RXRAFT001";
+    private const int MaxPromisedTypes = 200;
+
+    private static readonly Assembly[] Libraries =
+        [.. Repository.Files("*.csproj", "src").Select(project => Assembly.Load(Path.GetFileNameWithoutExtension(project.Path)))];
+
+    private static readonly Type[] PublicTypes = [.. Libraries.SelectMany(library => library.GetExportedTypes())];
+
+    private static IEnumerable<Type> OrdinaryTypes => PublicTypes.Where(type => type.Namespace != ProtocolNamespace);
+
+    [Fact]
+    public void At_most_200_public_types_are_outside_the_protocol_namespace()
+    {
+        var counts = OrdinaryTypes.CountBy(type => type.Assembly.GetName().Name!).ToList();
+
+        Assert.Contains(typeof(RequestOutcome.Done), OrdinaryTypes);                // nested types count, too
+        Assert.True(OrdinaryTypes.Count() <= MaxPromisedTypes, $"There are {OrdinaryTypes.Count()}: {string.Join(", ", counts)}");
+    }
+
+    [Fact]
+    public void Every_public_type_of_the_protocol_namespace_is_experimental()
+    {
+        var protocolTypes = PublicTypes.Where(type => type.Namespace == ProtocolNamespace).ToList();
+
+        Assert.Contains(typeof(Raft), protocolTypes);
+        Findings.None(protocolTypes.Where(type => !IsExperimental(type)).Select(type => $"{type} needs [Experimental]"));
+    }
+
+    [Fact]
+    public void Members_of_other_types_that_expose_experimental_types_are_experimental() => Findings.None(
+        from type in OrdinaryTypes
+        from member in GetVisibleMembers(type).Prepend(type)
+        where !IsExperimental(member)
+        from exposed in GetSignatureTypes(member).SelectMany(Expand).Where(IsExperimental).Take(1)
+        select $"{type}.{member.Name} exposes {exposed.Name}: mark it [Experimental], or make it internal");
+
+    /// <summary>These projects prove that ordinary use needs nothing experimental, because the compiler would report it.</summary>
+    [Theory]
+    [InlineData("src/RxRaft.DistributedLock")]
+    [InlineData("src/RxRaft.Orleans")]
+    [InlineData("samples/RxRaft.Samples.FeatureFlags")]
+    [InlineData("samples/RxRaft.Samples.Locks")]
+    [InlineData("samples/RxRaft.Samples.Orleans")]
+    [InlineData("tests/RxRaft.Documentation.Tests")]
+    [InlineData(".ci")]
+    public void Ordinary_use_does_not_suppress_the_diagnostic(string folder)
+    {
+        var files = Repository.Files("*", folder).Where(file => !file.Path.EndsWith("/CoreExample.cs", StringComparison.Ordinal)).ToList();
+
+        Assert.NotEmpty(files);
+        Findings.None(files.Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));
+    }
+
+    [Fact]
+    public void No_shared_setting_suppresses_the_diagnostic() => Findings.None(
+        Repository.Files("Directory.Build.*", ".").Concat(Repository.Files(".editorconfig", "."))
+            .Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));
+
+    [Fact]
+    public void Packages_for_Orleans_and_locks_see_no_internals() => Findings.None(
+        from library in Libraries
+        from friend in library.GetCustomAttributes<InternalsVisibleToAttribute>()
+        where friend.AssemblyName is "RxRaft.Orleans" or "RxRaft.DistributedLock"
+        select $"{library.GetName().Name} shows its internals to {friend.AssemblyName}: others could not write such a package");
+
+    /// <summary>A nested type or a member cannot be used without the type around it.</summary>
+    private static bool IsExperimental(MemberInfo member) =>
+        member.GetCustomAttribute<ExperimentalAttribute>()?.DiagnosticId == DiagnosticId
+        || (member.DeclaringType is { } outer && IsExperimental(outer));
+
+    private static IEnumerable<MemberInfo> GetVisibleMembers(Type type) => type
+        .GetMembers(BindingFlags.DeclaredOnly | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static)
+        .Where(member => member switch
+        {
+            FieldInfo field => field.IsPublic || field.IsFamily,
+            PropertyInfo property => property.GetAccessors(nonPublic: true).Any(IsVisible),
+            MethodInfo { Name: "<Clone>$" } or MethodInfo { IsSpecialName: true, Name: not ['o', 'p', '_', ..] } => false,
+            MethodBase method => IsVisible(method),
+            _ => false,
+        });
+
+    private static bool IsVisible(MethodBase method) => method.IsPublic || method.IsFamily;
+
+    private static IEnumerable<Type> GetSignatureTypes(MemberInfo member) => member switch
+    {
+        Type type => type.GetInterfaces().Where(contract => contract.IsVisible).Append(type.BaseType ?? typeof(object)),
+        FieldInfo field => [field.FieldType],
+        PropertyInfo property => property.GetIndexParameters().Select(index => index.ParameterType).Append(property.PropertyType),
+        MethodInfo method => method.GetParameters().Select(parameter => parameter.ParameterType).Append(method.ReturnType),
+        MethodBase constructor => constructor.GetParameters().Select(parameter => parameter.ParameterType),
+        _ => [],
+    };
+
+    /// <summary>Returns the type with its type arguments and element types.</summary>
+    private static IEnumerable<Type> Expand(Type type) =>
+        type.GetElementType() is { } element ? Expand(element) : type.GenericTypeArguments.SelectMany(Expand).Prepend(type);
+}
