@@ -23,7 +23,7 @@ public sealed class SimulationExamples
 
         cluster.Network.ReconnectNode(oldLeader);
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal(newLeader, cluster.GetState(oldLeader).LeaderId);
+        Assert.Equal(newLeader, cluster[oldLeader].Status.Leader);
     }
 
     [Fact]
