@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The Raft algorithm as a pure function: it maps a node's state and one input to a transition.</summary>
+[Experimental("RXRAFT001")]
 public static class Raft
 {
     /// <summary>Creates the first state of a node, and its first effects.</summary>

@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>Shows the algorithm inside a running node, for tools and learners. Applications use <see cref="RaftNode.Status"/>.</summary>
+[Experimental("RXRAFT001")]
 public static class NodeInspection
 {
     /// <summary>Returns the state after the node's latest step, also when the node has stopped. Can be called from any thread.</summary>

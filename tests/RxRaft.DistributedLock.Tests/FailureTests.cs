@@ -155,7 +155,7 @@ public sealed class FailureTests
 
         var handle = group.Await(group.AddProcess().Acquire());
 
-        Assert.Equal(group.Cluster.GetState(group.Leader).CurrentTerm.Value * 1_000_000 + 1, (ulong)handle.FencingToken);
+        Assert.Equal(group.Cluster[group.Leader].Status.Term.Value * 1_000_000 + 1, (ulong)handle.FencingToken);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using RxRaft.Protocol;
 
 namespace Examples;
 
+[System.Diagnostics.CodeAnalysis.Experimental("RXRAFT001")]     // may use experimental API, while the other examples may not
 public sealed class CoreExample
 {
     [Fact]

@@ -203,6 +203,6 @@ public sealed class DashboardTests : IDisposable
 
         public override (int State, int Result) Apply(int state, string command, ApplyContext context) =>
             throw (Exception)Activator.CreateInstance(
-                typeof(Protocol.InvariantViolationException), BindingFlags.Instance | BindingFlags.NonPublic, null, [command], null)!;
+                typeof(InvariantViolationException), BindingFlags.Instance | BindingFlags.NonPublic, null, [command], null)!;
     }
 }

@@ -3,6 +3,7 @@ namespace RxRaft.Protocol;
 /// <summary>
 /// A message between two nodes. Requests and replies of the RPCs in Figure 3.1 are independent one-way messages.
 /// </summary>
+[Experimental("RXRAFT001")]
 public abstract record RaftMessage
 {
     private RaftMessage(Term term) => Term = term;

@@ -2,6 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>The reason why a node rejects the sender of a message.</summary>
 /// <remarks>The numbers are part of the wire format and must not change.</remarks>
+[Experimental("RXRAFT001")]
 public enum SenderRejectionCause
 {
     /// <summary>The sender's log belongs to another cluster.</summary>

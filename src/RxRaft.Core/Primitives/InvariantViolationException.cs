@@ -1,4 +1,4 @@
-namespace RxRaft.Protocol;
+namespace RxRaft;
 
 /// <summary>
 /// Thrown when an invariant does not hold. The cause is a bug in RxRaft, or corrupt data from the storage or the network.

@@ -4,6 +4,7 @@ namespace RxRaft.Protocol;
 /// <param name="Term">The term in which a leader created the entry.</param>
 /// <param name="Index">The index of the entry.</param>
 /// <remarks>§3.6.1: a log is more up-to-date than another if the position of its last entry is greater.</remarks>
+[Experimental("RXRAFT001")]
 public readonly record struct LogPosition(Term Term, LogIndex Index) : IComparable<LogPosition>
 {
     /// <summary>The position before the first entry: term 0, index 0. All logs match there.</summary>

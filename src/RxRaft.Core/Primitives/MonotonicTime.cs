@@ -2,6 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>A time on the monotonic clock of one node. Times of different nodes cannot be compared.</summary>
 /// <param name="SinceStart">The time since the node started.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct MonotonicTime(TimeSpan SinceStart) : IComparable<MonotonicTime>
 {
     /// <summary>The time at which the node started.</summary>

@@ -7,6 +7,7 @@ namespace RxRaft.Protocol;
 /// <remarks>
 /// It is part of the node's state, so that the same start and the same inputs always give the same run. Not for secrets.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public readonly record struct Randomness(ulong State)
 {
     /// <summary>Creates the generator of a node. Nodes that share a seed still draw different timeouts.</summary>

@@ -7,6 +7,7 @@ namespace RxRaft.Protocol;
 /// is retried. Without a session: any number that no other request uses.
 /// </param>
 /// <remarks>§6.3.</remarks>
+[Experimental("RXRAFT001")]
 public readonly record struct RequestId(SessionId Session, ulong Sequence) : IComparable<RequestId>
 {
     /// <summary>Whether the request belongs to a session. Otherwise a command may be applied twice if it is retried.</summary>

@@ -9,6 +9,7 @@ namespace RxRaft.Protocol;
 /// §6.4 calls it "a new round of heartbeats": with it, a leader checks whether it is still the leader. Pre-candidates start
 /// rounds, too. The rounds of <see cref="RaftMessage.ReadIndex"/> are random numbers instead.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public readonly record struct Round(ulong Value) : IComparable<Round>
 {
     /// <summary>The number before the first round.</summary>

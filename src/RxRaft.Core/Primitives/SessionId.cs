@@ -1,4 +1,4 @@
-namespace RxRaft.Protocol;
+namespace RxRaft;
 
 /// <summary>The id of a client's session with the cluster.</summary>
 /// <param name="Value">The index of the log entry that opened the session; 0 means no session.</param>

@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The reason why a node ignores a message.</summary>
+[Experimental("RXRAFT001")]
 public enum IgnoreCause
 {
     /// <summary>The message belongs to an earlier term, or answers a request of one.</summary>

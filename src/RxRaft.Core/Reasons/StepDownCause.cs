@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The reason why a leader steps down.</summary>
+[Experimental("RXRAFT001")]
 public abstract record StepDownCause
 {
     private StepDownCause() { }

@@ -9,4 +9,5 @@ namespace RxRaft.Protocol;
 /// </param>
 /// <param name="UpToDateFor">For how long the leader has been able to send all committed entries to the follower.</param>
 /// <param name="IsAbandoned">Whether the leader keeps nothing for the follower. This ends when the credit is full again.</param>
+[Experimental("RXRAFT001")]
 public sealed record CatchUpProgress(long ReceivedBytes, LogIndex MatchIndex, TimeSpan Credit, TimeSpan UpToDateFor, bool IsAbandoned);

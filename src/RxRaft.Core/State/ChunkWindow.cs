@@ -9,6 +9,7 @@ namespace RxRaft.Protocol;
 /// The difference between a round trip and the shortest one is time spent in queues, where heartbeats wait as well. The window grows until
 /// that time reaches a heartbeat interval, similar to TCP Vegas.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public sealed record ChunkWindow(
     int Chunks, Round LastSentRound, Option<(long End, MonotonicTime SentAt)> TimedChunk, TimeSpan MinRoundTrip)
 {

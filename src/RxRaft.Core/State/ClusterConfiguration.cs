@@ -29,6 +29,7 @@ public abstract record ClusterConfiguration
     public static readonly ClusterConfiguration Empty = new Simple(Set<NodeId>(), Set<NodeId>());
 
     /// <summary>What the cluster has agreed on besides its members. Equality ignores it; storage and transports must keep it.</summary>
+    [Experimental("RXRAFT001")]
     public ClusterMetadata Metadata { get; init; } = ClusterMetadata.Empty;
 
     /// <summary>Whether both configurations have the same voters and learners.</summary>
@@ -70,6 +71,7 @@ public abstract record ClusterConfiguration
     /// <param name="votes">
     /// For each node that has answered, whether it granted its vote. Votes of nodes that are not voters are ignored.
     /// </param>
+    [Experimental("RXRAFT001")]
     public VoteResult CountVotes(Map<NodeId, bool> votes) => this switch
     {
         Simple simple => Quorum.CountVotes(simple.Voters, votes),

@@ -10,6 +10,7 @@ namespace RxRaft.Protocol;
 /// <param name="Removed">
 /// All nodes that were ever removed from the cluster or from its voters. Only an operator can add or promote them again.
 /// </param>
+[Experimental("RXRAFT001")]
 public sealed record ClusterMetadata(
     int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<NodeId, DiskId> Disks, Set<NodeId> Removed)
 {
@@ -47,10 +48,12 @@ public sealed record ClusterMetadata(
 /// <summary>What a cluster remembers about the latest change of a member's address.</summary>
 /// <param name="Previous">The address before it, which is still needed if the new one is wrong. Empty if there was none.</param>
 /// <param name="Announced">What the member has announced; empty if nothing yet. Only another announcement changes the address.</param>
+[Experimental("RXRAFT001")]
 public sealed record AddressChange(string Previous, string Announced);
 
 /// <summary>The random number that a cluster draws when it is bootstrapped. It never changes.</summary>
 /// <param name="Value">0 if there is none yet.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct ClusterIdentity(ulong Value)
 {
     /// <summary>The identity of blank storage.</summary>
@@ -65,6 +68,7 @@ public readonly record struct ClusterIdentity(ulong Value)
 
 /// <summary>The random number that identifies the storage of a node. Storage that was wiped gets a new one.</summary>
 /// <param name="Value">Any number.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct DiskId(ulong Value)
 {
     /// <summary>Returns 16 hexadecimal digits.</summary>

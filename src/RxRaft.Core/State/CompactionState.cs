@@ -7,6 +7,7 @@ namespace RxRaft.Protocol;
 /// </param>
 /// <param name="Incoming">The snapshot that the leader is sending.</param>
 /// <remarks>§5.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, long SizeAtSnapshot, Option<IncomingSnapshot> Incoming)
 {
     /// <summary>No snapshot is being taken or received.</summary>
@@ -24,4 +25,5 @@ public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, lon
 /// <param name="ReceivedBytes">
 /// The number of bytes received, counted from the beginning without a gap. They are in storage or being written.
 /// </param>
+[Experimental("RXRAFT001")]
 public sealed record IncomingSnapshot(Snapshot Snapshot, long ReceivedBytes);

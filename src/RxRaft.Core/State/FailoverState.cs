@@ -6,6 +6,7 @@ namespace RxRaft.Protocol;
 /// <param name="LeaderServesLeaseReads">Whether the last known leader, which may be this node, does so. True if that is unknown.</param>
 /// <param name="EarlierLeases">The leases that may rely on this node, besides that of its last contact with a leader.</param>
 /// <param name="AwaitedLeases">The leases for which this node still has to wait. Used only by a candidate or leader.</param>
+[Experimental("RXRAFT001")]
 public sealed record FailoverState(
     Option<NodeId> LostLeader, MonotonicTime NextEarlyVote, bool LeaderServesLeaseReads, LeaseEnds EarlierLeases, LeaseEnds AwaitedLeases)
 {
@@ -22,6 +23,7 @@ public sealed record FailoverState(
 /// <summary>When some leases have certainly ended, on this node's clock; <see cref="MonotonicTime.Zero"/> if there are none.</summary>
 /// <param name="All">The end of all of them.</param>
 /// <param name="WithReads">The end of those whose holders may serve lease reads. Not after <paramref name="All"/>.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct LeaseEnds(MonotonicTime All, MonotonicTime WithReads)
 {
     /// <summary>The next of the two ends; <see cref="MonotonicTime.Never"/> if there is none.</summary>

@@ -2,6 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>What a leader has recorded about the log of one follower.</summary>
 /// <remarks>Figure 3.1's nextIndex and matchIndex, and the state of the replication to this follower.</remarks>
+[Experimental("RXRAFT001")]
 public abstract record FollowerProgress
 {
     private FollowerProgress(Round lastAnsweredRound, LogIndex matchIndex) =>
@@ -93,4 +94,5 @@ public abstract record FollowerProgress
 /// <summary>An append that was sent to a follower and is not acknowledged yet.</summary>
 /// <param name="LastIndex">The index of its last entry.</param>
 /// <param name="Size">The size of its entries in bytes, as counted by <see cref="LogEntry.Size"/>.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct InflightAppend(LogIndex LastIndex, long Size);

@@ -10,6 +10,7 @@ namespace RxRaft.Protocol;
 /// <param name="QueuedReads">The reads that arrived later and wait for the next ReadIndex request.</param>
 /// <param name="ConfirmedReads">The reads that wait until an index is committed on this node.</param>
 /// <remarks>All of them end when the leader changes.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record ForwardedRequests(
     Map<RequestId, MonotonicTime> Proposals,
     Option<(Round Round, MonotonicTime Deadline)> ActiveReadRound,

@@ -5,4 +5,5 @@ namespace RxRaft.Protocol;
 /// <param name="Lifetime">The <see cref="ProtocolSettings.IdempotencyKeyLifetime"/> of the proposing node.</param>
 /// <param name="MaxKeys">The <see cref="Limits.MaxIdempotencyKeys"/> of the proposing node.</param>
 /// <remarks>§6.3. The limits are part of the entry, so that all state machines remember the same keys.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, int MaxKeys);

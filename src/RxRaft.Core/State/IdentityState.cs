@@ -4,6 +4,7 @@ namespace RxRaft.Protocol;
 /// <param name="Stored">The persistent part.</param>
 /// <param name="Discovery">The search for a cluster.</param>
 /// <param name="PromiseEnd">Until then the node does not vote, because a lease may rely on timeouts that it used earlier.</param>
+[Experimental("RXRAFT001")]
 public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery, MonotonicTime PromiseEnd)
 {
     /// <summary>When the timeouts last changed, and the duration of a lease from rounds that started until then, inclusive.</summary>
@@ -31,6 +32,7 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
 /// <summary>The state of a node's search for a cluster.</summary>
 /// <param name="ListedMembers">The members with which the node was started. Empty if it waits until an operator adds it.</param>
 /// <param name="Deadline">When the node next contacts them; <see cref="MonotonicTime.Never"/> if it has no reason to.</param>
+[Experimental("RXRAFT001")]
 public sealed record DiscoveryState(ClusterConfiguration ListedMembers, MonotonicTime Deadline)
 {
     /// <summary>The nodes that have answered within about the maximum election timeout.</summary>
@@ -48,4 +50,5 @@ public sealed record DiscoveryState(ClusterConfiguration ListedMembers, Monotoni
 /// <param name="IsBlank">Whether it has neither a log nor a leader.</param>
 /// <param name="ListedMembers">The members with which it was started.</param>
 /// <param name="At">When the reply arrived.</param>
+[Experimental("RXRAFT001")]
 public sealed record DiscoveredNode(NodeInfo Info, bool IsBlank, ClusterConfiguration ListedMembers, MonotonicTime At);

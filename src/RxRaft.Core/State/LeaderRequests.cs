@@ -11,6 +11,7 @@ namespace RxRaft.Protocol;
 /// The round of the last <see cref="RaftMessage.TimeoutNow"/>. Its receiver may start an election at any time. Nodes that
 /// have not received a later round than this can then elect it, even while the leader holds its lease.
 /// </param>
+[Experimental("RXRAFT001")]
 public sealed record LeaderRequests(
     Seq<PendingReads> Reads, Seq<ReadRequest> QueuedReads, Option<PendingMembershipChange> Change, Option<PendingTransfer> Transfer,
     Round LastTransferRound)
@@ -32,9 +33,11 @@ public sealed record LeaderRequests(
 /// <param name="ReadIndex">The commit index when the round started. The reads must see at least the state at this index.</param>
 /// <param name="Requests">The reads.</param>
 /// <remarks>§6.4, steps 1 to 4.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record PendingReads(Round Round, LogIndex ReadIndex, Seq<ReadRequest> Requests);
 
 /// <summary>A read that the leader has to confirm.</summary>
+[Experimental("RXRAFT001")]
 public abstract record ReadRequest
 {
     private ReadRequest() { }
@@ -55,6 +58,7 @@ public abstract record ReadRequest
 /// configuration is committed.
 /// </param>
 /// <remarks>§4.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record PendingMembershipChange(RequestId Request, Set<NodeId> Voters, Set<NodeId> Learners, MonotonicTime Deadline)
 {
     /// <summary>
@@ -85,6 +89,7 @@ public sealed record PendingMembershipChange(RequestId Request, Set<NodeId> Vote
 /// <param name="HeldProposals">Proposals that wait until the transfer has succeeded or failed.</param>
 /// <param name="HeldSize">The size of their entries in bytes, as counted by <see cref="LogEntry.Size"/>.</param>
 /// <remarks>§3.10.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record PendingTransfer(
     RequestId Request, NodeId Target, MonotonicTime Deadline, bool IsTargetNotified,
     Seq<(Option<NodeId> From, Proposal Proposal)> HeldProposals, long HeldSize);
@@ -93,4 +98,5 @@ public sealed record PendingTransfer(
 /// <param name="Round">Each member must answer this round or a later one.</param>
 /// <param name="Index">Inclusive: each member must have applied this entry.</param>
 /// <param name="Deadline">After this time the answers are too old, and a later round is needed.</param>
+[Experimental("RXRAFT001")]
 public sealed record LevelCheck(Round Round, LogIndex Index, MonotonicTime Deadline);

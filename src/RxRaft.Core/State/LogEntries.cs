@@ -9,6 +9,7 @@ namespace RxRaft.Protocol;
 /// Commands that were proposed together are stored without an object for each. So reading an entry may allocate it.
 /// </remarks>
 [CollectionBuilder(typeof(LogEntries), nameof(Create))]
+[Experimental("RXRAFT001")]
 public readonly struct LogEntries : IReadOnlyList<LogEntry>, IEquatable<LogEntries>
 {
     private readonly Seq<EntryRun> runs;

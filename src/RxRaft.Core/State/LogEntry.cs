@@ -4,6 +4,7 @@ namespace RxRaft.Protocol;
 /// <param name="Position">The term in which a leader created the entry, and its index.</param>
 /// <param name="Payload">The content: a command for the state machine, or an entry of Raft itself.</param>
 /// <remarks>§3.5.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record LogEntry(LogPosition Position, Payload Payload)
 {
     internal const int Overhead = 32;

@@ -8,4 +8,5 @@ namespace RxRaft.Protocol;
 /// <param name="Announcements">
 /// What the member may announce as its address. A process that announces another one is probably a copy at an earlier address.
 /// </param>
+[Experimental("RXRAFT001")]
 public sealed record MemberRoute(Seq<string> Addresses, bool MayHaveMoved, Seq<string> Announcements);

@@ -8,6 +8,7 @@ namespace RxRaft.Protocol;
 /// <param name="LibraryLevel">The highest <see cref="ClusterMetadata.LibraryLevel"/> that the node understands.</param>
 /// <param name="ConfiguredTimeouts">The timeouts with which the node was started.</param>
 /// <param name="Timeouts">The timeouts that it uses. The lease of a leader relies on them.</param>
+[Experimental("RXRAFT001")]
 public sealed record NodeInfo(
     ClusterIdentity Cluster, DiskId Disk, ulong StartCount, ulong StartId, int LibraryLevel, Timeouts ConfiguredTimeouts, Timeouts Timeouts)
 {
@@ -40,6 +41,7 @@ public sealed record NodeInfo(
 /// <param name="FirstConfiguration">
 /// The configuration with which the cluster was bootstrapped, for first members that have not stored it yet. Empty at other nodes.
 /// </param>
+[Experimental("RXRAFT001")]
 public sealed record NodeMetadata(
     NodeInfo Info, Map<NodeId, NodeInfo> Peers, TimeSpan PromisedTimeout, ClusterConfiguration FirstConfiguration)
 {

@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The content of a log entry.</summary>
+[Experimental("RXRAFT001")]
 public abstract record Payload
 {
     private Payload() { }

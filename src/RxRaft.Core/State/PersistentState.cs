@@ -4,6 +4,7 @@ namespace RxRaft.Protocol;
 /// <param name="CurrentTerm">The latest term that the node has seen.</param>
 /// <param name="VotedFor">The candidate that received the node's vote in that term.</param>
 /// <param name="Log">The snapshot and the entries after it.</param>
+[Experimental("RXRAFT001")]
 public sealed record PersistentState(Term CurrentTerm, Option<NodeId> VotedFor, RaftLog Log)
 {
     /// <summary>The state of unused storage: term 0, no vote, no entries, and an empty configuration.</summary>

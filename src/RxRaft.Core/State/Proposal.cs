@@ -2,6 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>A client's request to append an entry to the log.</summary>
 /// <param name="Payload">A <see cref="Payload.Command"/> or a <see cref="Payload.OpenSession"/>.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct Proposal(Payload Payload)
 {
     /// <summary>The id of the request.</summary>

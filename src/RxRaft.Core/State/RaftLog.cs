@@ -8,6 +8,7 @@ namespace RxRaft.Protocol;
 /// copies one chunk of entries and the list of chunks, and does not keep the removed entries alive. Equality compares the base
 /// and the entries.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public sealed class RaftLog : IEquatable<RaftLog>
 {
     private readonly Seq<LogChunk> chunks;      // full and consecutive; the tail follows them

@@ -2,6 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>The role of a node, with the state that only this role needs.</summary>
 /// <remarks>§3.3, Figure 3.3; pre-candidates §9.6.</remarks>
+[Experimental("RXRAFT001")]
 public abstract record Role
 {
     private Role() { }

@@ -11,6 +11,7 @@ namespace RxRaft.Protocol;
 /// <remarks>
 /// §5.1, Figure 5.2. Every log begins with a snapshot. The snapshot of a new log holds only the first configuration.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public sealed record Snapshot(LogPosition LastIncluded, ClusterConfiguration Configuration, long Size)
 {
     /// <summary>The snapshot of a node that has not joined a cluster.</summary>

@@ -1,22 +1,5 @@
 namespace RxRaft.Protocol;
 
-/// <summary>How much space the storage of a node has left.</summary>
-/// <remarks>The numbers are part of the journal format and must not change.</remarks>
-public enum DiskSpace
-{
-    /// <summary>The storage has reported nothing, so every snapshot is assumed to fit.</summary>
-    Unlimited = 0,
-
-    /// <summary>More than the reserve is free.</summary>
-    Sufficient = 1,
-
-    /// <summary>Less than the reserve is free. As leader, the node rejects commands; as follower, it still stores them.</summary>
-    Low = 2,
-
-    /// <summary>The log can hardly grow any more. The node does not store commands even as follower.</summary>
-    Exhausted = 3,
-}
-
 /// <summary>The state with which a node handles a shortage of disk space.</summary>
 /// <param name="Disk">The latest report of its storage.</param>
 /// <param name="NeedsSnapshot">Whether the shortage has become worse since the last snapshot was started.</param>
@@ -24,6 +7,7 @@ public enum DiskSpace
 /// <param name="RefusedTerm">The term of the leader whose commands the node has refused since that report; zero if none.</param>
 /// <param name="IsStoringLastChunk">Whether the node waits for the result of the last chunk of a leader's snapshot.</param>
 /// <param name="NextIncomingSnapshot">Until then the node accepts no snapshot, because the last one did not fit.</param>
+[Experimental("RXRAFT001")]
 public sealed record SpaceState(
     DiskSpace Disk, bool NeedsSnapshot, bool LeaderRejectsCommands, Term RefusedTerm, bool IsStoringLastChunk,
     MonotonicTime NextIncomingSnapshot)

@@ -7,6 +7,7 @@ namespace RxRaft.Protocol;
 /// nodes may store the same data in different members.
 /// </param>
 /// <param name="Value">A digest of the data.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct StateDigest(LogIndex Index, ulong Schema, ulong Value);
 
 /// <summary>What a node knows from comparing its state with those of the other members. It is not persistent.</summary>
@@ -14,6 +15,7 @@ public readonly record struct StateDigest(LogIndex Index, ulong Schema, ulong Va
 /// <param name="LastAppended">The last <see cref="Payload.CheckState"/> entry that the node appended as leader.</param>
 /// <param name="Digests">The latest digest of each member, including this node.</param>
 /// <param name="Different">The members whose state differed from this node's at their latest comparison.</param>
+[Experimental("RXRAFT001")]
 public sealed record StateCheckState(
     MonotonicTime LastCheckTime, LogPosition LastAppended, Map<NodeId, StateDigest> Digests, Set<NodeId> Different)
 {

@@ -6,6 +6,7 @@ namespace RxRaft.Protocol;
 /// Whether it makes progress, but had work nearly all of the last 2 s, and work often waited for a quarter of a second or longer.
 /// </param>
 /// <param name="Stall">The work that has not ended for 2 s; none while the state machine makes progress.</param>
+[Experimental("RXRAFT001")]
 public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated, Option<StalledWork> Stall)
 {
     /// <summary>The status after a start.</summary>
@@ -15,15 +16,18 @@ public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated,
 /// <summary>Work that blocks a state machine.</summary>
 /// <param name="Index">The entry that the work belongs to; zero for work without an entry, such as a read.</param>
 /// <param name="Description">An English noun phrase for the log, such as <c>the command at #7 (Add 5)</c>.</param>
+[Experimental("RXRAFT001")]
 public sealed record StalledWork(LogIndex Index, string Description);
 
 /// <summary>What a follower reports about its state machine.</summary>
 /// <param name="LastApplied">Inclusive: the last index that it has applied.</param>
 /// <param name="Load">Its load.</param>
+[Experimental("RXRAFT001")]
 public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load);
 
 /// <summary>The load of a state machine, including its observers and reads.</summary>
 /// <remarks>The numbers are part of the formats of messages and journals, and must not change.</remarks>
+[Experimental("RXRAFT001")]
 public enum StateMachineLoad
 {
     /// <summary>It had work for less than a quarter of the last 2 s.</summary>

@@ -1,4 +1,4 @@
-namespace RxRaft.Protocol;
+namespace RxRaft;
 
 /// <summary>The settings on which the nodes of a cluster must agree, because leases and elections depend on them.</summary>
 /// <param name="MinElectionTimeout">See <see cref="ProtocolSettings.MinElectionTimeout"/>.</param>

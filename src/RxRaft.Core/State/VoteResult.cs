@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The result of an election or pre-vote, as far as votes have been counted.</summary>
+[Experimental("RXRAFT001")]
 public enum VoteResult
 {
     /// <summary>Neither won nor lost yet.</summary>

@@ -5,6 +5,7 @@ namespace RxRaft.Protocol;
 /// <param name="State">The state of the state machine.</param>
 /// <param name="Sessions">The client sessions.</param>
 /// <remarks>§5.1: this is the content of a snapshot. §6.3: the sessions are part of the replicated state.</remarks>
+[Experimental("RXRAFT001")]
 public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TState State, SessionTable<TResult> Sessions)
 {
     /// <summary>The feature level of the next command.</summary>
@@ -25,6 +26,7 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
 /// continue: for a feature level that the state machine does not support, a command that it cannot read, or a failure of the machine.
 /// A builder cannot be used after that.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public static class ReplicatedState
 {
     private const int MaxMessageLength = 1_000;

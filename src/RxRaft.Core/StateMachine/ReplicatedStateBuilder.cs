@@ -8,6 +8,7 @@ namespace RxRaft.Protocol;
 /// state and session table for each entry would often cost more than the state machine itself. Reading
 /// <see cref="ReplicatedState"/> in between does not affect later results.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public sealed class ReplicatedStateBuilder<TState, TResult>
 {
     private readonly ActiveSession<TResult> activeSession = new();

@@ -6,6 +6,7 @@ namespace RxRaft.Protocol;
 /// or <see cref="DependsOnlyOnCommit"/> does not wait for earlier writes, and waiting writes are merged into one. The state
 /// machine has its own queue, so a slow state machine does not delay the node.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public abstract record Effect
 {
     private Effect() { }

@@ -30,6 +30,7 @@ namespace RxRaft.Protocol;
 /// <param name="Randomness">The random number generator, mainly for election timeouts.</param>
 /// <param name="Settings">The operator's settings, with the timeouts that the cluster has agreed on.</param>
 /// <param name="Identity">The node's cluster, disk and peers.</param>
+[Experimental("RXRAFT001")]
 public sealed record NodeState(
     NodeId Self,
     Term CurrentTerm,

@@ -1,6 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>Defines what a write does to the state in a storage.</summary>
+[Experimental("RXRAFT001")]
 public static class PersistentStateExtensions
 {
     /// <summary>Returns the state after a complete write.</summary>

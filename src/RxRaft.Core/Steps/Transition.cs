@@ -6,6 +6,7 @@ namespace RxRaft.Protocol;
 /// <param name="Reasons">
 /// What happened in the step, and why. They are for logs and people; <see cref="Raft.Step"/> never reads them.
 /// </param>
+[Experimental("RXRAFT001")]
 public readonly record struct Transition(NodeState State, Seq<Effect> Effects, Seq<Reason> Reasons)
 {
     /// <summary>Passes the new state to another function, and appends the effects and reasons of that transition.</summary>

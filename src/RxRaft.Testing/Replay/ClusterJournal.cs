@@ -30,6 +30,7 @@ public sealed class ClusterJournal
     /// <param name="algorithm">
     /// <see cref="Raft.Step"/> or a variant of it. Where a variant gives another state, that state is recorded, too.
     /// </param>
+    [Experimental("RXRAFT001")]
     public Func<NodeState, Input, Transition> WrapAlgorithm(Func<NodeState, Input, Transition> algorithm) => (state, input) =>
     {
         WriteEndedPauses();

@@ -11,6 +11,7 @@ namespace RxRaft.Protocol;
 /// <param name="Fields">
 /// The differences: fields of the state, and <c>Effects</c>, <c>Reasons</c> or <c>Halted</c>.
 /// </param>
+[Experimental("RXRAFT001")]
 public sealed record JournalDifference(
     ulong Number, string File, long Offset, NodeState StateBefore, Input Input, Seq<FieldDifference> Fields)
 {

@@ -6,6 +6,7 @@ using RxRaft.Testing;
 namespace RxRaft.Protocol;
 
 /// <summary>Replays the journal of a node: runs the algorithm again on the recorded inputs.</summary>
+[Experimental("RXRAFT001")]
 public static class JournalReplay
 {
     /// <summary>Replays a journal step by step, and checks each result against the recording.</summary>

@@ -4,6 +4,7 @@ namespace RxRaft.Protocol;
 /// <param name="Number">The number of the last step so far, counted from the start of the node; 0 at the start.</param>
 /// <param name="File">The path of the journal file.</param>
 /// <param name="Offset">The offset of the record in the file, in bytes.</param>
+[Experimental("RXRAFT001")]
 public abstract record ReplayEvent(ulong Number, string File, long Offset)
 {
     /// <summary>

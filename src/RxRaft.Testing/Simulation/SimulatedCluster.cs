@@ -88,9 +88,11 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public bool IsRunning(NodeId node) => nodesById[node].Node is not null;
 
     /// <summary>Returns the current state of a node, or its last state before it stopped.</summary>
+    [Experimental("RXRAFT001")]
     public NodeState GetState(NodeId node) => nodesById[node].State;
 
     /// <summary>Returns the time until a moment on a running node's own clock; negative when the moment has passed.</summary>
+    [Experimental("RXRAFT001")]
     public TimeSpan GetRemainingTime(NodeId node, MonotonicTime until) => until - nodesById[node].LocalTime;
 
     /// <summary>Sets what is stored on a node before its first start.</summary>
@@ -99,6 +101,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// The state that the node recovers when it starts. It keeps its place in a bootstrapped cluster.
     /// </param>
     /// <param name="snapshot">The bytes of the snapshot in that state, if it has one.</param>
+    [Experimental("RXRAFT001")]
     public void InitializeStorage(NodeId node, PersistentState recovered, ReadOnlyMemory<byte> snapshot = default) =>
         nodesById[node].InitializeStorage(nodesById[node].Deployment.AddBootstrap(recovered), snapshot);
 

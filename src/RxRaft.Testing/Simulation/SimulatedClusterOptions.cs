@@ -45,6 +45,7 @@ public sealed record SimulatedClusterOptions
     /// The algorithm. By default <see cref="Raft.Step"/>. A variant with a planted defect shows what a rule of the algorithm
     /// is for, or whether a test detects the defect.
     /// </summary>
+    [Experimental("RXRAFT001")]
     public Func<NodeState, Input, Transition> Step { get; init; } = Raft.Step;
 
     /// <summary>

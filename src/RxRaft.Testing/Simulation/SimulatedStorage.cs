@@ -16,7 +16,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     public IObservable<DiskSpace> DiskSpace => faults.CanFillUp ? Space.DistinctUntilChanged() : Observable.Never<DiskSpace>();
 
     /// <summary>The free space. It survives crashes.</summary>
-    public BehaviorSubject<DiskSpace> Space { get; } = new(Protocol.DiskSpace.Sufficient);
+    public BehaviorSubject<DiskSpace> Space { get; } = new(RxRaft.DiskSpace.Sufficient);
 
     /// <summary>The state that is certain to remain after a crash at this moment.</summary>
     public PersistentState DurableState { get; private set; } = PersistentState.Empty;
@@ -95,7 +95,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     }
 
     private bool IsOutOfSpace() =>
-        Space.Value == Protocol.DiskSpace.Exhausted || (Space.Value == Protocol.DiskSpace.Low && random.NextBool(0.3));
+        Space.Value == RxRaft.DiskSpace.Exhausted || (Space.Value == RxRaft.DiskSpace.Low && random.NextBool(0.3));
 
     private static DiskFullException CreateDiskFullException() => new("The snapshot does not fit on the simulated disk");
 

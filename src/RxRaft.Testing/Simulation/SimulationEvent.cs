@@ -5,9 +5,23 @@ namespace RxRaft.Testing;
 public abstract record SimulationEvent(TimeSpan At)
 {
     /// <summary>A node started, for the first time or again.</summary>
-    public sealed record Started(TimeSpan At, NodeId Node, Transition Transition) : SimulationEvent(At);
+    public sealed record Started : SimulationEvent
+    {
+        internal Started(TimeSpan at, NodeId node, Transition transition) : base(at) => (Node, Transition) = (node, transition);
+
+        /// <summary>The node.</summary>
+        public NodeId Node { get; init; }
+
+        /// <summary>Its first state and effects.</summary>
+        [Experimental("RXRAFT001")]
+        public Transition Transition { get; init; }
+
+        internal void Deconstruct(out TimeSpan at, out NodeId node, out Transition transition) =>
+            (at, node, transition) = (At, Node, Transition);
+    }
 
     /// <summary>A node processed an input.</summary>
+    [Experimental("RXRAFT001")]
     public sealed record Stepped(TimeSpan At, NodeId Node, NodeState StateBefore, Transition Transition) : SimulationEvent(At);
 
     /// <summary>A node crashed and lost everything that was not durable.</summary>
@@ -20,12 +34,15 @@ public abstract record SimulationEvent(TimeSpan At)
     public sealed record Halted(TimeSpan At, NodeId Node, Exception Cause) : SimulationEvent(At);
 
     /// <summary>A node sent a message.</summary>
+    [Experimental("RXRAFT001")]
     public sealed record Sent(TimeSpan At, NodeId From, NodeId To, RaftMessage Message) : SimulationEvent(At);
 
     /// <summary>A message arrived.</summary>
+    [Experimental("RXRAFT001")]
     public sealed record Delivered(TimeSpan At, NodeId From, NodeId To, RaftMessage Message) : SimulationEvent(At);
 
     /// <summary>A message was lost.</summary>
+    [Experimental("RXRAFT001")]
     public sealed record Lost(TimeSpan At, NodeId From, NodeId To, RaftMessage Message, LossCause Cause) : SimulationEvent(At);
 
     /// <summary>Links were cut or restored.</summary>

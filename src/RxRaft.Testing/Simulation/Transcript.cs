@@ -25,6 +25,7 @@ public static class Transcript
         DescribeEvent(currentEvent, messages).Map(line => $"{FormatTime(currentEvent.At),14}  {line}").Strict();
 
     /// <summary>Describes a message in one line, such as <c>AppendEntries T4 R12, after T3#7, 2 entries, commit index #7</c>.</summary>
+    [Experimental("RXRAFT001")]
     public static string Describe(RaftMessage message) => $"{message.Name} {message.Term}" + message switch
     {
         RaftMessage.Discover m => m.ListedMembers.IsEmpty ? ", restarted" : $", listed {m.ListedMembers}",

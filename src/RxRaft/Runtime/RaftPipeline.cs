@@ -6,6 +6,7 @@ using System.Reactive.Subjects;
 namespace RxRaft.Protocol;
 
 /// <summary>The reactive pipeline of one node: passes each input to the step function, and performs the effects.</summary>
+[Experimental("RXRAFT001")]
 public static class RaftPipeline
 {
     /// <summary>Runs a node until the subscription is disposed, or until it fails with the exception that halted the node.</summary>

@@ -94,6 +94,7 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
         _ => engine.SpaceMonitor.Reports);
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public PersistentState Recover()
     {
         // Returned once and then released, because it holds every entry. Later calls read the files again.
@@ -105,19 +106,23 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
     }
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<Unit> Persist(Effect.Persist change) =>
         EnqueueWork(observer => new StorageWorkItem.PersistChange(change, observer));
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<Unit> WriteSnapshotChunk(Effect.WriteSnapshotChunk chunk) =>
         EnqueueWork(observer => new StorageWorkItem.WriteSnapshotChunk(chunk, observer));
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<Snapshot> SaveSnapshot(
         LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
         Observable.Defer(() => Observable.Return(RunWhileOpen(() => engine.SaveSnapshot(last, configuration, write))));
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
         Observable.Defer(() => RunWhileOpen(() => engine.ReadSnapshot(snapshot, offset, length)).Match(
             bytes => Observable.Return(bytes), Observable.Empty<ReadOnlyMemory<byte>>));

@@ -52,6 +52,7 @@ public interface IStorage
     /// Called once when a node starts, before any other operation, by the code that starts the node. Exceptions propagate to
     /// that code.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     PersistentState Recover();
 
     /// <summary>Makes a change durable, atomically.</summary>
@@ -60,11 +61,13 @@ public interface IStorage
     /// Emits one value when the change is durable, together with the bytes of the snapshot that it names, which were written
     /// before. Fails if the bytes of that snapshot are incomplete.
     /// </returns>
+    [Experimental("RXRAFT001")]
     IObservable<Unit> Persist(Effect.Persist change);
 
     /// <summary>Appends a chunk of a snapshot that a leader sends.</summary>
     /// <param name="chunk">A chunk at offset 0 starts a new snapshot and discards the chunks of an unfinished one.</param>
     /// <returns>Emits one value when the storage is ready for the next chunk.</returns>
+    [Experimental("RXRAFT001")]
     IObservable<Unit> WriteSnapshotChunk(Effect.WriteSnapshotChunk chunk);
 
     /// <summary>
@@ -80,6 +83,7 @@ public interface IStorage
     /// Emits the snapshot, with its size, when it is durable. It becomes the current one when a <see cref="Persist"/> names it.
     /// Until then the storage keeps the saved snapshot that was started last.
     /// </returns>
+    [Experimental("RXRAFT001")]
     IObservable<Snapshot> SaveSnapshot(LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write);
 
     /// <summary>Reads a range of the current snapshot.</summary>
@@ -87,5 +91,6 @@ public interface IStorage
     /// <param name="offset">The offset of the first byte.</param>
     /// <param name="length">The number of bytes.</param>
     /// <returns>Emits all requested bytes; completes without a value if another snapshot is current by now.</returns>
+    [Experimental("RXRAFT001")]
     IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length);
 }

@@ -19,9 +19,11 @@ public sealed class InMemoryStorage : IStorage
     Option<NodeId> IStorage.Owner => owner;
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public PersistentState Recover() => Durable.State;
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<Unit> Persist(Effect.Persist change) => new ImmediateObservable<Unit>(() =>
     {
         lock (gate) durable = (durable.State.Apply(change), durable.Snapshots.Apply(change));
@@ -29,10 +31,12 @@ public sealed class InMemoryStorage : IStorage
     });
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<Unit> WriteSnapshotChunk(Effect.WriteSnapshotChunk chunk) =>
         Update(current => (current.State, current.Snapshots.Add(chunk)));
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<Snapshot> SaveSnapshot(
         LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) => Observable.Defer(() =>
     {
@@ -42,6 +46,7 @@ public sealed class InMemoryStorage : IStorage
     });
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) => Observable.Defer(() =>
         Durable.Snapshots.Read(snapshot, offset, length).Match(
             bytes => Observable.Return(bytes), Observable.Empty<ReadOnlyMemory<byte>>));

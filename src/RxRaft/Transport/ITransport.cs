@@ -26,6 +26,7 @@ public interface ITransport
     /// the node needs to process a batch, and may call <see cref="Send"/> and <see cref="Flush"/> on the same thread: do
     /// not hold a lock that these methods take. Do not report connection errors here: an error halts the node.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     IObservable<Seq<Input.Receive>> Received { get; }
 
     /// <summary>
@@ -59,6 +60,7 @@ public interface ITransport
     /// <summary>Sends a message, or buffers it until <see cref="Flush"/>. Returns at once.</summary>
     /// <param name="to">The receiver. Messages to nodes that the transport has never known are lost.</param>
     /// <param name="message">The message. Immutable.</param>
+    [Experimental("RXRAFT001")]
     void Send(NodeId to, RaftMessage message);
 
     /// <summary>
@@ -73,6 +75,7 @@ public interface ITransport
     /// </summary>
     /// <param name="identity"><see cref="ClusterIdentity.None"/> while the node has no log.</param>
     /// <remarks>Called when the node starts and when the identity changes, one call at a time. Must not block.</remarks>
+    [Experimental("RXRAFT001")]
     void SetClusterIdentity(ClusterIdentity identity) { }
 
     /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default null: unknown.</summary>
@@ -86,5 +89,6 @@ public interface ITransport
     /// <param name="members">The members of the node's latest configuration, which may include the node itself.</param>
     /// <param name="removed">Former members. They need only answers, and may become members again.</param>
     /// <remarks>Called before the node sends to a new member, also at its start; one call at a time. Must not block.</remarks>
+    [Experimental("RXRAFT001")]
     void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed) { }
 }

@@ -13,6 +13,6 @@ public class VirtualTimeBenchmarks
     private ulong lastSeed;
 
     [Benchmark(OperationsPerInvoke = Rounds)]
-    public LabResult SimulateRound() =>
-        MitRaftLab.RunMultipleElections(Rounds, seed: ++lastSeed, NetworkFaults.None, new HistoricalScheduler());
+    public bool SimulateRound() =>
+        MitRaftLab.RunMultipleElections(Rounds, seed: ++lastSeed, NetworkFaults.None, new HistoricalScheduler()).Passed;
 }

@@ -26,6 +26,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
     /// whether the test detects it.
     /// </summary>
+    [Experimental("RXRAFT001")]
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
     /// <summary>The number of clients. By default 2.</summary>

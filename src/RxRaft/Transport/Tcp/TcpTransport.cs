@@ -79,6 +79,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// The received messages. Each peer has its own thread, so observers are called concurrently. A slow observer delays
     /// further reads from the same peer.
     /// </summary>
+    [Experimental("RXRAFT001")]
     public IObservable<Seq<Input.Receive>> Received => received.AsObservable();
 
     /// <inheritdoc/>
@@ -130,9 +131,11 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed) => peers.SetMembers(members, removed);
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public void Send(NodeId to, RaftMessage message)
     {
         if (peers.Find(to) is { } peer) peer.Send(message);
@@ -140,6 +143,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public void SetClusterIdentity(ClusterIdentity identity) => Volatile.Write(ref clusterIdentity, identity.Value);
 
     /// <inheritdoc/>

@@ -5,12 +5,17 @@ namespace RxRaft.Tests;
 /// <summary>The swarm finds the mistakes of deployments by itself, if the nodes do not guard against them.</summary>
 public sealed class DeploymentFaultsTests
 {
-    public static TheoryData<FaultKinds> Mistakes =>
-        [new FaultKinds { TimeoutChanges = true }, new FaultKinds { ScaleUps = true }, new FaultKinds { DetachedDisks = true }];
+    private static readonly Map<string, FaultKinds> Mistakes = Map(
+        (nameof(FaultKinds.TimeoutChanges), new FaultKinds { TimeoutChanges = true }),
+        (nameof(FaultKinds.ScaleUps), new FaultKinds { ScaleUps = true }),
+        (nameof(FaultKinds.DetachedDisks), new FaultKinds { DetachedDisks = true }));
 
-    [Theory, MemberData(nameof(Mistakes))]
-    public void Mistake_violates_safety_only_without_its_guard(FaultKinds faults)
+    public static TheoryData<string> MistakeNames => [.. Mistakes.Keys];
+
+    [Theory, MemberData(nameof(MistakeNames))]
+    public void Mistake_violates_safety_only_without_its_guard(string mistake)
     {
+        var faults = Mistakes[mistake];
         Func<NodeState, Input, Transition> defect =
             faults.TimeoutChanges ? IdentityDefects.UseOwnTimeouts : IdentityDefects.TrustListsAndSenders;
 
