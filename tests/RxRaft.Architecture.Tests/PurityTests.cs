@@ -107,7 +107,7 @@ public sealed class PurityTests
     }
 
     private static IEnumerable<string> GetBannedNames() =>
-        ReadBans().Where(ban => ban[0] is 'T' or 'N').Select(ban => ban[2..]);
+        ReadBans().Where(ban => ban[0] is 'T' or 'N').Select(ban => ban[2..]).Append("System.Diagnostics");
 
     private static IEnumerable<string> ReadBans() =>
         Repository.Read("src/RxRaft.Core/BannedSymbols.txt").Split('\n')
