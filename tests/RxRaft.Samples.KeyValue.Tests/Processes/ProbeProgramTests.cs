@@ -10,7 +10,7 @@ namespace RxRaft.Samples.KeyValue;
 public sealed class ProbeProgramTests
 {
     private const string LeaderInfo =
-        "disk_directory:/daten/größe/ünïcödé\r\nraft_role:leader\r\nraft_term:3\r\nraft_leader:1\r\n";
+        "disk_directory:/daten/größe/ünïcödé\r\nraft_role:leader\r\nraft_term:3\r\nraft_leader:1\r\nraft_health:healthy\r\n";
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
