@@ -1,5 +1,4 @@
 using RxRaft.Client.Wire;
-using RxRaft.Transport;
 
 namespace RxRaft.Client;
 
