@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Linq;
 using Microsoft.Reactive.Testing;
-using RxRaft.Protocol;
 using RxRaft.Recording;
 using RxRaft.Testing;
 
