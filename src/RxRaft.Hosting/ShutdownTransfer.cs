@@ -60,6 +60,13 @@ internal sealed class ShutdownTransfer(
                 .Select(follower => follower.Key)).HeadOrNone()
             : None;
 
+    private static string DescribeFailure(RequestOutcome outcome) => outcome switch
+    {
+        RequestOutcome.Unknown => "not elected in time",
+        RequestOutcome.Rejected rejected => rejected.Reason,
+        _ => $"{outcome}",
+    };
+
     /// <returns>False if another voter must be tried.</returns>
     private async Task<bool> TryTransferToAsync(NodeId target, CancellationToken cancellationToken)
     {
@@ -68,7 +75,7 @@ internal sealed class ShutdownTransfer(
         {
             var outcome = await transferLeadership(target, cancellationToken).ConfigureAwait(false);
             if (outcome is RequestOutcome.Done) logger.LeadershipTransferCompleted(self, target);
-            else logger.LeadershipTransferFailed(self, target, outcome is RequestOutcome.Unknown ? "not elected in time" : $"{outcome}");
+            else logger.LeadershipTransferFailed(self, target, DescribeFailure(outcome));
             return outcome is RequestOutcome.Done;
         }
         catch (OperationCanceledException)

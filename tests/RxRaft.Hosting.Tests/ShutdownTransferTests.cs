@@ -86,7 +86,7 @@ public sealed class ShutdownTransferTests
 
         Assert.Equal([new(2), new(3)], targets);
         Assert.Equal(
-            ["S1 could not transfer leadership to S2: Rejected { Reason = it lags }", "S1 transferred leadership to S3"],
+            ["S1 could not transfer leadership to S2: it lags", "S1 transferred leadership to S3"],
             logger.Collector.GetSnapshot().Where(record => record.Id.Id is 9 or 10).Select(record => record.Message));
     }
 

@@ -29,7 +29,8 @@ public sealed class MetricTagValuesTests
     [Fact]
     public void Exception_with_an_outcome_has_the_tag_of_that_outcome()
     {
-        Assert.Equal("rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Other, "no"))));
+        Assert.Equal(
+            "rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Other, "no"))));
         Assert.Equal("unknown", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Unknown())));
     }
 }
