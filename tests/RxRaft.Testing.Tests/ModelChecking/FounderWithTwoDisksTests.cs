@@ -1,9 +1,8 @@
-using System.Collections.Generic;
 using RxRaft.Verification.ModelChecking;
 
 namespace RxRaft.Tests;
 
-/// <summary>A known limit of the founding. It takes about twenty steps, too many for a search in a test.</summary>
+/// <summary>The founder loses its disk during the founding, and gets it back. That takes too many steps for a search in a test.</summary>
 public sealed class FounderWithTwoDisksTests
 {
     private static readonly CheckOptions Options = new()
@@ -14,36 +13,36 @@ public sealed class FounderWithTwoDisksTests
     };
 
     private readonly Verification.ModelChecking.NodeRunner runner = new(Options);
-    private readonly List<TraceStep> steps = [];
     private readonly NodeComponent[] nodes;
     private MessageComponent[] sent = [];
 
     public FounderWithTwoDisksTests() => nodes = [.. runner.InitialCluster.Nodes.Map(node => runner.GetComponent(node.State, node.Disks))];
 
-    /// <summary>Each disk of S1 founds a cluster, and forms its quorum with one of the other nodes.</summary>
+    /// <summary>Each disk of S1 founds a cluster. Only the second may find a quorum.</summary>
     [Fact]
-    public void Founder_whose_disk_is_replaced_during_the_founding_and_returns_leaves_two_clusters()
+    public void Only_one_of_the_two_clusters_gets_a_leader()
     {
         Expire(1, DeadlineKind.Discovery);
         AnswerRequestsOf(1, 2, 3);                          // S1 founds a cluster, but its messages about that are lost
 
-        Run(1, ActionKind.Wipe, 0, new TraceStep.Wipe(new NodeId(1)));
+        Run(1, ActionKind.Wipe);
         AnswerRequestsOf(1, 2, 3);                          // the blank disk founds another one
         Deliver(sent, to: 3);
         Expire(1, DeadlineKind.Election);
         AnswerRequestsOf(1, 3);
+        Assert.IsType<Role.Leader>(nodes[0].State.Role);
 
-        Run(1, ActionKind.ReturnDisk, 0, new TraceStep.DiskReturn(new NodeId(1), 0));
+        Run(1, ActionKind.ReturnDisk);
         Expire(2, DeadlineKind.Discovery);
-        AnswerRequestsOf(2, 1);                             // S2 is still blank, and joins the first cluster
+        AnswerRequestsOf(2, 1);                             // S2 is still blank, and learns of the first cluster
         Expire(1, DeadlineKind.Election);
         AnswerRequestsOf(1, 2);
 
-        Assert.Equal(("One cluster", "S1 leads a second cluster"), new Trace(Options, toSeq(steps)).Replay());
+        Assert.True(nodes[1].State.HasNeverJoined);
+        Assert.IsNotType<Role.Leader>(nodes[0].State.Role);
     }
 
-    private void Expire(int node, DeadlineKind deadline) =>
-        Run(node, ActionKind.ExpireDeadline, (int)deadline, new TraceStep.DeadlineExpiry(new NodeId((ulong)node), deadline));
+    private void Expire(int node, DeadlineKind deadline) => Run(node, ActionKind.ExpireDeadline, (int)deadline);
 
     private void AnswerRequestsOf(int sender, params int[] receivers)
     {
@@ -59,13 +58,12 @@ public sealed class FounderWithTwoDisksTests
     {
         var message = System.Array.Find(messages, each => each.ReceiverIndex == to - 1)!;
         var delay = message.DependsOnElectionTimeout ? MessageDelay.AfterMinElectionTimeout : MessageDelay.InTime;
-        Run(to, (ActionKind)delay, message.Id, new TraceStep.MessageDelivery(message.Message.To, message.Message, delay, false));
+        Run(to, (ActionKind)delay, message.Id);
     }
 
-    private void Run(int node, ActionKind kind, int argument, TraceStep step)
+    private void Run(int node, ActionKind kind, int argument = 0)
     {
         var outcome = runner.GetActionResult(nodes[node - 1], kind, argument).Outcomes[0];
         (nodes[node - 1], sent) = (outcome.NodeAfter, outcome.SentMessages);
-        steps.Add(step);
     }
 }

@@ -44,7 +44,13 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
         return options.Configuration.GetQuorumValue(HasFirstDisk) && System.Array.TrueForAll(
             nodes, node => node.State.HasNeverJoined || node.State.Configuration.GetQuorumValue(HasFirstDisk));
 
-        bool HasFirstDisk(NodeId voter) => nodes[nodeRunner.Symmetry.IndexOf(voter)].Disks.Removed.IsEmpty;
+        // A blank node also gives up its disk id when the founder is wiped, and a configuration may still name the old one.
+        bool HasFirstDisk(NodeId voter)
+        {
+            var (state, disks) = nodes[nodeRunner.Symmetry.IndexOf(voter)];
+            return disks.Removed.IsEmpty
+                && !System.Array.Exists(nodes, node => node.State.Configuration.Metadata.HasOtherDisk(voter, state.Identity.Info.Disk));
+        }
     }
 
     private PropertyViolation? RunUntilCommitted(

@@ -35,6 +35,21 @@ internal static class Bootstrap
             : CreateClusterIfPossible(state);
     }
 
+    /// <summary>Gives a blank node a new disk id when the node that creates the cluster appears with another disk.</summary>
+    /// <remarks>
+    /// Its previous disk may hold a first configuration that no other node has stored yet, and the new disk will create a second one.
+    /// If the previous disk returned, each could find a quorum. With the new id, this node is no voter of the earlier configuration.
+    /// </remarks>
+    public static NodeState OnDiskOfPeerChanged(NodeState state, NodeId peer)
+    {
+        var listed = state.Identity.Discovery.ListedMembers.Members;
+        var isFounder = listed.Contains(peer) && listed.ForAll(member => peer <= member);
+        if (!state.IsBlank || !isFounder) return state;
+
+        var own = state.Identity.Info;
+        return state.WithInfo(own with { Disk = new(Randomness.Combine(own.Disk.Value, own.StartId, peer.Value)) });
+    }
+
     /// <summary>Creates the cluster if that is possible now, and answers an operator's request that is decided.</summary>
     public static Transition CreateClusterIfPossible(NodeState state)
     {

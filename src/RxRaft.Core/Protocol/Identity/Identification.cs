@@ -129,6 +129,8 @@ internal static class Identification
     /// </remarks>
     private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
     {
+        if (known is not null && known.Disk != info.Disk) state = Bootstrap.OnDiskOfPeerChanged(state, peer);
+
         var (identity, members) = (state.Identity, state.Configuration.Members);
         var peers = identity.Stored.Peers;
         if (peers.Count >= members.Count + MaxRememberedNonMembers) peers = peers.Filter((node, _) => members.Contains(node));

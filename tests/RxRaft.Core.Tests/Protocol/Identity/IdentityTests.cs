@@ -56,6 +56,29 @@ public class IdentityTests
     public void Reply_to_an_earlier_start_does_not_count_for_a_bootstrap() => Assert.True(
         Boot(S1).State.Receive(S2, BlankReplyOf(S2)).State.Receive(S3, BlankReplyOf(S3) with { StartId = 9 }).State.IsBlank);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Blank_node_stores_no_first_configuration_from_before_the_founder_got_another_disk(bool isFounderWiped)
+    {
+        var answered = Boot(S2).State.Receive(S1, Boot(S1).SentTo<Discover>(S2)).State;
+        if (isFounderWiped) answered = answered.Receive(S1, Boot(S1, startId: 99).SentTo<Discover>(S2)).State;
+
+        var reply = Member().Receive(S2, Boot(S2).SentTo<Discover>(S1)).SentTo<DiscoverReply>(S2);
+
+        Assert.Equal(isFounderWiped, answered.Receive(S1, reply).State.HasNeverJoined);
+    }
+
+    [Fact]
+    public void Blank_node_keeps_its_disk_id_when_another_node_than_the_founder_is_wiped()
+    {
+        var answered = Boot(S3).State.Receive(S2, Boot(S2).SentTo<Discover>(S3)).State;
+
+        var after = answered.Receive(S2, Boot(S2, startId: 99).SentTo<Discover>(S3)).State;
+
+        Assert.Equal(answered.Identity.Info, after.Identity.Info);
+    }
+
     [Fact]
     public void Node_below_the_library_level_of_the_cluster_is_rejected()
     {
