@@ -209,6 +209,9 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
 
         public void Release() => released.Set();
 
+        // A blank node that is alone would win its election inside RaftNode.Start. This one waits for a timeout.
+        public override PersistentState Recover() => FoundedCluster.CreateStorage(S9, ClusterConfiguration.Of(9), ProtocolSettings.Paper);
+
         public override IObservable<Unit> Persist(Effect.Persist change) => Observable.Defer(() =>
         {
             if (Thread.CurrentThread.Name != "raft S9") return Observable.Return(Unit.Default);     // still in RaftNode.Start
