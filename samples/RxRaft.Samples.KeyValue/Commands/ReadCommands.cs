@@ -45,7 +45,7 @@ internal static class ReadCommands
         return new CommandPlan.Read(store => new Reply.Integer(
             store.Find(key).Case is not StoredValue stored ? -2
             : stored.Deadline.Case is not long deadline ? -1
-            : (deadline - store.Now - store.RoundingMargin + unit / 2) / unit));
+            : (deadline - store.Now - StoreStateMachine.RoundingMargin + unit / 2) / unit));
     }
 
     public static CommandPlan Count() => new CommandPlan.Read(store => new Reply.Integer(store.Count));

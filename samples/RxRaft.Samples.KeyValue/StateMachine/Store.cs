@@ -9,19 +9,11 @@ namespace RxRaft.Samples.KeyValue;
 /// </param>
 /// <param name="Expirations">The keys that have a deadline.</param>
 /// <param name="Now">
-/// The store's clock at the latest batch, in milliseconds. It alone decides which keys have expired.
+/// The store's clock: the cluster's elapsed time at the latest batch, in milliseconds. It alone decides which keys have expired.
 /// </param>
 internal sealed record Store(HashMap<Key, StoredValue> Values, Set<Key> SortedKeys, Set<Expiration> Expirations, long Now)
 {
     public static readonly Store Empty = new(HashMap<Key, StoredValue>(), Set<Key>(), Set<Expiration>(), 0);
-
-    /// <summary>
-    /// <see cref="Now"/> minus the cluster's elapsed time. None at feature level 1, where the clock follows those of the proposing nodes.
-    /// </summary>
-    public Option<long> ClockOffset { get; init; }
-
-    /// <summary>Added to each lifetime, because a part of the current millisecond has already passed.</summary>
-    public long RoundingMargin => ClockOffset.IsSome ? 1 : 0;
 
     /// <summary>Includes keys that have expired but are not removed yet, as in Redis.</summary>
     public int Count => Values.Count;

@@ -5,12 +5,11 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>Serializes the store for snapshots. Equal stores have the same bytes on every node.</summary>
 internal sealed class StoreSerializer : ISerializer<Store>
 {
-    private const byte Version = 1, VersionWithClockOffset = 2;
+    private const byte Version = 1;
 
     public void Serialize(Store value, IBufferWriter<byte> writer)
     {
-        writer.WriteByte(value.ClockOffset.IsSome ? VersionWithClockOffset : Version);      // older nodes read only version 1
-        if (value.ClockOffset.Case is long offset) writer.WriteSigned(offset);
+        writer.WriteByte(Version);
         writer.WriteSigned(value.Now);
         writer.WriteUnsigned((ulong)value.Count);
         foreach (var (key, stored) in value.Entries)
@@ -25,15 +24,13 @@ internal sealed class StoreSerializer : ISerializer<Store>
     public Store Deserialize(ReadOnlyMemory<byte> bytes)
     {
         var decoder = new BinaryDecoder(bytes);
-        var version = bytes.Span is [Version, ..] ? Version : VersionWithClockOffset;
-        decoder.RequireVersion(version);
-        var offset  = version == Version ? None : Some(decoder.ReadSigned());
+        decoder.RequireVersion(Version);
         var now     = decoder.ReadSigned();
         var entries = new (Key, StoredValue)[decoder.ReadCount()];
         for (var i = 0; i < entries.Length; i++)
             entries[i] = (decoder.ReadKey().Copy(), new StoredValue(decoder.ReadBytes().Copy(), ReadDeadline(ref decoder)));
         decoder.RequireEnd();
-        return Store.Create(entries, now) with { ClockOffset = offset };
+        return Store.Create(entries, now);
     }
 
     private static Option<long> ReadDeadline(ref BinaryDecoder decoder) => decoder.ReadByte() switch

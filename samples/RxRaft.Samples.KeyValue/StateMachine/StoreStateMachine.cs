@@ -12,15 +12,15 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
     /// <summary>Limits the time for one batch when many keys expire at the same moment.</summary>
     private const int MaxRemovalsPerBatch = 1000;
 
+    /// <summary>Milliseconds that are added to each lifetime, because a part of the current one has already passed.</summary>
+    public const long RoundingMargin = 1;
+
     private static readonly Bytes Zero = Bytes.FromText("0");
 
     public static readonly ChangeResult Ok = new ChangeResult.Ok();
     public static readonly ChangeResult NoValue = new ChangeResult.NoValue();
 
     public Store InitialState => Store.Empty;
-
-    /// <summary>Since level 2, keys expire by the cluster's elapsed time. Level 1 remains for the logs of older versions.</summary>
-    public int MaxFeatureLevel => 2;
 
     public ISerializer<Store> StateSerializer { get; } = new StoreSerializer();
 
@@ -33,13 +33,9 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch, ApplyContext context)
     {
-        var newStore = context.FeatureLevel == 1 ? store.AdvanceClock(batch.Time, MaxRemovalsPerBatch) : AdvanceClock(store, context);
+        var newStore = store.AdvanceClock(context.ElapsedTime.Ticks / TimeSpan.TicksPerMillisecond, MaxRemovalsPerBatch);
         var results  = new ChangeResult[batch.Changes.Count];
-        for (var i = 0; i < results.Length; i++)
-        {
-            var change = context.FeatureLevel == 1 ? batch.Changes[i] : WithDuration(batch.Changes[i], batch.Time);
-            (newStore, results[i]) = Apply(newStore, change);
-        }
+        for (var i = 0; i < results.Length; i++) (newStore, results[i]) = Apply(newStore, WithDuration(batch.Changes[i], batch.Time));
 
         return (newStore, toSeq(results));
     }
@@ -51,14 +47,6 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
             || text.Span is [(byte)'-', >= (byte)'1' and <= (byte)'9', ..])
             ? number
             : None;
-
-    /// <summary>Continues the store's clock from where level 1 has left it, so that existing deadlines stay valid.</summary>
-    private static Store AdvanceClock(Store store, ApplyContext context)
-    {
-        var elapsed = context.ElapsedTime.Ticks / TimeSpan.TicksPerMillisecond;
-        var offset  = store.ClockOffset.IfNone(store.Now - elapsed);
-        return (store.ClockOffset.IsSome ? store : store with { ClockOffset = offset }).AdvanceClock(offset + elapsed, MaxRemovalsPerBatch);
-    }
 
     /// <summary>Converts a date to a duration, by the clock of the node that received it. A wrong clock affects only this key.</summary>
     private static Change WithDuration(Change change, long receivedAt) =>
@@ -147,18 +135,14 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     private static (Store, ChangeResult) Reject(Store store, RejectionReason reason) => (store, new ChangeResult.Rejected(reason));
 
-    /// <remarks>
-    /// Lifetimes count from the store's clock. The clock of the proposing node may be behind it, and the key would expire too
-    /// early by the difference.
-    /// </remarks>
+    /// <remarks>Lifetimes count from the store's clock. Dates do not get here: see <see cref="WithDuration"/>.</remarks>
     private static Option<long> GetDeadline(Store store, Option<long> oldDeadline, Lifetime lifetime) => lifetime switch
     {
         Lifetime.Forever => None,
         Lifetime.Unchanged => oldDeadline,
         Lifetime.For(var milliseconds) => milliseconds >= long.MaxValue - store.Now
             ? long.MaxValue
-            : store.Now + milliseconds + (milliseconds > 0 ? store.RoundingMargin : 0),
-        Lifetime.Until(var time) => time,
+            : store.Now + milliseconds + (milliseconds > 0 ? RoundingMargin : 0),
         _ => throw Unreachable.Case(lifetime),
     };
 

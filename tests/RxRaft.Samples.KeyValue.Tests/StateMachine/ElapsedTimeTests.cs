@@ -1,6 +1,6 @@
 namespace RxRaft.Samples.KeyValue;
 
-/// <summary>Since feature level 2, the dates of the nodes do not decide when keys expire.</summary>
+/// <summary>The dates of the nodes do not decide when keys expire.</summary>
 public sealed class ElapsedTimeTests
 {
     private const long Today = 1_800_000_000_000, Hour = 3_600_000;
@@ -28,15 +28,22 @@ public sealed class ElapsedTimeTests
     }
 
     [Fact]
-    public void Lock_of_level_1_keeps_its_time_through_the_upgrade_and_a_snapshot()
+    public void Lock_keeps_its_time_through_a_snapshot()
     {
-        var (old, _) = StateMachine.Apply(Store.Empty, new ChangeBatch(Today, SetLock(new Lifetime.For(100))));
-        var snapshot = new System.Buffers.ArrayBufferWriter<byte>();
-        StateMachine.StateSerializer.Serialize(Write(old, 5_000, Today), snapshot);
+        var snapshot = StateMachine.StateSerializer.SerializeToArray(Acquire(Store.Empty, 5_000, new Lifetime.For(100)));
 
-        var store = StateMachine.StateSerializer.Deserialize(snapshot.WrittenMemory);
+        var store = StateMachine.StateSerializer.Deserialize(snapshot);
 
-        Assert.Equal((true, false), (HasLock(store, 5_099), HasLock(store, 5_100)));
+        Assert.Equal((true, false), (HasLock(store, 5_100), HasLock(store, 5_101)));
+    }
+
+    [Fact]
+    public void Key_has_its_full_lifetime_if_the_proposing_node_has_a_slow_clock()
+    {
+        var store = Write(Write(Store.Empty, 9_000, Today), 9_000, Today - Hour, SetLock(new Lifetime.For(10)));
+
+        Assert.Equal(9_011, store.NextDeadline.IfNone(0));
+        Assert.True(store.Find(Lock).IsSome);
     }
 
     private static Seq<Change> SetLock(Lifetime lifetime) =>
@@ -47,5 +54,5 @@ public sealed class ElapsedTimeTests
     private static bool HasLock(Store store, double elapsed, long date = Today) => Write(store, elapsed, date).Find(Lock).IsSome;
 
     private static Store Write(Store store, double elapsed, long date, Seq<Change> changes = default) =>
-        StateMachine.Apply(store, new(date, changes), new(FeatureLevel: 2, TimeSpan.FromMilliseconds(elapsed), LogIndex.Zero)).State;
+        StateMachine.Apply(store, new(date, changes), new(FeatureLevel: 1, TimeSpan.FromMilliseconds(elapsed), LogIndex.Zero)).State;
 }

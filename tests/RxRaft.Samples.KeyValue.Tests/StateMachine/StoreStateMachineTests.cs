@@ -50,22 +50,13 @@ public sealed class StoreStateMachineTests
     }
 
     [Fact]
-    public void Key_expires_exactly_at_its_deadline_and_does_not_return()
+    public void Key_expires_right_after_its_lifetime_and_does_not_return()
     {
         var store = Store.Empty.Apply(time: 1000, Set("v", new Lifetime.For(10)));
 
-        Assert.True(store.Apply(time: 1009).Find(K).IsSome);
-        Assert.True(store.Apply(time: 1010).Find(K).IsNone);
-        Assert.True(store.Apply(time: 1010).Apply(time: 1000).Find(K).IsNone);      // the second node has a slow clock
-    }
-
-    [Fact]
-    public void Key_has_its_full_lifetime_if_the_proposing_node_has_a_slow_clock()
-    {
-        var store = Store.Empty.Apply(time: 9000).Apply(time: 1000, Set("v", new Lifetime.For(10)));
-
-        Assert.Equal(9010, store.NextDeadline.IfNone(0));
-        Assert.True(store.Find(K).IsSome);
+        Assert.True(store.Apply(time: 1010).Find(K).IsSome);
+        Assert.True(store.Apply(time: 1011).Find(K).IsNone);
+        Assert.True(store.Apply(time: 1011).Apply(time: 1000).Find(K).IsNone);
     }
 
     [Fact]

@@ -8,14 +8,15 @@ internal sealed class ReferenceStore
 {
     private const string Done = "done", Nothing = "nothing";
 
-    private long now;
+    private long now, date;
 
     public Dictionary<string, (string Value, long? Deadline)> Entries { get; } = [];
 
     /// <returns>One result for each change, in the form of <see cref="ConvertResult"/>.</returns>
     public List<object> Apply(ChangeBatch batch)
     {
-        now = Math.Max(now, batch.Time);
+        now  = Math.Max(now, batch.Time);
+        date = batch.Time;
         RemoveExpiredKeys();
         return [.. batch.Changes.Select(change => Apply(change)).ToList()];
     }
@@ -117,8 +118,9 @@ internal sealed class ReferenceStore
     private long? GetDeadline(Lifetime lifetime, long? oldDeadline) => lifetime switch
     {
         Lifetime.For(long.MaxValue) => long.MaxValue,
+        Lifetime.For(> 0 and var milliseconds) => now + milliseconds + 1,
         Lifetime.For(var milliseconds) => now + milliseconds,
-        Lifetime.Until(var time) => time,
+        Lifetime.Until(var time) => GetDeadline(new Lifetime.For(Math.Max(time - date, 0)), oldDeadline),
         Lifetime.Unchanged => oldDeadline,
         _ => null,
     };

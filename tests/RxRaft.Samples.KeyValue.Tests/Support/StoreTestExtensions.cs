@@ -7,7 +7,7 @@ internal static class StoreTestExtensions
     private static readonly StoreStateMachine StateMachine = new();
 
     /// <summary>Applies changes as one batch.</summary>
-    /// <param name="time">Clock of the node that proposed the batch, in milliseconds.</param>
+    /// <param name="time">The cluster's elapsed time, and the date of the proposing node, in milliseconds.</param>
     public static Store Apply(this Store store, long time, params Change[] changes) =>
         StateMachine.Apply(store, new ChangeBatch(time, toSeq(changes).Strict())).State;
 
@@ -18,7 +18,7 @@ internal static class StoreTestExtensions
         return writer.WrittenSpan.ToArray();
     }
 
-    /// <summary>Applies a batch at feature level 1, where the batch itself sets the store's clock.</summary>
+    /// <summary>Applies a batch whose time is also the cluster's elapsed time.</summary>
     public static (Store State, Seq<ChangeResult> Result) Apply(this StoreStateMachine stateMachine, Store store, ChangeBatch batch) =>
-        stateMachine.Apply(store, batch, new(FeatureLevel: 1, TimeSpan.Zero, LogIndex.Zero));
+        stateMachine.Apply(store, batch, new(FeatureLevel: 1, TimeSpan.FromMilliseconds(batch.Time), LogIndex.Zero));
 }
