@@ -132,8 +132,8 @@ internal sealed class JournalIndex
     private bool HasKnownFormat(ReadOnlySpan<byte> message)
     {
         var first = Journals.FormatInfo.Parser.WithDiscardUnknownFields(true).ParseFrom(message);
-        if (first.Format > JournalRecordFormat.Version)
-            Problem = $"{Name} was written by the newer RxRaft {first.LibraryVersion}, so open it with that version";
+        if (first.Format != JournalRecordFormat.Version)
+            Problem = $"{Name} has format {first.Format}, written by RxRaft {first.LibraryVersion}, so open it with that version";
         return Problem is null;
     }
 

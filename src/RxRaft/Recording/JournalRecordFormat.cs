@@ -14,7 +14,7 @@ internal static class JournalRecordFormat
     /// A journal has the names of the properties and cases of <see cref="NodeState"/>, and is replayed with today's algorithm. So a release
     /// that changes one of these names, their order or a step needs a new version.
     /// </remarks>
-    public const uint Version = 1;
+    public const uint Version = 2;
 
     /// <summary>The length of a record before its body, in bytes.</summary>
     public const int HeaderLength = 12;

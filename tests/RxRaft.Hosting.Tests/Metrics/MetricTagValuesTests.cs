@@ -5,7 +5,7 @@ namespace RxRaft.Hosting;
 public sealed class MetricTagValuesTests
 {
     [Fact]
-    public void README_lists_the_tag_of_every_outcome_of_a_proposal()
+    public void Page_lists_the_tag_of_every_outcome_of_a_proposal()
     {
         string[] tags =
         [

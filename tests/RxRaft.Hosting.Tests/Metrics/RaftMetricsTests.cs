@@ -85,7 +85,7 @@ public sealed class RaftMetricsTests
     }
 
     [Fact]
-    public async Task README_lists_exactly_the_existing_instruments_with_their_units()
+    public async Task Page_lists_exactly_the_existing_instruments_with_their_units()
     {
         var instruments = new SortedSet<string>(StringComparer.Ordinal);
         var meterTags   = new System.Collections.Generic.HashSet<string>();

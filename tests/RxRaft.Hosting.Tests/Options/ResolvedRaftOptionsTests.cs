@@ -152,7 +152,7 @@ public sealed class ResolvedRaftOptionsTests
     }
 
     [Fact]
-    public void README_lists_every_option()
+    public void Page_lists_every_option()
     {
         var options = typeof(RaftOptions).GetProperties().Concat(typeof(ProtocolSettings).GetProperties().Where(option => option.CanWrite));
 

@@ -92,7 +92,7 @@ public sealed class JournalReaderTests
         var checkpoint = RecordBodies()[0];
         checkpoint[JournalRecordFormat.MessageOffset + 1]++;        // the format is the first field, after a tag of one byte
 
-        Assert.Matches(@"^it has format 2, written by RxRaft \d.*; this program reads format 1", GetProblem(Seal(checkpoint)));
+        Assert.Matches(@"^it has format 3, written by RxRaft \d.*; this program reads format 2", GetProblem(Seal(checkpoint)));
     }
 
     [Fact]
