@@ -69,7 +69,11 @@ public class RaftOptions
     /// or <c>Limits:MaxCommandBytes</c>. There, <c>MinElectionTimeout</c> alone works like
     /// <see cref="ProtocolSettings.WithElectionTimeout"/>. If you bind a section yourself, their names begin with <c>Settings:</c>.
     /// </remarks>
-    public ProtocolSettings Settings { get; set; } = StrictOptionsBinder.CopyForBinding(ProtocolSettings.Default);
+    public ProtocolSettings Settings
+    {
+        get;
+        set => field = StrictOptionsBinder.CopyForBinding(value ?? throw new ArgumentNullException(nameof(value)));
+    } = StrictOptionsBinder.CopyForBinding(ProtocolSettings.Default);
 
     /// <summary>
     /// Time after which a proposal or read ends with an unknown outcome that names the cause; see

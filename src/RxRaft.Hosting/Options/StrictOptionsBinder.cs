@@ -22,13 +22,14 @@ internal static class StrictOptionsBinder
     public static void Bind(IConfiguration section, RaftOptions options)
     {
         options.BindingProblems = toSeq(section.GetChildren())
-            .Bind(child => FindOptionProblems(child, IsSetting(child.Key) ? typeof(ProtocolSettings) : options.GetType(), child.Key))
+            .Bind(child => IsSettingsSection(child.Key) ? Seq1($"{child.Key} is not a known option: put its options one level higher")
+                : FindOptionProblems(child, IsSetting(child.Key) ? typeof(ProtocolSettings) : options.GetType(), child.Key))
             .Strict();
 
         var settings = Select(section, IsSetting);
-        var others = Select(section, name => !IsSetting(name));
+        var others = Select(section, name => !IsSetting(name) && !IsSettingsSection(name));
         var isStrict = options.BindingProblems.IsEmpty;
-        options.Settings = CopyForBinding(DeriveTimeouts(settings, options.Settings));
+        options.Settings = DeriveTimeouts(settings, options.Settings);
         settings.Bind(options.Settings, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
     }
@@ -36,6 +37,8 @@ internal static class StrictOptionsBinder
     /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
     public static ProtocolSettings CopyForBinding(ProtocolSettings settings) =>
         settings with { Limits = settings.Limits with { }, Snapshots = settings.Snapshots with { } };
+
+    private static bool IsSettingsSection(string name) => name.Equals(nameof(RaftOptions.Settings), StringComparison.OrdinalIgnoreCase);
 
     private static bool IsSetting(string name) => typeof(ProtocolSettings).GetProperty(name, PropertyLookup) is { CanWrite: true };
 
@@ -48,11 +51,23 @@ internal static class StrictOptionsBinder
         return section is IConfigurationSection named ? root.GetSection(named.Path) : root;
     }
 
-    /// <summary>Derives the other timeouts from a configured minimum. An invalid minimum must not make them invalid, too.</summary>
-    private static ProtocolSettings DeriveTimeouts(IConfiguration section, ProtocolSettings settings) =>
-        section.GetValue<TimeSpan?>(nameof(settings.MinElectionTimeout)) is { Ticks: > 0, Days: 0 } minimum
-            ? settings.WithElectionTimeout(minimum)
-            : settings;
+    /// <summary>Derives the other timeouts from a configured minimum, except those that were set to values of their own before.</summary>
+    private static ProtocolSettings DeriveTimeouts(IConfiguration section, ProtocolSettings settings)
+    {
+        var minimum = section.GetValue<TimeSpan>(nameof(settings.MinElectionTimeout));
+        if (!IsUsable(minimum)) return settings;
+
+        var before = IsUsable(settings.MinElectionTimeout) ? settings.WithElectionTimeout(settings.MinElectionTimeout) : settings;
+        var derived = settings.WithElectionTimeout(minimum);
+        if (settings.MaxElectionTimeout != before.MaxElectionTimeout)
+            derived = derived with { MaxElectionTimeout = settings.MaxElectionTimeout };
+        if (settings.HeartbeatInterval != before.HeartbeatInterval)
+            derived = derived with { HeartbeatInterval = settings.HeartbeatInterval };
+        return derived;
+
+        // An invalid minimum must not make the other timeouts invalid, too.
+        static bool IsUsable(TimeSpan timeout) => timeout is { Ticks: > 0, Days: 0 };
+    }
 
     /// <summary>Finds unknown names, and durations without colons, which the .NET binder reads as days.</summary>
     /// <param name="type">Type of the options to which the section is bound.</param>

@@ -142,6 +142,36 @@ public sealed class ResolvedRaftOptionsTests
     }
 
     [Fact]
+    public void Binder_of_the_application_does_not_change_a_preset()
+    {
+        var options = new RaftOptions { Settings = ProtocolSettings.Paper };
+
+        TestOptions.CreateSection(("Settings:LeaseReads", "true")).Bind(options);
+
+        Assert.Equal((true, false), (options.Settings.LeaseReads, ProtocolSettings.Paper.LeaseReads));
+    }
+
+    [Fact]
+    public void Minimum_election_timeout_leaves_the_timeouts_that_were_set_before()
+    {
+        var options = new RaftOptions { Settings = ProtocolSettings.Default with { HeartbeatInterval = TimeSpan.FromMilliseconds(25) } };
+
+        StrictOptionsBinder.Bind(TestOptions.CreateSection(("MinElectionTimeout", "00:00:03")), options);
+
+        Assert.Equal((25, 6), (options.Settings.HeartbeatInterval.TotalMilliseconds, options.Settings.MaxElectionTimeout.TotalSeconds));
+    }
+
+    [Fact]
+    public void Settings_have_no_second_spelling()
+    {
+        var options = new RaftOptions();
+
+        StrictOptionsBinder.Bind(TestOptions.CreateSection(("Settings:MinElectionTimeout", "00:00:03")), options);
+
+        Assert.Equal(Seq1("Settings is not a known option: put its options one level higher"), options.BindingProblems);
+    }
+
+    [Fact]
     public void Request_timeout_of_zero_means_no_limit() => Assert.Null(Resolve("", ("RequestTimeout", "0")).RequestTimeout);
 
     [Fact]
