@@ -97,6 +97,10 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private bool IsOutOfSpace() =>
         Space.Value == RxRaft.DiskSpace.Exhausted || (Space.Value == RxRaft.DiskSpace.Low && random.NextBool(0.3));
 
+    /// <summary>Whether an alarm quotes the error that this storage raises when it is full.</summary>
+    public static bool IsCausedByFullDisk(Alarm alarm) =>
+        alarm.Message.EndsWith(CreateDiskFullException().Message, StringComparison.Ordinal);
+
     private static DiskFullException CreateDiskFullException() => new("The snapshot does not fit on the simulated disk");
 
     private void CompleteWrite()

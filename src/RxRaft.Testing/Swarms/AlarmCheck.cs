@@ -13,9 +13,11 @@ internal sealed class AlarmCheck
 
     public Option<SimulationFailure> Failure { get; private set; }
 
-    // A snapshot can also fail because a disk is full.
-    private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind is AlarmKind.StateDiverged or AlarmKind.ApplyStopped
-        || (alarm.Kind == AlarmKind.StateMachineStalled && !plan.Faults.FrozenStateMachines)
-        || (alarm.Kind == AlarmKind.SnapshotFailed && plan.SerializerLossProbability == 0
-            && alarm.Message.Contains("read back", StringComparison.Ordinal));
+    private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind switch
+    {
+        AlarmKind.StateDiverged or AlarmKind.ApplyStopped => true,
+        AlarmKind.StateMachineStalled => !plan.Faults.FrozenStateMachines,
+        AlarmKind.SnapshotFailed => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),
+        _ => false,
+    };
 }
