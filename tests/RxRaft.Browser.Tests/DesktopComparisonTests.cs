@@ -11,16 +11,26 @@ public sealed class DesktopComparisonTests(PublishedSite site) : PageTest(site)
     [InlineData(3, 15)]
     public async Task Final_states_are_those_of_the_desktop(int seeds, int seconds)
     {
+        // A page has only one thread, so two pages share the seeds.
+        await using var profile = await Site.Browser.NewContextAsync();
+        var secondPage = await profile.NewPageAsync();
+        await secondPage.GotoAsync($"{Site.Url}#lessons");
         await OpenAsync("lessons");
+        await secondPage.Locator(".viewer, .page").WaitForAsync();
 
-        foreach (var chunk in Enumerable.Range(1, seeds).Chunk(50))
+        await Task.WhenAll(CompareAsync(Page, remainder: 0), CompareAsync(secondPage, remainder: 1));
+
+        async Task CompareAsync(IPage page, int remainder)
         {
-            var inBrowser = Page.EvaluateAsync<string[]>(
-                $"async ([seeds, seconds]) => {{ const all = {Checks}; return seeds.map(seed => all.GetFingerprint(seed, seconds)); }}",
-                new object[] { chunk, seconds });
-            var onDesktop = chunk.Select(seed => SelfCheck.GetFingerprint((ulong)seed, seconds)).ToArray();
+            foreach (var chunk in Enumerable.Range(1, seeds).Where(seed => seed % 2 == remainder).Chunk(50))
+            {
+                var inBrowser = page.EvaluateAsync<string[]>(
+                    $"async ([seeds, seconds]) => {{ const all = {Checks}; return seeds.map(seed => all.GetFingerprint(seed, seconds)); }}",
+                    new object[] { chunk, seconds });
+                var onDesktop = chunk.Select(seed => SelfCheck.GetFingerprint((ulong)seed, seconds)).ToArray();
 
-            Assert.Equal(Enumerable.Zip(chunk, onDesktop), Enumerable.Zip(chunk, await inBrowser));
+                Assert.Equal(Enumerable.Zip(chunk, onDesktop), Enumerable.Zip(chunk, await inBrowser));
+            }
         }
     }
 
