@@ -48,6 +48,9 @@ public sealed record NodeMetadata(
     /// <summary>The disk id that the node gave up when a peer proved its storage to be an old copy.</summary>
     public Option<DiskId> AbandonedDisk { get; init; }
 
+    /// <summary>The disks of peers that the node saw replaced while it was blank. It takes no first configuration from them.</summary>
+    public Seq<DiskId> ReplacedDisks { get; init; }
+
     /// <summary>Creates the metadata of a disk on which no node has started yet.</summary>
     internal static NodeMetadata CreateBlank(DiskId disk) =>
         new(NodeInfo.None with { Disk = disk }, Peers: [], PromisedTimeout: TimeSpan.Zero, ClusterConfiguration.Empty);

@@ -87,6 +87,7 @@ internal static class MetadataEncoding
         };
         foreach (var (node, info) in metadata.Peers) proto.Peers.Add(node.Value, ToProto(info));
         if (metadata.AbandonedDisk.Case is DiskId abandoned) proto.AbandonedDisk = abandoned.Value;
+        foreach (var disk in metadata.ReplacedDisks) proto.ReplacedDisks.Add(disk.Value);
         return proto;
     }
 
@@ -95,6 +96,7 @@ internal static class MetadataEncoding
         new(proto.PromisedTimeout), ConfigurationEncoding.FromProto(proto.FirstConfiguration))
     {
         AbandonedDisk = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,
+        ReplacedDisks = toSeq(proto.ReplacedDisks.Select(disk => new DiskId(disk))).Strict(),
     };
 
     private static Proto.Timeouts ToProto(Timeouts timeouts) => new()

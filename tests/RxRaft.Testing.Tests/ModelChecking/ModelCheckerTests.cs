@@ -107,7 +107,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(67_199, 20, new()
+    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(62_787, 20, new()
     {
         StartsBlank = true,
         Bounds = OneElection with { Discoveries = 1, Wipes = 1, InFlight = 2 },

@@ -14,6 +14,7 @@ internal static class IdentityFingerprint
         ? fingerprint.AddWord(0UL)
         : fingerprint.Add(stored.Info).AddWord(stored.PromisedTimeout.Ticks).Add(stored.FirstConfiguration)
             .AddStartId(stored.AbandonedDisk.Match(disk => disk.Value, () => 0UL))
+            .AddOrdered(stored.ReplacedDisks, static (builder, disk) => builder.AddStartId(disk.Value))
             .AddUnordered(stored.Peers.AsEnumerable(), static (builder, peer) => builder.AddNode(peer.Key).Add(peer.Value));
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeInfo? info) => info is null

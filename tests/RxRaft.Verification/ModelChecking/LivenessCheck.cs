@@ -36,21 +36,24 @@ internal sealed class LivenessCheck(NodeRunner nodeRunner, CheckOptions options,
         for (var i = 0; i < row[encoding.MessageCountOffset]; i++)
             messages.Enqueue(
                 nodeRunner.GetMessage(row[encoding.MessagesOffset + i]).Message, (ClockAbstraction.ReferenceTime + Latency, i));
-        return RunUntilCommitted(nodes, messages);
+        var violation = RunUntilCommitted(nodes, messages);
+        return IsFounderDoubtedByAll(nodes) ? null : violation;
     }
+
+    /// <summary>Whether only the founder has the first configuration, on a disk that all other nodes have seen replaced.</summary>
+    /// <remarks>Nothing can have been committed then, and the blank nodes ask for an operator.</remarks>
+    private static bool IsFounderDoubtedByAll((NodeState State, NodeDisks Disks)[] nodes) =>
+        System.Array.FindAll(nodes, node => !node.State.HasNeverJoined) is [var (founder, _)]
+        && System.Array.TrueForAll(nodes, node =>
+            node.State.Self == founder.Self
+            || node.State.Identity.Stored.ReplacedDisks.Exists(disk => disk == founder.Identity.Info.Disk));
 
     private bool HasQuorumOfFirstDisks((NodeState State, NodeDisks Disks)[] nodes)
     {
         return options.Configuration.GetQuorumValue(HasFirstDisk) && System.Array.TrueForAll(
             nodes, node => node.State.HasNeverJoined || node.State.Configuration.GetQuorumValue(HasFirstDisk));
 
-        // A blank node also gives up its disk id when the founder is wiped, and a configuration may still name the old one.
-        bool HasFirstDisk(NodeId voter)
-        {
-            var (state, disks) = nodes[nodeRunner.Symmetry.IndexOf(voter)];
-            return disks.Removed.IsEmpty
-                && !System.Array.Exists(nodes, node => node.State.Configuration.Metadata.HasOtherDisk(voter, state.Identity.Info.Disk));
-        }
+        bool HasFirstDisk(NodeId voter) => nodes[nodeRunner.Symmetry.IndexOf(voter)].Disks.Removed.IsEmpty;
     }
 
     private PropertyViolation? RunUntilCommitted(

@@ -26,28 +26,25 @@ internal static class Bootstrap
     }
 
     /// <summary>Stores the first configuration of another node, if this node's disk is a voter in it.</summary>
-    public static Transition OnNodeDiscovered(NodeState state, ClusterConfiguration first)
+    /// <remarks>
+    /// A disk that was replaced and has returned is not believed. It may hold a first configuration that no other node has stored, while
+    /// the disk that replaced it has created a second cluster with this node's answer. Then each of the two could find a quorum.
+    /// </remarks>
+    public static Transition OnNodeDiscovered(NodeState state, NodeInfo sender, ClusterConfiguration first)
     {
         var info = state.Identity.Info;
         var isFirstMember = first.Members.Contains(state.Self) && !first.Metadata.HasOtherDisk(state.Self, info.Disk);
-        return isFirstMember && state.HasNeverJoined && (state.IsBlank || info.Cluster == first.Metadata.Identity)
-            ? Store(state, first)
-            : CreateClusterIfPossible(state);
+        var canJoin = state.HasNeverJoined && (state.IsBlank || info.Cluster == first.Metadata.Identity);
+        return isFirstMember && canJoin && !WasReplaced(state, sender) ? Store(state, first) : CreateClusterIfPossible(state);
     }
 
-    /// <summary>Gives a blank node a new disk id when the node that creates the cluster appears with another disk.</summary>
-    /// <remarks>
-    /// Its previous disk may hold a first configuration that no other node has stored yet, and the new disk will create a second one.
-    /// If the previous disk returned, each could find a quorum. With the new id, this node is no voter of the earlier configuration.
-    /// </remarks>
-    public static NodeState OnDiskOfPeerChanged(NodeState state, NodeId peer)
+    /// <summary>Records at a blank node that a peer now has another disk than <paramref name="previous"/>.</summary>
+    public static NodeState OnDiskOfPeerReplaced(NodeState state, DiskId previous)
     {
-        var listed = state.Identity.Discovery.ListedMembers.Members;
-        var isFounder = listed.Contains(peer) && listed.ForAll(member => peer <= member);
-        if (!state.IsBlank || !isFounder) return state;
+        var stored = state.Identity.Stored;
+        if (!state.IsBlank || stored.ReplacedDisks.Exists(disk => disk == previous)) return state;
 
-        var own = state.Identity.Info;
-        return state.WithInfo(own with { Disk = new(Randomness.Combine(own.Disk.Value, own.StartId, peer.Value)) });
+        return state.WithStored(stored with { ReplacedDisks = stored.ReplacedDisks.Add(previous) });
     }
 
     /// <summary>Creates the cluster if that is possible now, and answers an operator's request that is decided.</summary>
@@ -79,6 +76,9 @@ internal static class Bootstrap
                 + "start them, or run 'rxraft bootstrap' (BootstrapAsync) to begin without them and their data"
             : $"{GetLowestId(state, discovery)} creates the cluster when it reaches all listed members");
 
+    private static bool WasReplaced(NodeState state, NodeInfo peer) =>
+        state.Identity.Stored.ReplacedDisks.Exists(disk => disk == peer.Disk);
+
     private static Set<NodeId> GetMissing(NodeState state, DiscoveryState discovery) =>
         discovery.ListedMembers.Members.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
 
@@ -92,6 +92,10 @@ internal static class Bootstrap
     private static Option<string> FindConflict(NodeState state, DiscoveryState discovery)
     {
         if (!state.IsBlank) return $"{state.Self} already belongs to a cluster";
+        foreach (var (id, node) in discovery.Nodes)
+            if (!node.IsBlank && WasReplaced(state, node.Info))
+                return $"{id} belongs to a cluster, but has changed its disk meanwhile, so another member must confirm that. "
+                    + $"If all others are blank, nothing was ever committed: delete the data of {id}, and restart it";
         foreach (var (id, node) in discovery.Nodes)
             if (!node.IsBlank) return $"{id} already belongs to a cluster, and only the leader of that cluster can add this node";
         foreach (var (id, node) in discovery.Nodes)
@@ -126,8 +130,9 @@ internal static class Bootstrap
     private static Transition Store(NodeState state, ClusterConfiguration first)
     {
         var stored = state.Identity.Stored;
+        var info = stored.Info with { Cluster = first.Metadata.Identity };
         return CampaignSoonIfAlone(state with { Log = state.Log.WithSnapshot(Snapshot.CreateInitial(first), LogPosition.Zero) })
-            .WithStored(stored with { Info = stored.Info with { Cluster = first.Metadata.Identity }, FirstConfiguration = first })
+            .WithStored(stored with { Info = info, FirstConfiguration = first, ReplacedDisks = [] })
             .WithReason(new Reason.ClusterBootstrapped(first.Metadata.Identity, first))
             .Then(Answer, new RequestOutcome.Done());
     }

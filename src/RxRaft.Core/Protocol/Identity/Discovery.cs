@@ -30,8 +30,8 @@ internal static class Discovery
         if (reply.StartId != info.StartId || !WantsToJoin(state)) return state.ToTransition();
 
         var node = new DiscoveredNode(reply.Sender, reply.IsBlank, reply.ListedMembers, state.Now);
-        return Bootstrap.OnNodeDiscovered(
-            state.WithDiscovery(discovery with { Nodes = discovery.Nodes.AddOrUpdate(from, node) }), reply.FirstConfiguration);
+        var updated = state.WithDiscovery(discovery with { Nodes = discovery.Nodes.AddOrUpdate(from, node) });
+        return Bootstrap.OnNodeDiscovered(updated, reply.Sender, reply.FirstConfiguration);
     }
 
     /// <summary>Sends a <see cref="DiscoverReply"/>.</summary>

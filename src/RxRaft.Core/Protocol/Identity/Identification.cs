@@ -129,7 +129,7 @@ internal static class Identification
     /// </remarks>
     private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
     {
-        if (known is not null && known.Disk != info.Disk) state = Bootstrap.OnDiskOfPeerChanged(state, peer);
+        if (known is not null && known.Disk != info.Disk) state = Bootstrap.OnDiskOfPeerReplaced(state, known.Disk);
 
         var (identity, members) = (state.Identity, state.Configuration.Members);
         var peers = identity.Stored.Peers;

@@ -59,7 +59,7 @@ public class IdentityTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Blank_node_stores_no_first_configuration_from_before_the_founder_got_another_disk(bool isFounderWiped)
+    public void Blank_node_takes_no_first_configuration_from_a_disk_that_it_saw_replaced(bool isFounderWiped)
     {
         var answered = Boot(S2).State.Receive(S1, Boot(S1).SentTo<Discover>(S2)).State;
         if (isFounderWiped) answered = answered.Receive(S1, Boot(S1, startId: 99).SentTo<Discover>(S2)).State;
@@ -70,13 +70,24 @@ public class IdentityTests
     }
 
     [Fact]
-    public void Blank_node_keeps_its_disk_id_when_another_node_than_the_founder_is_wiped()
+    public void Blank_node_takes_the_first_configuration_from_another_member_after_the_founder_lost_its_disk()
     {
-        var answered = Boot(S3).State.Receive(S2, Boot(S2).SentTo<Discover>(S3)).State;
+        var doubting = SawFounderReplaced();
+        var member = Boot(S3).State.Receive(S1, Member().Receive(S3, Boot(S3).SentTo<Discover>(S1)).SentTo<DiscoverReply>(S3)).State;
 
-        var after = answered.Receive(S2, Boot(S2, startId: 99).SentTo<Discover>(S3)).State;
+        var reply = member.Receive(S2, Boot(S2).SentTo<Discover>(S3)).SentTo<DiscoverReply>(S2);
 
-        Assert.Equal(answered.Identity.Info, after.Identity.Info);
+        Assert.True(doubting.Receive(S3, reply).State.IsVoter);
+    }
+
+    [Fact]
+    public void Blank_node_names_the_remedy_if_only_a_replaced_disk_has_the_first_configuration()
+    {
+        var reply = Member().Receive(S2, Boot(S2).SentTo<Discover>(S1)).SentTo<DiscoverReply>(S2);
+
+        var state = SawFounderReplaced().Receive(S1, reply).State;
+
+        Assert.Contains("delete the data of S1", Bootstrap.DescribeProblem(state, state.Identity.Discovery));
     }
 
     [Fact]
@@ -253,6 +264,10 @@ public class IdentityTests
         Assert.True(restarted.Receive(S3, request, afterMs: 1_000).Reply<PreVoteReply>().VoteGranted);
         Assert.True(restarted.ElectionDeadline.SinceStart >= Ms(1_000));
     }
+
+    private static NodeState SawFounderReplaced() => Boot(S2).State
+        .Receive(S1, Boot(S1).SentTo<Discover>(S2)).State
+        .Receive(S1, Boot(S1, startId: 99).SentTo<Discover>(S2)).State;
 
     private static Transition Boot(NodeId node, PersistentState? storage = null, ulong? startId = null) =>
         Raft.Boot(node, ClusterConfiguration.Of(1, 2, 3), Given.Settings, storage ?? PersistentState.Empty, startId ?? node.Value);
