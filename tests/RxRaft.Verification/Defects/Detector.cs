@@ -45,7 +45,7 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
     {
         var program = workspace.GetProgram(this);
         var runs = IsTestProject
-            ? GetTestFilters(workspace.Root, defect).Map(filter => Seq("test", program, "--filter", filter, "--", "xUnit.StopOnFail=true"))
+            ? GetTestFilters(workspace.Root, defect).Map(filter => GetTestArguments(program, filter))
             : Searches.Map(arguments => program.Cons(toSeq(arguments.Split(' '))));
         var processorTime = TimeSpan.Zero;
         foreach (var (index, arguments) in runs.Index())
@@ -58,6 +58,12 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
 
         return new(None, processorTime);
     }
+
+    /// <remarks>A defect in the runtime can make a thread spin forever. The test in which that happens is ended early.</remarks>
+    private Seq<string> GetTestArguments(string program, string filter) =>
+        Seq("test", program, "--filter", filter)
+        + (RunsRuntime ? Seq("--blame-hang-timeout", "2m") : Seq<string>())
+        + Seq("--", "xUnit.StopOnFail=true");
 
     /// <summary>
     /// Divides all tests into runs, so that those that probably fail come first. The tests mirror the sources: first the classes that
@@ -95,6 +101,9 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         // This is the line of xunit. That of the test platform can be missing, because a stop after a failure can crash the test host.
         var test = Regex.Match(output, @"^\[xUnit\.net [^\]]*\]\s+(?:[\w.]+\.)?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
         if (test.Success) return test.Groups[1].Value;
+
+        var hang = Regex.Match(output, @"inactivity time[\s\S]*when the crash occurred:\s+(?:[\w.]+\.)?(\w+\.\w+)");
+        if (hang.Success) return $"{hang.Groups[1]} hangs";
 
         var seed = Regex.Match(output, @"^FAILED (seed \d+), ([^:\n]+)", RegexOptions.Multiline);
         if (seed.Success) return $"{seed.Groups[1]}: {seed.Groups[2]}";
