@@ -15,9 +15,11 @@ internal static class MarkdownReport
         of the sources, one at a time. This page shows which tests and searches detect them. It is written by this program:
 
         ```sh
-        dotnet run -c Release --project tests/RxRaft.Verification -- defects --all --results results.tsv \
+        dotnet run -c Release --project tests/RxRaft.Verification -- defects --results results.tsv \
             --markdown tests/RxRaft.Verification/Defects/README.md
         ```
+
+        It stops at the first detector that detects a defect. With `--all` it runs the others too.
 
 
         """;
@@ -61,14 +63,17 @@ internal static class MarkdownReport
     private static string Summarize(Seq<Defect> defects, ResultFile results)
     {
         var tested = defects.Filter(defect => Detector.All.Exists(detector => results.Find(defect, detector).IsSome))
-            .Map(defect => (defect.Number, Detectors: FindDetectors(defect, results))).Strict();
+            .Map(defect => (defect.Number, Detectors: FindDetectors(defect, results), RanSeveral: CountRuns(defect) > 1)).Strict();
         var undetected = tested.Filter(each => each.Detectors.IsEmpty).Map(each => Invariant($"{each.Number}"));
-        var single     = tested.Filter(each => each.Detectors.Count == 1).Map(each => Invariant($"{each.Number} ({each.Detectors[0]})"));
+        var single     = tested.Filter(each => each.Detectors.Count == 1 && each.RanSeveral)
+            .Map(each => Invariant($"{each.Number} ({each.Detectors[0]})"));
         var counts     = Detector.All.Map(detector => CountDetected(detector, defects, results)).Filter(text => text.Length > 0);
         return Invariant($"{tested.Count} of {defects.Count} defects were tested, and {tested.Count - undetected.Count} are detected: ")
             + $"{string.Join(", ", counts)}.\n"
             + (undetected.IsEmpty ? "" : $"Not detected: {string.Join(", ", undetected)}.\n")
             + (single.IsEmpty ? "" : $"Detected by only one of the detectors that were run: {string.Join(", ", single)}.\n");
+
+        int CountRuns(Defect defect) => Detector.All.Count(detector => results.Find(defect, detector).IsSome);
     }
 
     private static string CountDetected(Detector detector, Seq<Defect> defects, ResultFile results)
