@@ -12,7 +12,7 @@ public sealed class StoreClockTests
     [InlineData(300, 300, true)]        // a deadline is reached
     public void Clock_is_updated_every_second_and_at_deadlines_while_there_are_any(long deadline, long now, bool needsUpdate)
     {
-        var store = deadline == 0 ? Store.Empty : Store.Empty.Apply(time: 0, Set(new Lifetime.Until(deadline)));
+        var store = deadline == 0 ? Store.Empty : Store.Empty.Put(K, new StoredValue(Bytes.Empty, Some(deadline)));
 
         Assert.Equal(needsUpdate, StoreClock.NeedsUpdate(store, now));
     }
