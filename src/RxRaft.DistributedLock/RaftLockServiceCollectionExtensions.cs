@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Reactive.Concurrency;
 using Medallion.Threading;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -33,7 +32,8 @@ public static class RaftLockServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
-        services.AddRaftGroup<RaftLockOptions, LockTable, LockCommand, LockResult>(Key, LockStateMachine.Instance, AddToNode)
+        services.AddRaftGroup<RaftLockOptions, LockTable, LockCommand, LockResult>(
+                Key, LockStateMachine.Instance, (node, application) => AddToNode(node, application.GetRequiredService<LockMetrics>()))
             .Configure(configure);
         return services
             .AddSingleton<IValidateOptions<RaftLockOptions>, Validator>()
@@ -49,9 +49,10 @@ public static class RaftLockServiceCollectionExtensions
 
     private static RaftLockOptions GetOptions(IServiceProvider provider) => provider.GetRequiredService<IOptions<RaftLockOptions>>().Value;
 
-    private static void AddToNode(RaftBuilder node, IServiceProvider application)
+    /// <summary>Adds the services that only voters have.</summary>
+    internal static void AddToNode(RaftBuilder node, LockMetrics metrics)
     {
-        node.Services.AddSingleton(application.GetRequiredService<LockMetrics>()).AddSingleton<IScheduler>(DefaultScheduler.Instance);
+        node.Services.AddSingleton(metrics);
         node.ServeClients(LockStateMachine.Grants).AddLeaderService<ExpiryService>();
     }
 

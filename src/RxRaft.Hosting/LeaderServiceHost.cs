@@ -1,4 +1,3 @@
-using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
@@ -35,8 +34,7 @@ internal sealed class LeaderServiceHost<T>(
 
     private async Task CancelAndWaitAsync(CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(options.Value.LeadershipTransferTimeout);
+        using var timeout = new LinkedTimeout(options.Value.LeadershipTransferTimeout, raft.Time, cancellationToken);
 
         await stop.CancelAsync().ConfigureAwait(false);
         await running.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -65,9 +63,8 @@ internal sealed class LeaderServiceHost<T>(
             logger.LeaderServiceStarted(ServiceName, leadership);
             if (await RunOnceAsync(leadership, leadershipLost).ConfigureAwait(false)) return;
 
-            await Observable.Timer(options.Value.LeaderServiceRestartDelay, TaskPoolScheduler.Default).ToTask(leadershipLost)
-                .ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default)
-                .ConfigureAwait(false);
+            await Task.Delay(options.Value.LeaderServiceRestartDelay, raft.Time, leadershipLost)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

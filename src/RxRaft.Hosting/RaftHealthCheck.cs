@@ -43,8 +43,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     /// </summary>
     private async Task<bool> TryReadAsync(RaftNode node, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(options.Value.Health.ReadTimeout);
+        using var timeout = new LinkedTimeout(options.Value.Health.ReadTimeout, raft.Time, cancellationToken);
         var token = timeout.Token;
         try
         {

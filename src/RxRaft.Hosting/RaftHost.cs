@@ -16,7 +16,7 @@ namespace RxRaft.Hosting;
 /// <param name="options">Already validated.</param>
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
-    ILoggerFactory loggerFactory, NodeHistory history) : IHostedLifecycleService, IAsyncDisposable
+    ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment) : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
@@ -56,7 +56,10 @@ internal sealed class RaftHost(
     public RaftNode Node => StartedNode.Node;
 
     /// <exception cref="InvalidOperationException">The node has not started.</exception>
-    public TcpTransport Transport => StartedNode.Transport;
+    public NodeResources Resources => StartedNode.Resources;
+
+    /// <inheritdoc cref="INodeEnvironment.Time"/>
+    public TimeProvider Time => environment.Time;
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
         "The Raft node has not started. It starts with its host, before hosted services that were added after it. Code that "
@@ -72,8 +75,8 @@ internal sealed class RaftHost(
     {
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask());
         Running = running;
-        Operators = new(running.Node, new(running, options.Value, history), logger);
-        running.Transport.Operators.Handler = Operators.ReplyAsync;
+        Operators = new(running.Node, new(running, options.Value, history, Time), logger);
+        running.Resources.Peers.Serve(Operators.ReplyAsync);
         Monitoring = MonitorNodeAsync(running.Node);
         nodeStarted.OnNext(running.Node);
         return Task.CompletedTask;
@@ -102,7 +105,7 @@ internal sealed class RaftHost(
         await StopOnceAsync(async running =>
         {
             var isShortWait = cancellationToken.IsCancellationRequested || running.Node.State.HasAlarm(AlarmKind.StateMachineStalled);
-            using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime) : null;
+            using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime, Time) : null;
             if (await running.StopAsync(shortWait?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
             else logger.NodeStopTimedOut(running.Node.Id);
         }, cancellationToken).ConfigureAwait(false);
@@ -119,8 +122,7 @@ internal sealed class RaftHost(
     {
         if (Running is not null)            // otherwise the options may be invalid
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(shutdownTimeout.Token);
-            timeout.CancelAfter(options.Value.LeadershipTransferTimeout);
+            using var timeout = new LinkedTimeout(options.Value.LeadershipTransferTimeout, Time, shutdownTimeout.Token);
             await StopOnceAsync(running => running.StopAsync(timeout.Token), timeout.Token).ConfigureAwait(false);
         }
 
@@ -135,7 +137,7 @@ internal sealed class RaftHost(
         await node.BeginShutdownAsync(cancellationToken).ConfigureAwait(false);
         await Task.WhenAll(leaderServiceStops.Select(stop => stop(cancellationToken))).ConfigureAwait(false);
 
-        var transfer = new ShutdownTransfer(node.Id, () => node.State, node.TransferLeadershipAsync, logger);
+        var transfer = new ShutdownTransfer(node.Id, () => node.State, node.TransferLeadershipAsync, logger, Time);
         await transfer.TransferAsync(options.Value.LeadershipTransferTimeout, cancellationToken).ConfigureAwait(false);
         _ = transfer.RepeatWhileLeaderAsync(options.Value.LeadershipTransferTimeout, stopped.Task);
     }

@@ -20,7 +20,8 @@ public static class RaftServiceCollectionExtensions
     /// <remarks>
     /// Services can inject <see cref="RaftNode"/> and its <see cref="TcpTransport"/> after the host has started. At any time they
     /// can inject <see cref="RaftOperations"/>, <c>IObservable&lt;Leadership&gt;</c>, and <c>IObservable&lt;RaftNode&gt;</c>, which emits
-    /// the node once it has started.
+    /// the node once it has started. A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> in real time are added, unless the
+    /// application has its own. Services that use them for their timers can be tested in virtual time.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder AddRaft(this IServiceCollection services, IConfiguration section) =>
@@ -161,7 +162,11 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
-        builder.StartServing = (host, queries) => ((RaftNode<TState, TCommand, TResult>)host.Node).ServeClients(host.Transport, queries);
+        builder.StartServing = (host, queries) =>
+        {
+            // A simulated node has no port, so no client could connect.
+            if (host.Resources.Transport is TcpTransport tcp) ((RaftNode<TState, TCommand, TResult>)host.Node).ServeClients(tcp, queries);
+        };
         return builder;
     }
 
@@ -179,14 +184,19 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton<IValidateOptions<RaftOptions>>(provider =>
             new RaftOptionsValidator(() => provider.GetRequiredService<HostName>().Name));
 
+        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
+
         services.AddSingleton(createNodeStarter);
+        services.AddSingleton<INodeEnvironment, SystemEnvironment>();
         services.AddSingleton(_ => new NodeHistory(DefaultScheduler.Instance));
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
         services.AddSingleton(provider => new RaftOperations(provider.GetRequiredService<RaftHost>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
-        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Transport);
+        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Resources.Transport as TcpTransport
+            ?? throw new NotSupportedException($"A simulated node has no {nameof(TcpTransport)}: replace the service that needs it"));
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().NodeStarted);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Leadership);
         return new(services);

@@ -5,10 +5,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>A started node with the resources that it uses.</summary>
 /// <param name="Storage">Wraps the storage of the node and measures its writes.</param>
-/// <param name="CloseStorage">Closes the wrapped storage.</param>
-/// <param name="Journal">Records the inputs of the node; null if recording is off.</param>
-internal sealed record RunningNode(
-    RaftNode Node, TcpTransport Transport, InstrumentedStorage Storage, Action CloseStorage, Journal? Journal, NodeTelemetry Telemetry)
+internal sealed record RunningNode(RaftNode Node, NodeResources Resources, InstrumentedStorage Storage, NodeTelemetry Telemetry)
 {
     /// <summary>Stops the node, then closes its journal, its transport and its storage.</summary>
     /// <param name="cancellationToken">
@@ -25,19 +22,12 @@ internal sealed record RunningNode(
         try
         {
             // On another thread, because closing the storage is synchronous and may hang.
-            await Task.Run(CloseResourcesAsync, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Task.Run(Resources.CloseAsync, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
             return stoppedInTime;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             return false;
         }
-    }
-
-    private async Task CloseResourcesAsync()
-    {
-        Journal?.Dispose();
-        await Transport.DisposeAsync().ConfigureAwait(false);
-        CloseStorage();
     }
 }

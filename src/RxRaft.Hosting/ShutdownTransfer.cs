@@ -14,15 +14,14 @@ namespace RxRaft.Hosting;
 /// <param name="transferLeadership">Transfers leadership to a node.</param>
 internal sealed class ShutdownTransfer(
     NodeId self, Func<NodeState> getState, Func<NodeId, CancellationToken, Task<RequestOutcome>> transferLeadership,
-    ILogger logger)
+    ILogger logger, TimeProvider time)
 {
     /// <summary>
     /// Tries one voter after the other, the best first, until a transfer succeeds, no voter is left or the time is over.
     /// </summary>
     public async Task TransferAsync(TimeSpan maxDuration, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(maxDuration);
+        using var timeout = new LinkedTimeout(maxDuration, time, cancellationToken);
         for (var tried = Set<NodeId>(); SelectTarget(getState(), tried).Case is NodeId target; tried = tried.Add(target))
             if (await TryTransferToAsync(target, timeout.Token).ConfigureAwait(false)) return;
     }
@@ -34,7 +33,7 @@ internal sealed class ShutdownTransfer(
     {
         while (getState().Role is Role.Leader)
         {
-            await nodeStopped.WaitAsync(maxDuration).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await nodeStopped.WaitAsync(maxDuration, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (nodeStopped.IsCompleted) return;
 
             await TransferAsync(maxDuration, CancellationToken.None).ConfigureAwait(false);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Threading;
 
@@ -12,9 +11,10 @@ namespace RxRaft.Hosting;
 /// The duration includes the time that the storage waits for its previous write. The node has at most one write in progress;
 /// changes that arrive in the meantime are combined into the next one.
 /// </remarks>
-internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration, NodeHistory? history = null)
+internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration, TimeProvider time, NodeHistory? history = null)
     : IStorage, ISnapshotPinning
 {
+    private readonly TimeProvider time = time;
     private long writeStartedAt;
     private long meanTicks;
 
@@ -23,7 +23,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
 
     /// <summary>Duration of the write in progress; zero if there is none.</summary>
     public TimeSpan CurrentWriteDuration =>
-        Interlocked.Read(ref writeStartedAt) is not 0 and var startedAt ? Stopwatch.GetElapsedTime(startedAt) : TimeSpan.Zero;
+        Interlocked.Read(ref writeStartedAt) is not 0 and var startedAt ? time.GetElapsedTime(startedAt) : TimeSpan.Zero;
 
     /// <inheritdoc/>
     public Option<NodeId> Owner => storage.Owner;
@@ -63,7 +63,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     {
         public IDisposable Subscribe(IObserver<Unit> observer)
         {
-            Interlocked.Exchange(ref storage.writeStartedAt, Stopwatch.GetTimestamp());
+            Interlocked.Exchange(ref storage.writeStartedAt, storage.time.GetTimestamp());
             return write.Subscribe(new TimingObserver(storage, observer));
         }
     }
@@ -73,7 +73,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
         public void OnNext(Unit value)
         {
             var startedAt = Interlocked.Exchange(ref storage.writeStartedAt, 0);
-            if (startedAt != 0) storage.RecordDuration(Stopwatch.GetElapsedTime(startedAt));
+            if (startedAt != 0) storage.RecordDuration(storage.time.GetElapsedTime(startedAt));
             observer.OnNext(value);
         }
 

@@ -4,7 +4,8 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>Logs the transitions of a node, counts its elections, and measures and traces proposals.</summary>
-internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics metrics, NodeHistory history) : INodeTelemetry
+internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics metrics, NodeHistory history, TimeProvider time)
+    : INodeTelemetry
 {
     private static readonly ActivitySource Source = new(
         RaftMetrics.MeterName, typeof(RaftNode).Assembly.GetName().Version?.ToString(3) ?? "");
@@ -41,7 +42,7 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     private async Task<T> MeasureAsync<T>(Func<Task<T>> propose, Func<T, string> getOutcome)
     {
         var activity  = StartActivity();
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         var outcome   = "";
         try
         {
@@ -57,7 +58,7 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
         }
         finally
         {
-            metrics.RecordProposal(outcome, Stopwatch.GetElapsedTime(startedAt));
+            metrics.RecordProposal(outcome, time.GetElapsedTime(startedAt));
             if (activity is not null) ExceptionSafeTelemetry.Invoke(() => CompleteActivity(activity, outcome));
         }
     }

@@ -22,9 +22,9 @@ internal sealed class RaftMetrics
     private long electionsWon;
 
     /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
-    /// <param name="transport">The source of the transport metrics.</param>
+    /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
     public RaftMetrics(
-        IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, TcpTransport transport)
+        IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -44,11 +44,16 @@ internal sealed class RaftMetrics
 
         meter.CreateObservableCounter(
             "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
+        NodeGauges.Add(meter, getState);
+        if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
+    }
+
+    private static void AddConnectionMetrics(Meter meter, TcpTransport transport, Func<NodeState?> getState)
+    {
         meter.CreateObservableGauge(
             "rxraft.certificate.time_left", MeasureCertificate, "s", "Time until the certificate of this node or its authority expires");
         meter.CreateObservableUpDownCounter(
             "rxraft.client.connection.count", () => (long)transport.Clients.Count, "{connection}", "Remote clients that are connected");
-        NodeGauges.Add(meter, getState);
         TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : transport.SendQueueSizes);
 
         IEnumerable<Measurement<double>> MeasureCertificate() =>

@@ -16,10 +16,10 @@ internal sealed record OperatorRequest(
     public const string Status = "status", Add = "add", AddLearner = "add-learner", Remove = "remove", Transfer = "transfer";
 
     /// <inheritdoc cref="OperatorChannel.RequestAsync"/>
-    public async Task<OperatorReply?> SendAsync(TcpTransport transport, NodeId to, CancellationToken cancellationToken)
+    public async Task<OperatorReply?> SendAsync(IPeerRequests peers, NodeId to, CancellationToken cancellationToken)
     {
         var request = JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
-        return await transport.Operators.RequestAsync(to, request, cancellationToken).ConfigureAwait(false) is { } reply
+        return await peers.RequestAsync(to, request, cancellationToken).ConfigureAwait(false) is { } reply
             ? JsonSerializer.Deserialize<OperatorReply>(reply, JsonSerializerOptions.Web)
             : null;
     }

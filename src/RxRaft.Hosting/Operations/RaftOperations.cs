@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -86,11 +85,11 @@ public sealed class RaftOperations
         if (request.Node == 0) throw new RaftOperationException(RaftOperationFailure.Invalid, "The id is 0: ids of nodes start at 1");
         if (request.Address is { } address) request = request with { Address = NormalizeAddress(address) };
 
-        var (start, maxWait) = (Stopwatch.GetTimestamp(), 2 * Node.State.Settings.MaxElectionTimeout);
+        var (start, maxWait) = (host.Time.GetTimestamp(), 2 * Node.State.Settings.MaxElectionTimeout);
         var reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
-        while (reply.Failure == RaftOperationFailure.Unavailable && Stopwatch.GetElapsedTime(start) < maxWait)
+        while (reply.Failure == RaftOperationFailure.Unavailable && host.Time.GetElapsedTime(start) < maxWait)
         {
-            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, host.Time, cancellationToken).ConfigureAwait(false);
             reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
@@ -101,7 +100,7 @@ public sealed class RaftOperations
     {
         try
         {
-            return host.Running?.Transport.NormalizeAddress(address) ?? address;
+            return host.Running?.Resources.Transport.NormalizeAddress(address) ?? address;
         }
         catch (FormatException failure)
         {
@@ -128,11 +127,10 @@ public sealed class RaftOperations
     {
         // A leader ends each change within 21 election timeouts, and at once when it steps down. So a dead one costs only a short wait.
         var electionTimeout = state.Settings.MaxElectionTimeout;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(25 * electionTimeout);
-        var reply = request.SendAsync(host.Transport, leader, timeout.Token);
+        using var timeout = new LinkedTimeout(25 * electionTimeout, host.Time, cancellationToken);
+        var reply = request.SendAsync(host.Resources.Peers, leader, timeout.Token);
         while (!reply.IsCompleted && host.Node.State.LeaderId.Is(leader) && !host.Node.Completion.IsCompleted)
-            await Task.WhenAny(reply, Task.Delay(PollInterval, CancellationToken.None)).ConfigureAwait(false);
+            await Task.WhenAny(reply, Task.Delay(PollInterval, host.Time, CancellationToken.None)).ConfigureAwait(false);
 
         timeout.CancelAfter(2 * electionTimeout);
         try

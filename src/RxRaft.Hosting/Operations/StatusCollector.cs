@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>Describes a node, and combines that with the reports of the other members.</summary>
-internal sealed class StatusCollector(RunningNode running, RaftOptions options, NodeHistory history)
+internal sealed class StatusCollector(RunningNode running, RaftOptions options, NodeHistory history, TimeProvider time)
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
     private static readonly string Version = GetVersion(typeof(RaftNode).Assembly);
@@ -14,6 +14,8 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
 
     /// <summary>The name of the cluster.</summary>
     public string Cluster => options.Cluster;
+
+    private IPeerRequests Peers => running.Resources.Peers;
 
     /// <summary>The problem of a node that has stopped or halted. The rest of its status is its last state.</summary>
     public static string DescribeStopped(NodeId node) => $"{node} has stopped: see its log";
@@ -40,7 +42,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     /// <returns>The reply of this node, then those of its cluster. Each has a status.</returns>
     private async Task<OperatorReply[]> AskAllAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
-        var peers = running.Transport.PeerAddresses.Remove(running.Node.Id).Keys;
+        var peers = Peers.Addresses.Remove(running.Node.Id).Keys;
         var replies = await Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellationToken))).ConfigureAwait(false);
         var own = CreateReply(request);
         return [own, .. replies.OfType<OperatorReply>()
@@ -63,11 +65,10 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
 
     private async Task<OperatorReply?> AskAsync(NodeId peer, OperatorRequest request, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(ReportTimeout);
+        using var timeout = new LinkedTimeout(ReportTimeout, time, cancellationToken);
         try
         {
-            return await request.SendAsync(running.Transport, peer, timeout.Token).ConfigureAwait(false);
+            return await request.SendAsync(Peers, peer, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -96,10 +97,10 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     {
         var commit = state.CommitIndex.Value;
         var match = (state.Role as Role.Leader)?.Followers.Find(member).Match(progress => progress.MatchIndex.Value, commit);
-        var address = state.Configuration.Metadata.Addresses.Find(member) || running.Transport.PeerAddresses.Find(member);
+        var address = state.Configuration.Metadata.Addresses.Find(member) || Peers.Addresses.Find(member);
         return new(
             member.Value, address.Case as string, state.Configuration.IsVoter(member), Lag: match > commit ? 0 : commit - match,
-            member == state.Self ? 0 : running.Transport.Operators.GetSilence(member)?.TotalSeconds, Node: null);
+            member == state.Self ? 0 : Peers.GetSilence(member)?.TotalSeconds, Node: null);
     }
 
     private RaftNodeStatus DescribeNode(NodeState state) => new()

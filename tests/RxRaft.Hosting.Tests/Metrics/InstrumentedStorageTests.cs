@@ -31,7 +31,7 @@ public sealed class InstrumentedStorageTests : IDisposable
     [Fact]
     public void Write_is_measured_until_it_is_durable()
     {
-        var storage = new InstrumentedStorage(new ControlledStorage(write), writeDuration);
+        var storage = new InstrumentedStorage(new ControlledStorage(write), writeDuration, TimeProvider.System);
         Assert.Equal(TimeSpan.Zero, storage.CurrentWriteDuration);
 
         var completions = 0;
@@ -47,7 +47,7 @@ public sealed class InstrumentedStorageTests : IDisposable
     [Fact]
     public void Failed_write_is_not_measured_and_its_error_is_passed_on()
     {
-        var storage = new InstrumentedStorage(new ControlledStorage(write), writeDuration);
+        var storage = new InstrumentedStorage(new ControlledStorage(write), writeDuration, TimeProvider.System);
         Exception? failure = null;
         using var subscription = storage.Persist(Change).Subscribe(_ => { }, error => failure = error);
 
@@ -61,9 +61,9 @@ public sealed class InstrumentedStorageTests : IDisposable
     public void All_operations_are_passed_to_the_wrapped_storage()
     {
         var inner   = new InMemoryStorage();
-        var storage = new InstrumentedStorage(inner, writeDuration);
+        var storage = new InstrumentedStorage(inner, writeDuration, TimeProvider.System);
 
-        Assert.Equal(new NodeId(7), new InstrumentedStorage(new ControlledStorage(write), writeDuration).Owner);
+        Assert.Equal(new NodeId(7), new InstrumentedStorage(new ControlledStorage(write), writeDuration, TimeProvider.System).Owner);
         storage.Persist(Change).Wait();
         Assert.Equal(new Term(1), inner.Recover().CurrentTerm);
         Assert.Equal(inner.Recover(), storage.Recover());

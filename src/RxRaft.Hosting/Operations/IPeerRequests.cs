@@ -1,0 +1,33 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Carries the requests of operators between nodes. Thread-safe.</summary>
+internal interface IPeerRequests
+{
+    /// <inheritdoc cref="TcpTransport.PeerAddresses"/>
+    Map<NodeId, string> Addresses { get; }
+
+    /// <summary>Sets the function that returns the reply to a request of a peer.</summary>
+    void Serve(Func<NodeId, byte[], Task<byte[]>> reply);
+
+    /// <inheritdoc cref="OperatorChannel.GetSilence"/>
+    TimeSpan? GetSilence(NodeId peer);
+
+    /// <inheritdoc cref="OperatorChannel.RequestAsync"/>
+    Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken);
+}
+
+/// <summary>Carries the requests of operators over the TCP connections between nodes.</summary>
+internal sealed class TcpPeerRequests(TcpTransport transport) : IPeerRequests
+{
+    public Map<NodeId, string> Addresses => transport.PeerAddresses;
+
+    public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => transport.Operators.Handler = reply;
+
+    public TimeSpan? GetSilence(NodeId peer) => transport.Operators.GetSilence(peer);
+
+    public Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken) =>
+        transport.Operators.RequestAsync(peer, request, cancellationToken);
+}

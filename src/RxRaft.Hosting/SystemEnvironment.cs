@@ -1,0 +1,70 @@
+using System.Threading.Tasks;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The real machine: files, TCP, threads and the system's clock.</summary>
+internal sealed class SystemEnvironment(ILoggerFactory loggerFactory) : INodeEnvironment
+{
+    private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+
+    public TimeProvider Time => TimeProvider.System;
+
+    public NodeResources Open(RaftOptions options, ResolvedRaftOptions resolved, NodeEventLogger eventLogger)
+    {
+        var (storage, closeStorage) = OpenStorage(options, resolved);
+        Journal? journal = null;
+        try
+        {
+            journal = OpenJournal(options, resolved);
+
+            // A connection from before the node's first step would pass as that of a blank node, and hide a peer of another cluster.
+            var identity  = (storage as FileStorage)?.RecoveredIdentity ?? ClusterIdentity.None;
+            var transport = TcpTransport.Start(
+                resolved.Transport with { OnEvent = eventLogger.LogTransportEvent, GetClusterIdentity = () => identity });
+            return new(storage, transport, new TcpPeerRequests(transport), journal, () => CloseAsync(journal, transport, closeStorage));
+        }
+        catch (Exception)
+        {
+            journal?.Dispose();
+            closeStorage();
+            throw;
+        }
+    }
+
+    public RaftNode StartNode(NodeStarter start, RaftNodeOptions options) => start(options);
+
+    private static async Task CloseAsync(Journal? journal, TcpTransport transport, Action closeStorage)
+    {
+        journal?.Dispose();
+        await transport.DisposeAsync().ConfigureAwait(false);
+        closeStorage();
+    }
+
+    private Journal? OpenJournal(RaftOptions options, ResolvedRaftOptions resolved)
+    {
+        if (options.Journal is not { } journalOptions) return null;
+
+        var journal = Journal.Open(journalOptions.Directory, journalOptions);
+        logger.JournalOpened(resolved.NodeId, journal.Directory);
+        journal.Problems.Subscribe(problem => logger.JournalIncomplete(resolved.NodeId, problem));
+        return journal;
+    }
+
+    private (IStorage Storage, Action Close) OpenStorage(RaftOptions options, ResolvedRaftOptions resolved)
+    {
+        logger.NodeStarting(resolved.NodeId, resolved.Cluster, resolved.Transport.Listen, options.DataDirectory ?? "memory");
+        if (options.DataDirectory is not { } directory)
+        {
+            logger.InMemoryStorageUsed(resolved.NodeId);
+            return (new InMemoryStorage(), () => { });
+        }
+
+        var storage  = FileStorage.Open(directory, resolved.Cluster, resolved.NodeId, options.Storage);
+        var recovery = storage.RecoveryReport;
+        logger.StorageRecovered(
+            resolved.NodeId, recovery.EntryCount, recovery.ChangeCount, recovery.SegmentCount, recovery.IsNew);
+        recovery.TornTail.IfSome(tail => logger.TornWriteRemoved(resolved.NodeId, tail.File, tail.Length, tail.Offset));
+        return (storage, storage.Dispose);
+    }
+}
