@@ -1,4 +1,4 @@
-using System.Reactive.Concurrency;
+using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
 namespace Examples;
@@ -9,15 +9,15 @@ public sealed class SimulationExample
     public void Another_node_leads_after_a_crash()
     {
         // example
-        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 42), new HistoricalScheduler());
-        cluster.Start();
-        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
+        var scheduler = new TestScheduler();
+        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 42), scheduler).Start();
+        var seen = new List<string>();
+        cluster.Leadership.Subscribe(leadership => seen.Add($"{leadership}"));
 
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
         cluster.Crash(cluster.Leader.Single());
-        cluster.RunFor(TimeSpan.FromSeconds(1));
-        Console.WriteLine(cluster.Leader);                                      // another node leads
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
+        Assert.Equal(["no leader in T0", "S1 leads T1", "no leader in T1", "S3 leads T2"], seen);
         // end
-
-        Assert.True(cluster.Leader.IsSome);
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Reactive.Concurrency;
+using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
 namespace Examples;
@@ -10,7 +10,7 @@ public sealed class SimulationExamples
     [Fact]
     public void Isolated_leader_is_replaced_and_follows_the_new_one()
     {
-        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 5, seed: 42), new HistoricalScheduler());
+        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 5, seed: 42), new TestScheduler());
         Transcript.Describe(cluster).Subscribe(Console.WriteLine);              // what each node did, and why
         cluster.Start();
         Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2)));
@@ -30,7 +30,7 @@ public sealed class SimulationExamples
     public async Task Deposit_is_applied_once_although_the_leader_crashes()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new Bank());
-        using var cluster = new SimulatedCluster(options, new HistoricalScheduler());
+        using var cluster = new SimulatedCluster(options, new TestScheduler());
         cluster.Start();
         Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2)));
         var leader   = cluster.Leader.Single();

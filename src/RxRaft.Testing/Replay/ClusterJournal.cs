@@ -120,6 +120,7 @@ public sealed class ClusterJournal
                 foreach (var alarm in stepped.Transition.State.Alarms) symptoms.TryAdd(alarm.Message, (records.Count, time));
                 break;
             case SimulationEvent.Crashed crashed: WriteNodeEvent(Kind.Stopped, time, crashed.Node, "Crashed"); break;
+            case SimulationEvent.Stopped stopped: WriteNodeEvent(Kind.Stopped, time, stopped.Node, "Stopped"); break;
             case SimulationEvent.Halted halted: WriteNodeEvent(Kind.Stopped, time, halted.Node, $"Halted: {halted.Cause.Message}"); break;
             case SimulationEvent.Paused(_, var node, var duration):
                 WriteNodeEvent(Kind.Paused, time, node, $"Paused for {Transcript.FormatTime(duration)}");

@@ -22,6 +22,9 @@ internal sealed class ClusterProperties(IClusterView cluster)
     /// <summary>The first violation. Nothing is checked after it.</summary>
     public Option<PropertyViolationException> Violation { get; private set; }
 
+    /// <summary>Called for the first violation.</summary>
+    public Action<PropertyViolationException> OnViolation { get; init; } = _ => { };
+
     public void CheckEvent(SimulationEvent currentEvent)
     {
         if (Violation.IsSome) return;
@@ -55,8 +58,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 break;
 
             case SimulationEvent.Halted(var at, var node, var cause):
-                Violation = new PropertyViolationException(
-                    $"Node {node}'s own invariant", cause.Message, at, cluster.Seed, cause);
+                Record(new($"Node {node}'s own invariant", cause.Message, at, cluster.Seed, cause));
                 break;
         }
     }
@@ -227,7 +229,12 @@ internal sealed class ClusterProperties(IClusterView cluster)
 
     private void Require(string property, bool holds, Func<string> getDetail)
     {
-        if (!holds && Violation.IsNone)
-            Violation = new PropertyViolationException(property, getDetail(), cluster.Now, cluster.Seed);
+        if (!holds && Violation.IsNone) Record(new(property, getDetail(), cluster.Now, cluster.Seed));
+    }
+
+    private void Record(PropertyViolationException violation)
+    {
+        Violation = violation;
+        OnViolation(violation);
     }
 }

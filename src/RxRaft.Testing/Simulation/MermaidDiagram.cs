@@ -39,6 +39,7 @@ internal static class MermaidDiagram
             SimulationEvent.Started e => ToNotes(e.At, e.Node, e.Transition.Reasons),
             SimulationEvent.Stepped e => ToNotes(e.At, e.Node, e.Transition.Reasons),
             SimulationEvent.Crashed e => [(e.At, e.Node, None, "crashed")],
+            SimulationEvent.Stopped e => [(e.At, e.Node, None, "stopped")],
             SimulationEvent.Paused e => [(e.At, e.Node, None, $"paused for {Transcript.FormatTime(e.Duration)}")],
             SimulationEvent.Halted e => [(e.At, e.Node, None, $"halted: {e.Cause.Message}")],
             _ => [],

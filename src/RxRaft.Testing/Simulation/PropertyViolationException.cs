@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>Reports a safety property of Raft that did not hold in a simulated cluster.</summary>
+/// <summary>Reports a safety property of Raft that did not hold in a simulated cluster, or a service that has failed in it.</summary>
 public sealed class PropertyViolationException : Exception
 {
     internal PropertyViolationException(

@@ -8,9 +8,9 @@ namespace RxRaft.Testing;
 /// A whole cluster of real nodes in one process, with simulated network, storage and clocks that can fail.
 /// </summary>
 /// <remarks>
-/// On a virtual-time scheduler, such as <c>HistoricalScheduler</c> or <c>TestScheduler</c>, time passes only in
-/// <see cref="RunFor"/> and <see cref="RunUntil"/>. Everything runs on the calling thread, and the same seed gives the same
-/// run in every process. On a real-time scheduler the cluster runs by itself; use it only on the thread of that scheduler.
+/// On a virtual-time scheduler, such as <c>TestScheduler</c>, time passes only in <see cref="RunFor"/> and <see cref="RunUntil"/>, or
+/// when the test advances the scheduler. Everything runs on the calling thread, and the same seed gives the same run in every process.
+/// On a real-time scheduler the cluster runs by itself; use it only on the thread of that scheduler.
 /// </remarks>
 public sealed class SimulatedCluster : IDisposable, IClusterView
 {
@@ -22,6 +22,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     private readonly Subject<(NodeId Node, Effect Effect)> startingEffects = new();
     private readonly ClusterProperties properties;
     private Option<CrashPoint> crashPoint;
+    private Term lastLeaderTerm;
+    private bool isInRunFor;
 
     /// <summary>Creates a cluster. No node runs before <see cref="Start"/>.</summary>
     /// <param name="options">The nodes, their settings, and the faults of network, storage and clocks.</param>
@@ -34,10 +36,11 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         var random = new SeededRandom(options.Seed);
         Nodes = toSeq(options.Configuration.Members.Union(options.NewMembers)).Strict();
         Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), options.Network, Nodes, PublishEvent);
-        properties = new ClusterProperties(this);
+        properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         if (options.ChecksDeterminism) options = new DeterminismChecks(properties).AddTo(options);
         nodesById = toMap(Nodes.Map(id =>
             (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).Strict());
+        Hosts = options.CreateHosts?.Invoke(this);
     }
 
     /// <summary>The seed that reproduces this run.</summary>
@@ -56,7 +59,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public Seq<NodeId> RunningNodes => Nodes.Filter(IsRunning).Strict();
 
     /// <summary>The running nodes in the leader role. There can be several: an isolated leader may have been replaced.</summary>
-    public Seq<NodeId> Leaders => RunningNodes.Filter(node => GetState(node).Role is Role.Leader).Strict();
+    public Seq<NodeId> Leaders => Nodes.Filter(node => nodesById[node] is { Node: not null, State.Role: Role.Leader }).Strict();
 
     /// <summary>The running leader with the latest term, if there is a leader.</summary>
     public Option<NodeId> Leader => nodesById.Fold(Option<NodeState>.None, (latest, node) =>
@@ -64,10 +67,19 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         && latest.ForAll(other => other.CurrentTerm < node.State.CurrentTerm) ? node.State : latest)
         .Map(leader => leader.Self);
 
+    /// <summary><see cref="Leader"/> with its term: the current value and every change, through all crashes and restarts.</summary>
+    /// <remarks>
+    /// Without a leader, the term is that of the last one, and 0 before the first election. A value is published within the step or the
+    /// crash that causes it, so an observer of a <c>TestScheduler</c> records its exact time. Completes when the cluster is disposed.
+    /// A leader that is cut off or paused counts until it steps down or another one is elected, although its lease may have ended.
+    /// </remarks>
+    public IObservable<Leadership> Leadership =>
+        events.Select(_ => Unit.Default).Merge(Observable.Return(Unit.Default)).Select(_ => GetLeadership()).DistinctUntilChanged();
+
     /// <summary>Every event of the simulation, published when it happens. See <see cref="Transcript"/> for a readable form.</summary>
     public IObservable<SimulationEvent> Events => events.AsObservable();
 
-    /// <summary>The first safety property that did not hold, if any. <see cref="RunFor"/> throws it.</summary>
+    /// <summary>The first safety property that did not hold, if any. The call that advances virtual time throws it.</summary>
     public Option<PropertyViolationException> Violation => properties.Violation;
 
     /// <summary>The number of effects that all nodes have started so far. See <see cref="CrashPoint"/>.</summary>
@@ -85,7 +97,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         (RaftNode<TState, TCommand, TResult>)this[node];
 
     /// <summary>Returns whether a node runs at the moment.</summary>
-    public bool IsRunning(NodeId node) => nodesById[node].Node is not null;
+    public bool IsRunning(NodeId node) => nodesById[node].IsRunning;
 
     /// <summary>Returns the current state of a node, or its last state before it stopped.</summary>
     [Experimental("RXRAFT001")]
@@ -146,17 +158,20 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>Starts a node that is not running, for the first time or again, from its durable state.</summary>
-    public void Restart(NodeId node) => nodesById[node].Start();
+    public void Restart(NodeId node) => nodesById[node].Start(Hosts);
 
     /// <summary>Crashes the machine of a running node. It loses everything that is not durable, and is silent.</summary>
-    public void Crash(NodeId node) => nodesById[node].Crash();
+    public void Crash(NodeId node)
+    {
+        Hosts?.Settle();
+        nodesById[node].Crash();
+    }
 
     /// <summary>Like <see cref="Crash"/>, but only the process ends: its machine refuses the connections that reach it.</summary>
     public void Kill(NodeId node)
     {
         Crash(node);
-        foreach (var peer in RunningNodes.Filter(peer => Network.IsLinkUp(peer, node) && Network.IsLinkUp(node, peer)))
-            Network.RefuseConnection(peer, node);
+        RefuseConnectionsTo(node);
     }
 
     /// <summary>
@@ -198,19 +213,28 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>Advances virtual time.</summary>
-    /// <exception cref="PropertyViolationException">A safety property did not hold.</exception>
+    /// <exception cref="PropertyViolationException">A safety property did not hold, or a service has failed.</exception>
     /// <exception cref="InvalidOperationException">The scheduler runs in real time.</exception>
     public void RunFor(TimeSpan duration)
     {
-        switch (scheduler)
+        isInRunFor = true;
+        try
         {
-            case VirtualTimeSchedulerBase<long, long> ticks: ticks.AdvanceBy(duration.Ticks); break;
-            case VirtualTimeSchedulerBase<DateTimeOffset, TimeSpan> history: history.AdvanceBy(duration); break;
-            default:
-                throw new InvalidOperationException(
-                    $"{scheduler.GetType().Name} runs in real time; use a virtual-time scheduler such as HistoricalScheduler");
+            switch (scheduler)
+            {
+                case VirtualTimeSchedulerBase<long, long> ticks: ticks.AdvanceBy(duration.Ticks); break;
+                case VirtualTimeSchedulerBase<DateTimeOffset, TimeSpan> history: history.AdvanceBy(duration); break;
+                default:
+                    throw new InvalidOperationException(
+                        $"{scheduler.GetType().Name} runs in real time; use a virtual-time scheduler such as TestScheduler");
+            }
+        }
+        finally
+        {
+            isInRunFor = false;
         }
 
+        Hosts?.Settle();
         properties.Violation.IfSome(violation => throw violation);
     }
 
@@ -229,11 +253,25 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public IDisposable Schedule(TimeSpan delay, Action action) => scheduler.Schedule(delay, action);
 
     /// <summary>Stops all nodes. Messages in flight are not delivered, and no further events are published.</summary>
+    /// <exception cref="PropertyViolationException">A service has failed, and no other call has reported it.</exception>
     public void Dispose()
     {
-        foreach (var node in RunningNodes) nodesById[node].Node?.StopImmediately();
-        events.OnCompleted();
+        try
+        {
+            Hosts?.Settle();
+        }
+        finally
+        {
+            foreach (var node in RunningNodes) nodesById[node].Close();
+            Hosts?.Dispose();
+            events.OnCompleted();
+        }
     }
+
+    /// <summary>The applications around the nodes; null if the nodes run alone.</summary>
+    internal INodeHosts? Hosts { get; }
+
+    internal INodeHost? GetHost(NodeId node) => nodesById[node].Host;
 
     /// <summary>Every effect, just before it starts.</summary>
     internal IObservable<(NodeId Node, Effect Effect)> StartingEffects => startingEffects;
@@ -263,7 +301,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     PersistentState IClusterView.GetDurableState(NodeId node) => GetDurableState(node);
 
-    Seq<NodeId> IClusterView.LeaseHolders => RunningNodes
+    Seq<NodeId> IClusterView.LeaseHolders => Leaders
         .Filter(node => GetState(node).LeaseEnd.Exists(end => GetRemainingTime(node, end) > TimeSpan.Zero)).Strict();
 
     private Option<CrashMoment> OnEffectStarting(NodeId node, Effect effect)
@@ -276,8 +314,31 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         return point.Moment;
     }
 
-    private void PublishEvent(SimulationEvent currentEvent)
+    private Leadership GetLeadership() => new(Leader, Leader.Match(leader => GetState(leader).CurrentTerm, lastLeaderTerm));
+
+    private void RefuseConnectionsTo(NodeId node)
     {
+        foreach (var peer in RunningNodes.Filter(peer => peer != node && Network.IsLinkUp(peer, node) && Network.IsLinkUp(node, peer)))
+            Network.RefuseConnection(peer, node);
+    }
+
+    /// <summary>A test that advances its scheduler itself must not pass despite a violation.</summary>
+    private void ThrowInScheduler(PropertyViolationException violation)
+    {
+        if (isInRunFor || scheduler is not (VirtualTimeSchedulerBase<long, long> or VirtualTimeSchedulerBase<DateTimeOffset, TimeSpan>))
+            return;
+
+        scheduler.Schedule(() =>
+        {
+            if (!isInRunFor) throw violation;
+        });
+    }
+
+    internal void PublishEvent(SimulationEvent currentEvent)
+    {
+        if (currentEvent is SimulationEvent.Stepped { Transition.State: { Role: Role.Leader, CurrentTerm: var term } })
+            lastLeaderTerm = term > lastLeaderTerm ? term : lastLeaderTerm;
+        if (currentEvent is SimulationEvent.Stopped stopped) RefuseConnectionsTo(stopped.Node);
         properties.CheckEvent(currentEvent);
         events.OnNext(currentEvent);
     }

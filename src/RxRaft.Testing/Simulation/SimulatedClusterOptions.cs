@@ -66,6 +66,9 @@ public sealed record SimulatedClusterOptions
     /// <summary>Starts a node. By default without a state machine.</summary>
     internal Func<RaftNodeOptions, RaftNode> StartNode { get; init; } = RaftNode.Run;
 
+    /// <summary>Creates the applications that start the nodes instead of <see cref="StartNode"/>. By default there are none.</summary>
+    internal Func<SimulatedCluster, INodeHosts>? CreateHosts { get; init; }
+
     /// <summary>The highest feature level of the state machine with which the cluster begins.</summary>
     internal int MaxFeatureLevel { get; init; } = 1;
 

@@ -67,7 +67,9 @@ public sealed class SimulatedNetwork
         scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals[from].OnNext(to));
     }
 
-    internal ITransport CreateTransport(NodeId node) => new NodeTransport(this, node);
+    /// <param name="processEnded">Disconnects a node that dies without unsubscribing.</param>
+    internal ITransport CreateTransport(NodeId node, IObservable<Unit>? processEnded = null) =>
+        new NodeTransport(this, node, processEnded);
 
     private void UpdateLinks(Set<(NodeId, NodeId)> links, Set<NodeId> nodes, string description)
     {
@@ -137,16 +139,18 @@ public sealed class SimulatedNetwork
         };
     }
 
-    private sealed class NodeTransport(SimulatedNetwork network, NodeId self) : ITransport
+    private sealed class NodeTransport(SimulatedNetwork network, NodeId self, IObservable<Unit>? processEnded) : ITransport
     {
         public NodeId NodeId => self;
 
-        public IObservable<Seq<Input.Receive>> Received => network.inboxes[self].Select(Seq1);
+        public IObservable<Seq<Input.Receive>> Received => UntilEnd(network.inboxes[self]).Select(Seq1);
 
-        public IObservable<NodeId> RefusedConnections => network.refusals[self];
+        public IObservable<NodeId> RefusedConnections => UntilEnd(network.refusals[self]);
 
         public bool IsKnownNode(NodeId node) => network.inboxes.ContainsKey(node);
 
         public void Send(NodeId to, RaftMessage message) => network.Send(self, to, message);
+
+        private IObservable<T> UntilEnd<T>(IObservable<T> source) => processEnded is null ? source : source.TakeUntil(processEnded);
     }
 }

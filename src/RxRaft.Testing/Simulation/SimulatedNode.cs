@@ -17,7 +17,7 @@ internal sealed class SimulatedNode
     private readonly DriftingScheduler clockScheduler;
     private readonly PausingScheduler applyScheduler;
     private IStopwatch stopwatch;
-    private NodeRun currentRun = new();
+    private NodeRun currentRun = new(seed: null);
 
     /// <summary>Creates a node that is not running.</summary>
     /// <param name="id">The id of the node.</param>
@@ -48,7 +48,18 @@ internal sealed class SimulatedNode
         State = CreateState(Deployment.Settings);
     }
 
+    public NodeId Id => id;
+
     public NodeDeployment Deployment { get; }
+
+    /// <summary>The node's own clock. It drifts, and its actions wait during a pause.</summary>
+    public IScheduler Clock => clockScheduler;
+
+    /// <summary>The running process of the application; null if there is none, or the node runs alone.</summary>
+    public INodeHost? Host { get; private set; }
+
+    /// <summary>Whether the process runs. That of an application starts before its node, and ends after it.</summary>
+    public bool IsRunning => Node is not null || Host is not null;
 
     public SimulatedStorage Storage { get; }
 
@@ -85,72 +96,120 @@ internal sealed class SimulatedNode
         RestoreStorage(StorageBackup.Blank);
     }
 
-    public void Start()
+    /// <summary>Starts the node alone, or the process of an application, which then starts the node.</summary>
+    public void Start(INodeHosts? hosts)
     {
         ThrowIfRunning();
         var settings = Deployment.Settings with { Seed = random.NextUInt64() };
-        stopwatch = clockScheduler.StartStopwatch();
         State = CreateState(settings);
         applyScheduler.DiscardDeferredActions();
-        var run = currentRun = new NodeRun();
+        currentRun = new NodeRun(settings.Seed);
+        if (hosts is not null)
+        {
+            Host = hosts.Create(this);
+            Storage.Scheduler = Host.Bind(clockScheduler);
+            Host.Start();
+            return;
+        }
+
+        StartNode(Deployment.StartNode, new()
+        {
+            Id                   = id,
+            InitialConfiguration = Deployment.ListedMembers,
+            Transport            = network.CreateTransport(id),
+            Storage              = Storage,
+            Settings             = settings,
+            RequestTimeout       = null,        // a test decides how long it waits
+        });
+    }
+
+    /// <summary>Starts the node of the current run, with the threads, the seed and the journal of the simulation.</summary>
+    public RaftNode StartNode(Func<RaftNodeOptions, RaftNode> start, RaftNodeOptions nodeOptions)
+    {
+        var run = currentRun;
+        stopwatch = clockScheduler.StartStopwatch();
         var hooks = new SimulationHooks
         {
             StartId          = Deployment.GetStartId(Storage.DurableState),
             MaxLibraryLevel  = Deployment.MaxLibraryLevel,
-            Threads          = requests => new VirtualThreads(clockScheduler, requests) { StateMachine = applyScheduler },
+            Threads          = requests => new VirtualThreads(Bind(clockScheduler), requests) { StateMachine = Bind(applyScheduler) },
             Step             = options.Step,
             InterceptEffects = perform => effect => PerformEffect(run, perform, effect),
         };
-        Node = Deployment.StartNode(options.CustomizeNode(
-            new()
-            {
-                Id                   = id,
-                InitialConfiguration = Deployment.ListedMembers,
-                Transport            = network.CreateTransport(id),
-                Storage              = Storage,
-                Settings             = settings,
-                RequestTimeout       = null,        // a test decides how long it waits
-                Journal              = options.JournalFor(id),
-                Simulation           = hooks,
-            }));
-        Node.UnguardedTransitions.Select((transition, index) => (Step: transition, IsFirst: index == 0))
-            .Subscribe(transition => OnTransition(transition.Step, transition.IsFirst), OnHalted);
+        var node = start(options.CustomizeNode(nodeOptions with
+        {
+            Settings   = nodeOptions.Settings with { Seed = run.Seed },
+            Journal    = options.JournalFor(id),
+            Simulation = hooks,
+        }));
+        Node = node;
+        node.UnguardedTransitions.Select((transition, index) => (Step: transition, IsFirst: index == 0))
+            .Subscribe(transition => OnTransition(transition.Step, transition.IsFirst), OnHalted, () => OnStopped(run));
         if (run.HasEnded && Node is not null) Crash();
+        return node;
+
+        IScheduler Bind(IScheduler scheduler) => Host?.Bind(scheduler) ?? scheduler;
+    }
+
+    /// <summary>Called when the process of the application has ended by itself.</summary>
+    public void OnExited()
+    {
+        KillHost();
+        OnStopped(currentRun);      // if the application has ended before it started its node
     }
 
     public void Pause(TimeSpan duration)
     {
-        if (Node is null) throw new InvalidOperationException($"{id} is not running");
-
+        ThrowIfNotRunning();
         processScheduler.Pause(duration);
         publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
     }
 
     public void Suspend(TimeSpan duration, bool stopsClock)
     {
-        if (Node is null) throw new InvalidOperationException($"{id} is not running");
-
+        ThrowIfNotRunning();
         processScheduler.Suspend(duration, stopsClock);
         publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
     }
 
     public void FreezeStateMachine(TimeSpan duration)
     {
-        if (Node is null) throw new InvalidOperationException($"{id} is not running");
-
+        ThrowIfNotRunning();
         applyScheduler.Pause(duration);
     }
 
     public void Crash()
     {
-        if (Node is not { } running) throw new InvalidOperationException($"{id} is not running");
-
+        ThrowIfNotRunning();
+        var running = Node;
         Node = null;
-        currentRun.HasEnded = true;
-        running.StopImmediately();
+        StopSilently(running);
         processScheduler.DiscardDeferredActions();
         Storage.Crash();
         publishEvent(new SimulationEvent.Crashed(getNow(), id));
+    }
+
+    /// <summary>Stops the node at the end of the simulation, without an event.</summary>
+    public void Close() => StopSilently(Node);
+
+    private void StopSilently(RaftNode? running)
+    {
+        currentRun.HasEnded = true;
+        if (Host is null)
+        {
+            running?.StopImmediately();
+            return;
+        }
+
+        // A stop of the node would cancel tokens and complete tasks and observables, and so run code of a process that is dead.
+        running?.Runtime.Options.Journal?.StopRecording();
+        KillHost();
+    }
+
+    private void KillHost()
+    {
+        Host?.Kill();
+        Host = null;
     }
 
     /// <summary>Performs an effect, or crashes the node in it. No effect starts after the crash.</summary>
@@ -174,7 +233,12 @@ internal sealed class SimulatedNode
 
     private void ThrowIfRunning()
     {
-        if (Node is not null) throw new InvalidOperationException($"{id} is already running");
+        if (IsRunning) throw new InvalidOperationException($"{id} is already running");
+    }
+
+    private void ThrowIfNotRunning()
+    {
+        if (!IsRunning) throw new InvalidOperationException($"{id} is not running");
     }
 
     /// <summary>Creates the state that stands for the content of the storage until the node has started.</summary>
@@ -199,18 +263,31 @@ internal sealed class SimulatedNode
         }
     }
 
+    private void OnStopped(NodeRun run)
+    {
+        if (run.HasEnded) return;
+
+        Node = null;
+        run.HasEnded = true;
+        Storage.Crash();
+        publishEvent(new SimulationEvent.Stopped(getNow(), id));
+    }
+
     private void OnHalted(Exception cause)
     {
         Node = null;
         currentRun.HasEnded = true;
+        KillHost();
         processScheduler.DiscardDeferredActions();
         Storage.Crash();
         publishEvent(new SimulationEvent.Halted(getNow(), id, cause));
     }
 
     /// <summary>One run of the node, from a start to the next stop.</summary>
-    private sealed class NodeRun
+    private sealed class NodeRun(ulong? seed)
     {
+        public ulong? Seed => seed;
+
         public bool HasEnded { get; set; }
     }
 }

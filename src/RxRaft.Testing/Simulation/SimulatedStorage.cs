@@ -13,6 +13,9 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
     private bool isIncomingDropped;
 
+    /// <summary>Completes the writes. A process that can die without stopping its node sets its own.</summary>
+    public IScheduler Scheduler { get; set; } = scheduler;
+
     public IObservable<DiskSpace> DiskSpace => faults.CanFillUp ? Space.DistinctUntilChanged() : Observable.Never<DiskSpace>();
 
     /// <summary>The free space. It survives crashes.</summary>
@@ -39,7 +42,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     public IObservable<Unit> Persist(Effect.Persist change) => Observable.Create<Unit>(observer =>
     {
         pendingWrite = change;
-        return scheduler.Schedule(random.NextBetween(faults.MinLatency, faults.MaxLatency), () =>
+        return Scheduler.Schedule(random.NextBetween(faults.MinLatency, faults.MaxLatency), () =>
         {
             if (pendingCrash.Case is (bool isWriteCompleted, Action crash))
             {
@@ -66,7 +69,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     {
         var bytes    = InMemorySnapshots.CaptureBytes(write);
         var snapshot = new Snapshot(last, configuration, bytes.Length);
-        return Observable.Timer(random.NextBetween(faults.MinLatency, faults.MaxLatency), scheduler).Select(_ =>
+        return Observable.Timer(random.NextBetween(faults.MinLatency, faults.MaxLatency), Scheduler).Select(_ =>
         {
             if (IsOutOfSpace()) throw CreateDiskFullException();
             snapshotStore = snapshotStore.Add(snapshot, bytes);

@@ -27,6 +27,16 @@ public abstract record SimulationEvent(TimeSpan At)
     /// <summary>A node crashed and lost everything that was not durable.</summary>
     public sealed record Crashed(TimeSpan At, NodeId Node) : SimulationEvent(At);
 
+    /// <summary>A node stopped on request: it was disposed, or its host shut down.</summary>
+    public sealed record Stopped(TimeSpan At, NodeId Node) : SimulationEvent(At);
+
+    /// <summary>The application around a node wrote to its log. Only in a cluster with services.</summary>
+    /// <param name="Level">The name of the <c>LogLevel</c>: Information, Warning, Error or Critical.</param>
+    /// <param name="Category">The category of the logger, usually the full name of a class.</param>
+    /// <param name="Exception">The logged exception; null if there is none.</param>
+    public sealed record Logged(TimeSpan At, NodeId Node, string Level, string Category, string Message, Exception? Exception)
+        : SimulationEvent(At);
+
     /// <summary>The process of a node is paused for some time, and then continues.</summary>
     public sealed record Paused(TimeSpan At, NodeId Node, TimeSpan Duration) : SimulationEvent(At);
 

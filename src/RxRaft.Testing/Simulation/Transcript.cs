@@ -12,8 +12,8 @@ public static class Transcript
     /// </summary>
     /// <param name="cluster">The cluster to observe.</param>
     /// <param name="messages">
-    /// Whether to include all sent and lost messages. By default there are only the reasons of the nodes, crashes, pauses
-    /// and changes of links.
+    /// Whether to include all sent and lost messages. By default there are only the reasons of the nodes, crashes, pauses,
+    /// changes of links, and the logs of services.
     /// </param>
     public static IObservable<string> Describe(SimulatedCluster cluster, bool messages = false) =>
         cluster.Events.SelectMany(currentEvent => GetLines(currentEvent, messages));
@@ -61,6 +61,8 @@ public static class Transcript
         SimulationEvent.Started e => e.Transition.Reasons.Map(reason => $"{e.Node}  {reason}"),
         SimulationEvent.Stepped e => e.Transition.Reasons.Map(reason => $"{e.Node}  {reason}"),
         SimulationEvent.Crashed e => Seq1($"{e.Node}  crashed"),
+        SimulationEvent.Stopped e => Seq1($"{e.Node}  stopped"),
+        SimulationEvent.Logged e => Seq1($"{e.Node}  {e.Level} {e.Category}: {e.Message}{DescribeException(e.Exception)}"),
         SimulationEvent.Paused e => Seq1($"{e.Node}  paused for {FormatTime(e.Duration)}"),
         SimulationEvent.Halted e => Seq1($"{e.Node}  halted: {e.Cause.Message}"),
         SimulationEvent.LinksChanged e => Seq1($"--  {e.Description}"),
@@ -73,6 +75,8 @@ public static class Transcript
     private static string DescribeLeases(LeaseReport leases) => leases == default
         ? ""
         : $", old leases {TextFormat.Milliseconds(leases.All)}, with reads {TextFormat.Milliseconds(leases.WithReads)}";
+
+    private static string DescribeException(Exception? failure) => failure is null ? "" : $" ({failure.GetType().Name}: {failure.Message})";
 
     private static string DescribeVote(bool isGranted) => isGranted ? "granted" : "rejected";
 

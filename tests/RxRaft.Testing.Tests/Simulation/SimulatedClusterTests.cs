@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Threading.Tasks;
 using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
@@ -14,6 +15,29 @@ public sealed class SimulatedClusterTests
     {
         Assert.Equal(GetTranscript(seed: 3), GetTranscript(seed: 3));
         Assert.NotEqual(GetTranscript(seed: 3), GetTranscript(seed: 4));
+    }
+
+    [Fact]
+    public void Violation_fails_a_test_that_advances_the_scheduler_itself()
+    {
+        var scheduler = new TestScheduler();
+        var options = SimulatedClusterOptions.Create(3, seed: 1) with { Step = (_, _) => throw new FormatException("a defect") };
+        using var cluster = new SimulatedCluster(options, scheduler).Start();
+
+        Assert.Contains("a defect", Assert.Throws<PropertyViolationException>(() => scheduler.AdvanceBy(TimeSpan.TicksPerSecond)).Message);
+    }
+
+    [Fact]
+    public async Task Disposed_leader_no_longer_runs_and_can_be_restarted()
+    {
+        using var cluster = StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1));
+        var leader = cluster.Leader.Single();
+
+        await cluster[leader].DisposeAsync();
+
+        Assert.True(cluster.Leader.IsNone);
+        cluster.Restart(leader);
+        Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(1)));
     }
 
     [Fact]

@@ -1,0 +1,26 @@
+using System.Reactive.Concurrency;
+
+namespace RxRaft.Testing;
+
+/// <summary>Runs an application around each node of one cluster. RxRaft.Hosting.Testing implements it with .NET hosts.</summary>
+internal interface INodeHosts : IDisposable
+{
+    /// <summary>Creates the process for one start of a node. It does not run yet.</summary>
+    INodeHost Create(SimulatedNode node);
+
+    /// <summary>Finishes the work that is due at this instant.</summary>
+    /// <exception cref="PropertyViolationException">A service has failed, or has left virtual time. Thrown only once.</exception>
+    void Settle();
+}
+
+/// <summary>An application's process. It calls <see cref="SimulatedNode.StartNode"/> and <see cref="SimulatedNode.OnExited"/>.</summary>
+internal interface INodeHost
+{
+    /// <summary>Returns a scheduler whose actions are part of this process, and die with it.</summary>
+    IScheduler Bind(IScheduler scheduler);
+
+    void Start();
+
+    /// <summary>Ends the process without running any of its code.</summary>
+    void Kill();
+}
