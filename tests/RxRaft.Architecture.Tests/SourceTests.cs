@@ -33,7 +33,7 @@ public sealed class SourceTests
     private static readonly (string Pattern, string Why)[] ForbiddenInTests =
     [
         (@"\bThread\s*\.\s*Sleep\b", "wait for a condition, in virtual time if it takes long"),
-        (@"\bTask\s*\.\s*Delay\b", "wait for a condition, in virtual time if it takes long"),
+        (@"\bTask\s*\.\s*Delay\b(?!\(.*, time\b)", "wait for a condition, or pass the virtual TimeProvider as 'time'"),
         (@"\bSkip\s*=\s*""", "fix the test or delete it"),
     ];
 

@@ -1,0 +1,54 @@
+using System.Reactive;
+using System.Reactive.Linq;
+using RxRaft.Hosting;
+
+namespace RxRaft.Testing;
+
+/// <summary>Carries the requests of operators between simulated hosts, with the longest latency of the network.</summary>
+/// <remarks>A request or reply is lost only if its link is cut or its receiver has ended: as on TCP, nothing is lost at random.</remarks>
+internal sealed class SimulatedPeerRequests : IPeerRequests
+{
+    private readonly SimulatedCluster cluster;
+    private readonly NodeId self;
+    private readonly SimulatedHost host;
+    private readonly Dictionary<NodeId, TimeSpan> lastMessages = [];
+    private Func<NodeId, byte[], Task<byte[]>>? reply;
+
+    public SimulatedPeerRequests(SimulatedCluster cluster, NodeId self, SimulatedHost host, IObservable<Unit> processEnded)
+    {
+        (this.cluster, this.self, this.host) = (cluster, self, host);
+        Addresses = new(cluster.Nodes.Select(node => (node, GetAddress(node))));
+        cluster.Events.OfType<SimulationEvent.Delivered>().Where(delivery => delivery.To == self).TakeUntil(processEnded)
+            .Subscribe(delivery => lastMessages[delivery.From] = delivery.At);
+    }
+
+    public LanguageExt.Map<NodeId, string> Addresses { get; }
+
+    /// <summary>Returns an address that is valid, and is never connected to.</summary>
+    public static string GetAddress(NodeId node) => $"s{node.Value}.invalid:7000";
+
+    public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => this.reply = reply;
+
+    public TimeSpan? GetSilence(NodeId peer) => lastMessages.TryGetValue(peer, out var at) ? cluster.Now - at : null;
+
+    public async Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken)
+    {
+        if (!Addresses.ContainsKey(peer) || !cluster.Network.IsLinkUp(self, peer)) return null;
+        if (cluster.GetHost(peer) is not SimulatedHost { Peers: { reply: { } getReply } receiver }) return null;
+
+        var answer = new TaskCompletionSource<byte[]>();
+        Send(receiver, () => _ = AnswerAsync());
+        return await answer.Task.WaitAsync(cancellationToken);
+
+        async Task AnswerAsync()
+        {
+            var bytes = await getReply(self, request);
+            receiver.Send(this, () => answer.SetResult(bytes));
+        }
+    }
+
+    private void Send(SimulatedPeerRequests to, Action receive) => cluster.Schedule(cluster.Network.Faults.MaxLatency, () =>
+    {
+        if (cluster.Network.IsLinkUp(self, to.self)) to.host.Post(_ => receive());
+    });
+}

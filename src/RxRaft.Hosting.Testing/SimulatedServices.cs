@@ -1,0 +1,81 @@
+using System.Reactive.Concurrency;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Hosting;
+
+namespace RxRaft.Testing;
+
+/// <summary>Runs the services of an application around each node of a <see cref="SimulatedCluster"/>, in virtual time.</summary>
+public static class SimulatedServices
+{
+    /// <summary>Returns these options with a .NET host around every node. Its services start, pause, stop and die with the node.</summary>
+    /// <param name="options">
+    /// The cluster begins blank, as a first deployment does. Unless they are changed, its settings become those of a real node,
+    /// <see cref="ProtocolSettings.Default"/>. The <see cref="RaftOptions"/> of the registration are applied on top of them.
+    /// </param>
+    /// <param name="register">
+    /// Adds the services of a node, as in production. It must call <c>AddRaft</c>. Called for every start, with a new collection. The
+    /// simulation sets the id, the addresses, the storage, TLS and the journal, and replaces <see cref="TimeProvider"/> and
+    /// <see cref="IScheduler"/>.
+    /// </param>
+    /// <param name="failOnExceptions">
+    /// Whether the test fails if a hosted service, a leader service or an observer of the node throws. If not, the exception is logged and
+    /// handled as in production. One that would crash a real process, such as that of a timer's callback, always fails the test.
+    /// </param>
+    /// <remarks>
+    /// A failure is a <see cref="PropertyViolationException"/> from the call that advances time. A real timer or a thread that a service
+    /// starts is one, too. Work on the thread pool is not: it runs at the same virtual instant, in the order in which it was queued.
+    /// Dispose the cluster: until then, it listens to the thread pool of the whole process.
+    /// </remarks>
+    public static SimulatedClusterOptions WithServices(
+        this SimulatedClusterOptions options, Action<NodeId, IServiceCollection> register, bool failOnExceptions = true)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(register);
+        return options with
+        {
+            Origin      = ClusterOrigin.Blank,
+            Settings    = ReferenceEquals(options.Settings, ProtocolSettings.Paper) ? ProtocolSettings.Default : options.Settings,
+            CreateHosts = cluster => new SimulatedHosts(cluster, register, failOnExceptions),
+        };
+    }
+
+    /// <summary>Calls services of a running node now, as a web request would. No virtual time passes.</summary>
+    /// <param name="cluster">A cluster with services.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="call">Gets the root services of the node. What it starts belongs to the node, and dies with it.</param>
+    /// <returns>The result of the call. If it is a task, advance time until it has completed before you await it.</returns>
+    /// <exception cref="InvalidOperationException">The cluster has no services, or the node is not running.</exception>
+    public static T Invoke<T>(this SimulatedCluster cluster, NodeId node, Func<IServiceProvider, T> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        return GetHost(cluster, node).Invoke(call);
+    }
+
+    /// <summary>Calls services of a running node now, without a result.</summary>
+    /// <inheritdoc cref="Invoke{T}"/>
+    public static void Invoke(this SimulatedCluster cluster, NodeId node, Action<IServiceProvider> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        cluster.Invoke(node, services =>
+        {
+            call(services);
+            return true;
+        });
+    }
+
+    /// <summary>Begins the graceful shutdown of a node's host, as SIGTERM does. A leader first transfers its leadership.</summary>
+    /// <remarks>It takes virtual time: the host is disposed when <see cref="SimulatedCluster.IsRunning"/> is false.</remarks>
+    /// <exception cref="InvalidOperationException">The cluster has no services, or the node is not running.</exception>
+    public static void Stop(this SimulatedCluster cluster, NodeId node) => GetHost(cluster, node).Post(services =>
+        services.GetRequiredService<IHostApplicationLifetime>().StopApplication());
+
+    private static SimulatedHost GetHost(SimulatedCluster cluster, NodeId node)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        if (cluster.Hosts is null)
+            throw new InvalidOperationException($"The cluster has no services: create it from options.{nameof(WithServices)}(...)");
+
+        return (SimulatedHost?)cluster.GetHost(node) ?? throw new InvalidOperationException($"{node} is not running");
+    }
+}

@@ -1,0 +1,41 @@
+using System.Linq;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Reactive.Testing;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>The services that a voter of the locks runs, with their real registration, in virtual time.</summary>
+public sealed class ExpiryServiceTests
+{
+    [Fact]
+    public void Next_leader_frees_a_lock_that_expires_after_the_first_was_killed()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
+            RaftLockServiceCollectionExtensions.AddToNode(
+                services.AddRaft(_ => { }, LockStateMachine.Instance), new("test", meterFactory: null, NullLoggerFactory.Instance)));
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        var leader = cluster.Leader.Single();
+        var follower = cluster.GetNode<LockTable, LockCommand, LockResult>(cluster.Nodes.First(node => node != leader));
+
+        _ = follower.ProposeAsync(
+            new LockCommand.Acquire(new(Guid.Empty, 1), new("report", LockMode.Exclusive), TimeSpan.FromSeconds(10), Waits: false));
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+        cluster.Kill(leader);
+
+        cluster.RunFor(TimeSpan.FromSeconds(6.5));
+        Assert.Single(follower.ReadStale().State.Requests);
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+        Assert.Empty(follower.ReadStale().State.Requests);
+    }
+
+    [Fact]
+    public void Simulation_explains_that_it_cannot_run_the_client_of_the_locks()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) => services.AddRxRaftLocks(_ => { }));
+        using var cluster = new SimulatedCluster(options, new TestScheduler());
+
+        Assert.Contains("register a fake", Assert.Throws<NotSupportedException>(cluster.Start).Message);
+    }
+}

@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Reactive.Testing;
+using RxRaft;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+
+namespace Examples;
+
+public sealed class ServiceSimulationExample
+{
+    private readonly IConfiguration section = new ConfigurationBuilder().Build();
+
+    // example
+    [Fact]
+    public void Payday_continues_at_the_next_leader()
+    {
+        var receipts = new List<long>();                                        // a fake that all nodes share
+        var options  = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((node, services) =>
+            services.AddSingleton(receipts).AddRaft(section, new Bank()).AddLeaderService<Payday>());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+
+        cluster.RunFor(TimeSpan.FromSeconds(25));
+        var leader = cluster.Leader.Single();
+        cluster.Kill(leader);                                                   // its services die with it
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        cluster.Restart(leader);                                                // with new services, on the same disk
+        cluster.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.Equal([100, 200, 300], receipts);
+    }
+
+    private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node, TimeProvider time, List<long> receipts)
+        : ILeaderService
+    {
+        public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        {
+            using var timer = new PeriodicTimer(TimeSpan.FromSeconds(10), time);
+            while (await timer.WaitForNextTickAsync(leadershipLost))
+                receipts.Add(await node.ProposeAsync(new Deposit("ada", 100), leadershipLost));
+        }
+    }
+    // end
+}
