@@ -39,7 +39,11 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
 
     public void Start() => process.Run(() => _ = RunAsync());
 
-    public void Kill() => process.Dispose();
+    public void Dispose()
+    {
+        process.Dispose();
+        log.Dispose();
+    }
 
     /// <inheritdoc cref="SimulatedServices.Invoke"/>
     public T Invoke<T>(Func<IServiceProvider, T> call)

@@ -17,12 +17,12 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
     public SimulatedPeerRequests(SimulatedCluster cluster, NodeId self, SimulatedHost host, IObservable<Unit> processEnded)
     {
         (this.cluster, this.self, this.host) = (cluster, self, host);
-        Addresses = new(cluster.Nodes.Select(node => (node, GetAddress(node))));
+        Addresses = cluster.Nodes.ToDictionary(node => node, GetAddress);
         cluster.Events.OfType<SimulationEvent.Delivered>().Where(delivery => delivery.To == self).TakeUntil(processEnded)
             .Subscribe(delivery => lastMessages[delivery.From] = delivery.At);
     }
 
-    public LanguageExt.Map<NodeId, string> Addresses { get; }
+    public IReadOnlyDictionary<NodeId, string> Addresses { get; }
 
     /// <summary>Returns an address that is valid, and is never connected to.</summary>
     public static string GetAddress(NodeId node) => $"s{node.Value}.invalid:7000";

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft;
 
 /// <summary>What one node knows about itself and its cluster after one step. It is immutable, and compared by value.</summary>
@@ -7,6 +9,8 @@ namespace RxRaft;
 /// </remarks>
 public sealed record NodeStatus
 {
+    private static readonly IReadOnlyDictionary<NodeId, LogIndex> NoMatchIndexes = Map<NodeId, LogIndex>().ToValueDictionary();
+
     /// <summary>The node's own id.</summary>
     public required NodeId Id { get; init; }
 
@@ -47,10 +51,10 @@ public sealed record NodeStatus
     public LogIndex SnapshotIndex { get; init; }
 
     /// <summary>At a leader, the last entry that each other member is known to have stored. Empty at other nodes.</summary>
-    public Map<NodeId, LogIndex> MatchIndexes { get; init; }
+    public IReadOnlyDictionary<NodeId, LogIndex> MatchIndexes { get; init => field = value.ToValueDictionary(); } = NoMatchIndexes;
 
     /// <summary>The problems that need an operator, oldest first. Empty if there are none.</summary>
-    public Seq<Alarm> Alarms { get; init; }
+    public IReadOnlyList<Alarm> Alarms { get; init => field = value.ToValueList(); } = ValueList<Alarm>.Empty;
 
     internal static NodeStatus From(NodeState state) => new()
     {
@@ -67,8 +71,10 @@ public sealed record NodeStatus
         CommitIndex     = state.CommitIndex,
         AppliedIndex    = state.LastApplied,
         SnapshotIndex   = state.Snapshot.LastIncluded.Index,
-        MatchIndexes    = state.Role is Protocol.Role.Leader leader ? leader.Followers.Map(follower => follower.MatchIndex) : [],
-        Alarms          = state.Alarms,
+        MatchIndexes    = state.Role is Protocol.Role.Leader leader
+            ? leader.Followers.Map(follower => follower.MatchIndex).ToValueDictionary()
+            : NoMatchIndexes,
+        Alarms          = state.Alarms.ToValueList(),
     };
 
     internal static NodeRole GetRole(NodeState state) => state.Role switch

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
@@ -113,7 +114,7 @@ public class RaftNode : IAsyncDisposable
     /// The problems that need an operator, oldest first: the current value and every change. Empty if there are none. Completes when the
     /// node stops or halts.
     /// </summary>
-    public IObservable<Seq<Alarm>> Alarms => ObserveChanges(state => state.Alarms);
+    public IObservable<IReadOnlyList<Alarm>> Alarms => ObserveChanges(state => state.Alarms.ToValueList());
 
     /// <summary>Completes when the node has stopped; fails with the reason when the node has halted.</summary>
     public Task Completion => Runtime.View.Completion;

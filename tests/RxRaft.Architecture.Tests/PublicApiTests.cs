@@ -47,6 +47,16 @@ public sealed class PublicApiTests
         from exposed in GetSignatureTypes(member).SelectMany(Expand).Where(IsExperimental).Take(1)
         select $"{type}.{member.Name} exposes {exposed.Name}: mark it [Experimental], or make it internal");
 
+    /// <remarks>Its collections have a <c>Select</c> of their own, which calls its function in another order than LINQ.</remarks>
+    [Fact]
+    public void Everyday_API_shows_nothing_of_LanguageExt_but_Option() => Findings.None(
+        from type in OrdinaryTypes
+        from member in GetVisibleMembers(type)
+        where !IsExperimental(member)
+        from exposed in GetSignatureTypes(member).SelectMany(Expand)
+        where exposed.Assembly == typeof(Option<>).Assembly && exposed.Name != typeof(Option<>).Name
+        select $"{type}.{member.Name} exposes {exposed.Name}: use a type of .NET");
+
     /// <summary>These projects prove that ordinary use needs nothing experimental, because the compiler would report it.</summary>
     [Theory]
     [InlineData("src/RxRaft.DistributedLock")]

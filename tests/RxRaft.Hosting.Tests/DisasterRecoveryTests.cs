@@ -85,7 +85,7 @@ public sealed class DisasterRecoveryTests
 
         await hosts[1].ProposeAsync("b");
         await hosts.WaitForLog(3, "all other nodes must start with empty directories");
-        Assert.DoesNotContain(new NodeId(3), hosts[1].State.Configuration.Members.AsEnumerable());
+        Assert.DoesNotContain(new NodeId(3), hosts[1].State.Configuration.Members);
 
         hosts.Stop(3);
         hosts.Wipe(3);

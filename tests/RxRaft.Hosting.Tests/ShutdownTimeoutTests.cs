@@ -45,7 +45,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     {
         await using var hosts = await StartHost();
         _ = hosts.GetNode().ProposeAsync(HangingStateMachine.HangingCommand);
-        await hosts.GetNode().Alarms.FirstAsync(alarms => !alarms.IsEmpty).Timeout(TestHosts.MaxWait);
+        await hosts.GetNode().Alarms.FirstAsync(alarms => alarms.Count > 0).Timeout(TestHosts.MaxWait);
 
         await Task.Run(() => hosts.First.StopAsync()).WaitAsync(TimeSpan.FromSeconds(15));      // the host would wait for 30 s
     }

@@ -34,10 +34,11 @@ public sealed class NodeStatusTests
             DurableIndex = last,
             CommitIndex = last,
             AppliedIndex = last,
-            MatchIndexes = Map((connected.Id, last), (isolated.Id, before)),
+            MatchIndexes = new Dictionary<NodeId, LogIndex> { [connected.Id] = last, [isolated.Id] = before },
         };
         Assert.Equal(expected, leader.Status);
-        Assert.NotEqual(expected with { MatchIndexes = expected.MatchIndexes.SetItem(isolated.Id, last) }, leader.Status);
+        var caughtUp = new Dictionary<NodeId, LogIndex>(expected.MatchIndexes) { [isolated.Id] = last };
+        Assert.NotEqual(expected with { MatchIndexes = caughtUp }, leader.Status);
         Assert.NotEqual(0UL, expected.ClusterIdentity);
     }
 
@@ -56,7 +57,7 @@ public sealed class NodeStatusTests
         var status = follower.Status;
         Assert.Equal((NodeRole.Follower, Some(cluster.Leader.Id)), (status.Role, status.Leader));
         Assert.Equal(status.LastIndex, status.DurableIndex.Next);
-        Assert.True(status.MatchIndexes.IsEmpty);
+        Assert.Empty(status.MatchIndexes);
     }
 
     [Fact]

@@ -157,7 +157,7 @@ public sealed class RaftNodeMembershipTests
         Assert.IsNotType<Role.Leader>(removed.State.Role);
         var newLeader = cluster.Nodes.Find(node => node != removed && node.State.Role is Role.Leader).IfNone(removed);
         Assert.Equal(2, cluster.GetResult(newLeader.ProposeAsync("b")));
-        Assert.False(newLeader.State.Configuration.Members.Contains(removed.Id));
+        Assert.False(newLeader.State.Configuration.MemberSet.Contains(removed.Id));
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class RaftNodeOperatorRequestTests
         Assert.Equal("S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.TransferLeadershipAsync(new NodeId(9))));
         Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.Leader.AddMemberAsync(new NodeId(9))));
         Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.Leader.ChangeMembershipAsync(
-            new MembershipChange.Replace(all.Add(new NodeId(8)), Set(new NodeId(9))))));
+            new MembershipChange.Replace([.. all, new NodeId(8)], Set(new NodeId(9))))));
         Assert.Equal("S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.Leader.AddMemberAsync(new NodeId(0))));
         Assert.Equal("a cluster needs at least one voter",
             GetReason(cluster, cluster.Leader.ChangeMembershipAsync(new MembershipChange.Replace(none, none))));

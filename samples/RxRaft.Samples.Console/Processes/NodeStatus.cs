@@ -1,3 +1,4 @@
+using System.Linq;
 using static System.FormattableString;
 
 namespace RxRaft.Samples;

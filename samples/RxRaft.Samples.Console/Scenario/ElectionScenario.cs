@@ -1,3 +1,5 @@
+using System.Linq;
+
 namespace RxRaft.Samples;
 
 /// <summary>Five nodes elect a leader, replace it after a network failure, lose the quorum, and regain it.</summary>
@@ -11,7 +13,7 @@ internal static class ElectionScenario
             Describe: _ => "Five nodes start without a leader. The node with the shortest election timeout requests votes.",
             Act: context => context.Cluster.Start(),
             DescribeExpectation: _ => "one node is leader, and all five nodes follow it",
-            IsFulfilled: context => context.HaveCommonLeader(context.Cluster.Nodes),
+            IsFulfilled: context => context.HaveCommonLeader(toSeq(context.Cluster.Nodes)),
             Duration: Short),
 
         new ScenarioStep(
@@ -48,7 +50,7 @@ internal static class ElectionScenario
             },
             DescribeExpectation: context => $"there is no leader, and the term is still {context.SecondTerm}: "
                 + "without a quorum, no node can win a pre-vote",
-            IsFulfilled: context => context.Cluster.Leaders.IsEmpty && context.Cluster.RunningNodes.ForAll(
+            IsFulfilled: context => context.Cluster.Leaders.Count == 0 && context.Cluster.RunningNodes.ForAll(
                 node => context.Cluster.GetState(node).CurrentTerm == context.SecondTerm),
             Duration: Long),
 
@@ -68,6 +70,6 @@ internal static class ElectionScenario
                 context.Cluster.Restart(context.SecondLeader);
             },
             DescribeExpectation: _ => "one node is leader, and all five nodes follow it",
-            IsFulfilled: context => context.HaveCommonLeader(context.Cluster.Nodes),
+            IsFulfilled: context => context.HaveCommonLeader(toSeq(context.Cluster.Nodes)),
             Duration: Short));
 }

@@ -32,6 +32,6 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
     public Seq<NodeId> NodesExcept(params ReadOnlySpan<NodeId> excluded)
     {
         var excludedNodes = toSeq(excluded.ToArray());
-        return Cluster.Nodes.Filter(node => !excludedNodes.Contains(node)).Strict();
+        return toSeq(Cluster.Nodes).Filter(node => !excludedNodes.Contains(node)).Strict();
     }
 }

@@ -10,7 +10,7 @@ internal sealed record ClusterStatus(
 {
     public static ClusterStatus Create(SimulatedCluster cluster, SimulationHistory history) => new(
         cluster.Now,
-        cluster.Nodes.Map(node => SimulatedNodeStatus.Create(cluster, node, history)).Strict(),
+        toSeq(cluster.Nodes).Map(node => SimulatedNodeStatus.Create(cluster, node, history)).Strict(),
         history.Events,
         cluster.Network.Traffic,
         cluster.Violation.Map(violation => violation.Message));

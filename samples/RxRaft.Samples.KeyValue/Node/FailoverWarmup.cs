@@ -49,7 +49,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
         var nodes = new List<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>>();
         try
         {
-            transports.AddRange(configuration.Members.AsEnumerable().Select(createTransport ?? CreateTransport));
+            transports.AddRange(configuration.Members.Select(createTransport ?? CreateTransport));
             foreach (var transport in transports)
                 foreach (var peer in transports.Where(other => other != transport))
                     transport.AddPeer(peer.NodeId, peer.LocalEndPoint);

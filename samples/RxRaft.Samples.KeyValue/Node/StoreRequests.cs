@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
@@ -95,17 +97,12 @@ internal static class StoreRequests
     internal static int CountReplicas(NodeStatus status, LogIndex index)
     {
         if (status.Role is NodeRole.Leader)
-            return status.MatchIndexes.Filter((node, matchIndex) => matchIndex >= index && status.Configuration.IsVoter(node)).Count;
+            return status.MatchIndexes.Count(match => match.Value >= index && status.Configuration.IsVoter(match.Key));
 
-        return status.Configuration switch
-        {
-            ClusterConfiguration.Simple simple => CountOthersInQuorum(simple.Voters),
-            ClusterConfiguration.Joint joint => Math.Max(CountOthersInQuorum(joint.OldVoters), CountOthersInQuorum(joint.NewVoters)),
-            _ => throw Unreachable.Case(status.Configuration),
-        };
+        return status.Configuration.VoterGroups.Max(CountOthersInQuorum);
 
-        int CountOthersInQuorum(Set<NodeId> voters) =>
-            voters.IsEmpty ? 0 : voters.Count / 2 + 1 - (voters.Contains(status.Id) ? 1 : 0);
+        int CountOthersInQuorum(IReadOnlyList<NodeId> voters) =>
+            voters.Count == 0 ? 0 : voters.Count / 2 + 1 - (voters.Contains(status.Id) ? 1 : 0);
     }
 
     /// <returns>False if no leader was found in time or the node has stopped.</returns>

@@ -38,7 +38,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var state = node.State;
         var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
         foreach (var (id, address) in transport.PeerAddresses)
-            if (state.Configuration.Members.Contains(id)) status.Members[id.Value] = address;
+            if (state.Configuration.MemberSet.Contains(id)) status.Members[id.Value] = address;
         return new() { Status = status };
     }
 

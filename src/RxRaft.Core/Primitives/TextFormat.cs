@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Globalization;
 
 namespace RxRaft.Protocol;
@@ -11,6 +12,8 @@ internal static class TextFormat
     public static string Invariant(FormattableString text) => FormattableString.Invariant(text);
 
     /// <summary>For example "S1 S3 S5", or "none".</summary>
+    public static string Nodes(IReadOnlyList<NodeId> nodes) => Nodes(toSeq(nodes));
+
     public static string Nodes(Set<NodeId> nodes) => nodes.IsEmpty ? "none" : string.Join(' ', nodes);
 
     /// <summary>For example "S1 S3 S5", or "none".</summary>

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft;
 
 /// <summary>The members of a cluster, and which sets of them are a quorum.</summary>
@@ -11,7 +13,15 @@ public abstract record ClusterConfiguration
     /// <param name="Learners">
     /// Members that receive the log but do not vote (§4.2.1, non-voting members). No node is both voter and learner.
     /// </param>
-    public sealed record Simple(Set<NodeId> Voters, Set<NodeId> Learners) : ClusterConfiguration;
+    [Experimental("RXRAFT001")]
+    public sealed record Simple(Set<NodeId> Voters, Set<NodeId> Learners) : ClusterConfiguration
+    {
+        /// <summary>The voters as the set that the algorithm uses.</summary>
+        public new Set<NodeId> Voters { get; init; } = Voters;
+
+        /// <summary>The learners as the set that the algorithm uses.</summary>
+        public new Set<NodeId> Learners { get; init; } = Learners;
+    }
 
     /// <summary>
     /// The configuration during a change of voters (joint consensus): a quorum needs a majority of the old voters and a
@@ -21,7 +31,12 @@ public abstract record ClusterConfiguration
     /// <param name="NewVoters">At least one.</param>
     /// <param name="Learners">The learners of the new configuration. They may be old voters, but not new voters.</param>
     /// <remarks>§4.3.</remarks>
-    public sealed record Joint(Set<NodeId> OldVoters, Set<NodeId> NewVoters, Set<NodeId> Learners) : ClusterConfiguration;
+    [Experimental("RXRAFT001")]
+    public sealed record Joint(Set<NodeId> OldVoters, Set<NodeId> NewVoters, Set<NodeId> Learners) : ClusterConfiguration
+    {
+        /// <summary>The learners of the new configuration, also those that are old voters.</summary>
+        public new Set<NodeId> Learners { get; init; } = Learners;
+    }
 
     /// <summary>
     /// The configuration of a node that has not joined a cluster yet. The node waits for a leader and does not vote.
@@ -46,10 +61,15 @@ public abstract record ClusterConfiguration
     public static ClusterConfiguration Of(params ReadOnlySpan<ulong> voters) =>
         OfNodes(toSeq(voters.ToArray()).Map(id => new NodeId(id)));
 
-    /// <summary>Creates a configuration with these voters and no learners.</summary>
-    /// <exception cref="ArgumentException">An id occurs twice.</exception>
-    public static ClusterConfiguration OfNodes(Seq<NodeId> voters) =>
-        new Simple(voters.Fold(Set<NodeId>(), AddDistinct), Set<NodeId>());
+    /// <summary>Creates a configuration with these voters and learners.</summary>
+    /// <param name="voters">At least one, or no node starts with this configuration.</param>
+    /// <param name="learners">Members that receive the log but do not vote; by default none. No node may be both.</param>
+    /// <exception cref="ArgumentException">An id occurs twice among the voters.</exception>
+    public static ClusterConfiguration OfNodes(IEnumerable<NodeId> voters, IEnumerable<NodeId>? learners = null)
+    {
+        ArgumentNullException.ThrowIfNull(voters);
+        return new Simple(voters.Fold(Set<NodeId>(), AddDistinct), Set<NodeId>().AddOrUpdateRange(learners ?? []));
+    }
 
     /// <summary>Whether the node is a voter: its vote counts, and it can become leader.</summary>
     public bool IsVoter(NodeId node) => this switch
@@ -60,7 +80,24 @@ public abstract record ClusterConfiguration
     };
 
     /// <summary>All nodes that receive the log: voters and learners, ordered by id.</summary>
-    public Set<NodeId> Members => this switch
+    public IReadOnlyList<NodeId> Members => MemberSet.ToValueList();
+
+    /// <summary>The members that vote, ordered by id. During a change of voters, these are the old and the new ones.</summary>
+    public IReadOnlyList<NodeId> Voters => MemberSet.Filter(IsVoter).ToValueList();
+
+    /// <summary>The members that do not vote, ordered by id (§4.2.1).</summary>
+    public IReadOnlyList<NodeId> Learners => MemberSet.Filter(member => !IsVoter(member)).ToValueList();
+
+    /// <summary>The groups of voters in each of which a quorum needs a majority: one, or the old and the new voters (§4.3).</summary>
+    public IReadOnlyList<IReadOnlyList<NodeId>> VoterGroups => new ValueList<IReadOnlyList<NodeId>>(this switch
+    {
+        Simple simple => [simple.Voters.ToValueList()],
+        Joint joint => [joint.OldVoters.ToValueList(), joint.NewVoters.ToValueList()],
+        _ => throw Unreachable.Case(this),
+    });
+
+    /// <summary><see cref="Members"/> for the algorithm, without a copy.</summary>
+    internal Set<NodeId> MemberSet => this switch
     {
         Simple simple => simple.Voters.Union(simple.Learners),
         Joint joint => joint.OldVoters.Union(joint.NewVoters).Union(joint.Learners),

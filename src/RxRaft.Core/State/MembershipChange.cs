@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft;
 
 /// <summary>A change of the cluster's members, requested by an operator.</summary>
@@ -24,9 +26,24 @@ public abstract record MembershipChange
     public sealed record Remove(NodeId Node) : MembershipChange;
 
     /// <summary>Replaces all members.</summary>
-    /// <param name="Voters">The voters after the change, at least one.</param>
-    /// <param name="Learners">The learners after the change. No node is both voter and learner.</param>
-    public sealed record Replace(Set<NodeId> Voters, Set<NodeId> Learners) : MembershipChange;
+    public sealed record Replace : MembershipChange
+    {
+        /// <summary>Creates the change. The order of the ids, and ids that are repeated, do not matter.</summary>
+        /// <param name="voters">The voters after the change, at least one.</param>
+        /// <param name="learners">The learners after the change. No node is both voter and learner.</param>
+        public Replace(IEnumerable<NodeId> voters, IEnumerable<NodeId> learners)
+        {
+            ArgumentNullException.ThrowIfNull(voters);
+            ArgumentNullException.ThrowIfNull(learners);
+            (Voters, Learners) = (voters.ToValueList(), learners.ToValueList());
+        }
+
+        /// <summary>The voters after the change, ordered by id.</summary>
+        public IReadOnlyList<NodeId> Voters { get; init => field = value.ToSortedIds(); }
+
+        /// <summary>The learners after the change, ordered by id.</summary>
+        public IReadOnlyList<NodeId> Learners { get; init => field = value.ToSortedIds(); }
+    }
 
     /// <summary>The address that the change sets, if any.</summary>
     internal Option<(NodeId Node, string Address)> NamedAddress =>
@@ -40,7 +57,7 @@ public abstract record MembershipChange
         Add add => Seq1(add.Node),
         AddLearner add => Seq1(add.Node),
         Remove => Seq<NodeId>(),
-        Replace replace => toSeq(replace.Voters.Union(replace.Learners)),
+        Replace replace => toSeq(toSet(replace.Voters).Union(replace.Learners)),
         _ => throw Unreachable.Case(this),
     };
 
@@ -50,7 +67,7 @@ public abstract record MembershipChange
         Add add => new(current.Voters.AddOrUpdate(add.Node), current.Learners.Remove(add.Node)),
         AddLearner add => new(current.Voters.Remove(add.Node), current.Learners.AddOrUpdate(add.Node)),
         Remove remove => new(current.Voters.Remove(remove.Node), current.Learners.Remove(remove.Node)),
-        Replace replace => new(replace.Voters, replace.Learners),
+        Replace replace => new(toSet(replace.Voters), toSet(replace.Learners)),
         _ => throw Unreachable.Case(this),
     };
 }

@@ -16,7 +16,7 @@ public abstract record Payload
     };
 
     // 8 bytes for each id; a member may be in two sets.
-    private static int GetSize(ClusterConfiguration configuration) => 16 * configuration.Members.Count + configuration.Metadata.Size;
+    private static int GetSize(ClusterConfiguration configuration) => 16 * configuration.MemberSet.Count + configuration.Metadata.Size;
 
     /// <summary>The client request that created the entry, if there is one.</summary>
     public Option<RequestId> RequestId => this switch

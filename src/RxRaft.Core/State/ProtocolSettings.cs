@@ -125,12 +125,12 @@ public sealed record ProtocolSettings(
     /// <param name="self">The node that is to use the settings.</param>
     /// <param name="configuration">The first members of the cluster.</param>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
-    public Seq<string> FindProblems(NodeId self, ClusterConfiguration configuration) =>
+    internal Seq<string> FindProblems(NodeId self, ClusterConfiguration configuration) =>
         FindProblems().Concat(FindConfigurationProblems(self, configuration)).Strict();
 
     /// <summary>Checks these settings for any node, for example one that will join a cluster later.</summary>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
-    public Seq<string> FindProblems() =>
+    internal Seq<string> FindProblems() =>
         Seq<(bool IsInvalid, string Text)>(
             (MinElectionTimeout <= TimeSpan.Zero,
                 $"{Describe(nameof(MinElectionTimeout), MinElectionTimeout)}: it must be above 0 ms"),
@@ -159,7 +159,7 @@ public sealed record ProtocolSettings(
             .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>
-    public Seq<string> Warnings => FeatureLevelLimit is { } limit
+    internal Seq<string> Warnings => FeatureLevelLimit is { } limit
         ? HeartbeatWarnings.Add(TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {limit}: remove it when no rollback is needed"))
         : HeartbeatWarnings;
 
@@ -194,7 +194,7 @@ public sealed record ProtocolSettings(
             : [];
 
     private static Seq<string> CheckContains(NodeId self, ClusterConfiguration configuration) =>
-        configuration.Members.Contains(self)
+        configuration.MemberSet.Contains(self)
             ? []
             : Seq1($"This node is {self}, which is not a member of the cluster ({configuration})");
 }

@@ -113,7 +113,7 @@ public sealed record NodeState(
     /// not in its configuration either, but it has a leader.
     /// </summary>
     internal bool HasLeft => !HasNeverJoined && LeaderId.IsNone
-        && Log.ConfigurationIndex <= CommitIndex && !Configuration.Members.Contains(Self);
+        && Log.ConfigurationIndex <= CommitIndex && !Configuration.MemberSet.Contains(Self);
 
     /// <summary>The leader of the current term; none if the node has received no message from it.</summary>
     public Option<NodeId> LeaderId => Role switch

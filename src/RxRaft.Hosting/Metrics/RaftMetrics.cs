@@ -54,7 +54,7 @@ internal sealed class RaftMetrics
             "rxraft.certificate.time_left", MeasureCertificate, "s", "Time until the certificate of this node or its authority expires");
         meter.CreateObservableUpDownCounter(
             "rxraft.client.connection.count", () => (long)transport.Clients.Count, "{connection}", "Remote clients that are connected");
-        TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : transport.SendQueueSizes);
+        TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : [.. transport.SendQueueSizes]);
 
         IEnumerable<Measurement<double>> MeasureCertificate() =>
             transport.CertificateExpiry - DateTimeOffset.UtcNow is { } timeLeft ? [new(timeLeft.TotalSeconds)] : [];

@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 internal static class TransportMetrics
 {
     /// <param name="getQueueSizes">Returns the size of the send queue to each peer.</param>
-    public static void Add(Meter meter, Func<TransportCounters> getCounters, Func<Map<NodeId, SendQueueSize>> getQueueSizes)
+    public static void Add(Meter meter, Func<TransportCounters> getCounters, Func<KeyValuePair<NodeId, SendQueueSize>[]> getQueueSizes)
     {
         AddQueueSize("rxraft.transport.queue.size", "By", "Bytes queued for a peer", queue => queue.Bytes);
         AddQueueSize("rxraft.transport.queue.length", "{message}", "Messages queued for a peer", queue => queue.Messages);
@@ -27,7 +27,7 @@ internal static class TransportMetrics
             counters => [new(counters.FailedConnectionAttempts)]);
         AddTotal("rxraft.transport.connection.rejected", "{connection}", "Rejected connections, by reason", counters =>
             Enum.GetValues<ConnectionRejectionReason>().Select(reason => new Measurement<long>(
-                counters.RejectedConnections.Find(reason).IfNone(0),
+                counters.RejectedConnections.GetValueOrDefault(reason),
                 RaftMetrics.Tag("rxraft.rejection.reason", MetricTagValues.ToSnakeCase($"{reason}")))));
 
         void AddTotal(
@@ -37,7 +37,7 @@ internal static class TransportMetrics
         void AddQueueSize(string name, string unit, string description, Func<SendQueueSize, long> getValue) =>
             meter.CreateObservableUpDownCounter(
                 name,
-                () => getQueueSizes().AsEnumerable().Select(queue => new Measurement<long>(
+                () => getQueueSizes().Select(queue => new Measurement<long>(
                     getValue(queue.Value), RaftMetrics.Tag("rxraft.peer.id", (long)queue.Key.Value))),
                 unit, description);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -7,7 +8,7 @@ namespace RxRaft.Hosting;
 internal interface IPeerRequests
 {
     /// <inheritdoc cref="TcpTransport.PeerAddresses"/>
-    Map<NodeId, string> Addresses { get; }
+    IReadOnlyDictionary<NodeId, string> Addresses { get; }
 
     /// <summary>Sets the function that returns the reply to a request of a peer.</summary>
     void Serve(Func<NodeId, byte[], Task<byte[]>> reply);
@@ -22,7 +23,7 @@ internal interface IPeerRequests
 /// <summary>Carries the requests of operators over the TCP connections between nodes.</summary>
 internal sealed class TcpPeerRequests(TcpTransport transport) : IPeerRequests
 {
-    public Map<NodeId, string> Addresses => transport.PeerAddresses;
+    public IReadOnlyDictionary<NodeId, string> Addresses => transport.PeerAddresses;
 
     public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => transport.Operators.Handler = reply;
 

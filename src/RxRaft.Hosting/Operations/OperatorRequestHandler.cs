@@ -28,7 +28,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         var state = node.State;
         if (state.Role is not Role.Leader || state.CurrentTerm.Value != request.Term)
             return OperatorReply.From(new RequestOutcome.NotLeader(state.LeaderId));
-        if (!state.Configuration.Members.Contains(from))
+        if (!state.Configuration.MemberSet.Contains(from))
             return new(RaftOperationFailure.Unavailable, $"{from} is not a member: send the request to one of {state.Configuration}");
 
         // Also the leader's own changes count, such as the promotion of a node that joins. They end within a few round trips.
@@ -59,9 +59,9 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
                 return await ChangeAsync(new MembershipChange.Add(target) { Address = request.Address }).ConfigureAwait(false);
             case OperatorRequest.AddLearner:
                 return await ChangeAsync(new MembershipChange.AddLearner(target) { Address = request.Address }).ConfigureAwait(false);
-            case OperatorRequest.Remove when members.Members.Contains(target) || members.Metadata.Removed.Contains(target):
+            case OperatorRequest.Remove when members.MemberSet.Contains(target) || members.Metadata.Removed.Contains(target):
                 return await ChangeAsync(new MembershipChange.Remove(target)).ConfigureAwait(false);
-            case OperatorRequest.Transfer when members.Members.Contains(target):
+            case OperatorRequest.Transfer when members.MemberSet.Contains(target):
                 return await TransferAsync(target).ConfigureAwait(false);
             case OperatorRequest.Transfer when request.Node is null:
                 return ShutdownTransfer.SelectTarget(state, tried: []).Case is NodeId best

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using System.Reflection;
 using System.Threading;
@@ -42,7 +43,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     /// <returns>The reply of this node, then those of its cluster. Each has a status.</returns>
     private async Task<OperatorReply[]> AskAllAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
-        var peers = Peers.Addresses.Remove(running.Node.Id).Keys;
+        var peers = Peers.Addresses.Keys.Where(peer => peer != running.Node.Id);
         var replies = await Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellationToken))).ConfigureAwait(false);
         var own = CreateReply(request);
         return [own, .. replies.OfType<OperatorReply>()
@@ -84,7 +85,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var leader = state.LeaderId.Case is NodeId id && !running.Node.Completion.IsCompleted ? id.Value : (ulong?)null;
         return new(
             options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
-            [.. state.Configuration.Members.AsEnumerable().Select(member => DescribeMember(state, member))]);
+            [.. state.Configuration.Members.Select(member => DescribeMember(state, member))]);
     }
 
     /// <remarks>The handshake does not exclude that: a node that was blank then may have joined another cluster since.</remarks>
@@ -97,9 +98,9 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     {
         var commit = state.CommitIndex.Value;
         var match = (state.Role as Role.Leader)?.Followers.Find(member).Match(progress => progress.MatchIndex.Value, commit);
-        var address = state.Configuration.Metadata.Addresses.Find(member) || Peers.Addresses.Find(member);
+        var address = state.Configuration.Metadata.Addresses.Find(member).Case as string ?? Peers.Addresses.GetValueOrDefault(member);
         return new(
-            member.Value, address.Case as string, state.Configuration.IsVoter(member), Lag: match > commit ? 0 : commit - match,
+            member.Value, address, state.Configuration.IsVoter(member), Lag: match > commit ? 0 : commit - match,
             member == state.Self ? 0 : Peers.GetSilence(member)?.TotalSeconds, Node: null);
     }
 

@@ -31,7 +31,7 @@ public sealed class History<TCommand, TResult>
     /// The operations in the order of their invocations, without rejected ones. The outcome of an operation is unknown
     /// while its client still waits.
     /// </summary>
-    public Seq<Operation<TCommand, TResult>> Operations
+    public IReadOnlyList<Operation<TCommand, TResult>> Operations
     {
         get
         {
@@ -39,8 +39,8 @@ public sealed class History<TCommand, TResult>
             var lastOfClient = new Dictionary<int, int>();
             foreach (var (index, currentEvent) in Events.AsEnumerable().Index())
                 ApplyEvent(operations, lastOfClient, index, currentEvent);
-            return toSeq(operations.OfType<Operation<TCommand, TResult>>().Index()
-                .Select(entry => entry.Item with { Number = entry.Index })).Strict();
+            return operations.OfType<Operation<TCommand, TResult>>().Index()
+                .Select(entry => entry.Item with { Number = entry.Index }).ToValueList();
         }
     }
 

@@ -26,7 +26,7 @@ public static class LinearizabilityChecker
     public static LinearizabilityResult<TCommand, TResult> Check<TState, TCommand, TResult>(
         History<TCommand, TResult> history, ISequentialModel<TState, TCommand, TResult> model, long maxAttempts = DefaultMaxAttempts)
     {
-        var orders   = new List<Seq<Operation<TCommand, TResult>>>();
+        var orders   = new List<IReadOnlyList<Operation<TCommand, TResult>>>();
         var attempts = 0L;
         foreach (var part in PartitionOperations(history.Operations, model))
         {
@@ -44,7 +44,7 @@ public static class LinearizabilityChecker
     }
 
     private static IEnumerable<Operation<TCommand, TResult>[]> PartitionOperations<TState, TCommand, TResult>(
-        Seq<Operation<TCommand, TResult>> operations, ISequentialModel<TState, TCommand, TResult> model)
+        IReadOnlyList<Operation<TCommand, TResult>> operations, ISequentialModel<TState, TCommand, TResult> model)
     {
         var parts = operations.AsEnumerable().GroupBy(operation => model.GetPartitionKey(operation.Command)).ToList();
         return parts.Exists(part => part.Key.IsNone) ? [[.. operations]] : parts.Select(part => part.ToArray());
@@ -55,13 +55,13 @@ public static class LinearizabilityChecker
     /// Each operation takes effect as soon as it, and all operations before it in its part, were invoked. That is before it
     /// returned, because the order of the part is valid. No two parts have an invocation in common.
     /// </remarks>
-    private static Seq<Operation<TCommand, TResult>> MergeOrders<TCommand, TResult>(
-        List<Seq<Operation<TCommand, TResult>>> orders) =>
-        toSeq(orders.SelectMany(GetLinearizationPoints).OrderBy(point => point.Index).Select(point => point.Operation)).Strict();
+    private static IReadOnlyList<Operation<TCommand, TResult>> MergeOrders<TCommand, TResult>(
+        List<IReadOnlyList<Operation<TCommand, TResult>>> orders) =>
+        orders.SelectMany(GetLinearizationPoints).OrderBy(point => point.Index).Select(point => point.Operation).ToValueList();
 
     /// <summary>Returns for each operation the index of the event at which it takes effect.</summary>
     private static IEnumerable<(int Index, Operation<TCommand, TResult> Operation)> GetLinearizationPoints<TCommand, TResult>(
-        Seq<Operation<TCommand, TResult>> order)
+        IReadOnlyList<Operation<TCommand, TResult>> order)
     {
         var index = 0;
         foreach (var operation in order)

@@ -1,3 +1,6 @@
+using System.Collections.Generic;
+using System.Linq;
+
 namespace RxRaft.Testing;
 
 /// <summary>The result of a <see cref="LinearizabilityChecker"/>.</summary>
@@ -10,7 +13,7 @@ public abstract record LinearizabilityResult<TCommand, TResult>
     /// An order that explains the history. It has all operations with a result. Operations with an unknown outcome are in it
     /// only if they must have taken effect.
     /// </param>
-    public sealed record Linearizable(Seq<Operation<TCommand, TResult>> Order) : LinearizabilityResult<TCommand, TResult>
+    public sealed record Linearizable(IReadOnlyList<Operation<TCommand, TResult>> Order) : LinearizabilityResult<TCommand, TResult>
     {
         /// <inheritdoc/>
         public override string ToString() => $"Linearizable, in this order:{FormatOperations(Order)}";
@@ -24,7 +27,8 @@ public abstract record LinearizabilityResult<TCommand, TResult>
     /// <param name="BlockedOperations">The operations of which one must come next, but none can.</param>
     /// <param name="Explanation">The state after the prefix, and the result that each blocked operation would have there.</param>
     public sealed record NotLinearizable(
-        Seq<Operation<TCommand, TResult>> LongestPrefix, Seq<Operation<TCommand, TResult>> BlockedOperations, string Explanation)
+        IReadOnlyList<Operation<TCommand, TResult>> LongestPrefix, IReadOnlyList<Operation<TCommand, TResult>> BlockedOperations,
+        string Explanation)
         : LinearizabilityResult<TCommand, TResult>
     {
         /// <inheritdoc/>
@@ -40,6 +44,6 @@ public abstract record LinearizabilityResult<TCommand, TResult>
         public override string ToString() => FormattableString.Invariant($"Undecided after {Attempts} attempts");
     }
 
-    private static string FormatOperations(Seq<Operation<TCommand, TResult>> operations) =>
-        operations.IsEmpty ? " none" : string.Concat(operations.Map(operation => $"\n  {operation}"));
+    private static string FormatOperations(IReadOnlyList<Operation<TCommand, TResult>> operations) =>
+        operations.Count == 0 ? " none" : string.Concat(operations.Select(operation => $"\n  {operation}"));
 }

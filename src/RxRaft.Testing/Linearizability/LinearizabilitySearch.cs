@@ -189,8 +189,8 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
         return false;
     }
 
-    private Seq<Operation<TCommand, TResult>> GetCurrentOrder() =>
-        toSeq(path.Reverse().Select(placed => operations[placed.Number])).Strict();
+    private IReadOnlyList<Operation<TCommand, TResult>> GetCurrentOrder() =>
+        path.Reverse().Select(placed => operations[placed.Number]).ToValueList();
 
     private void RecordLongestPrefix()
     {
@@ -205,7 +205,7 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
 
         var firstReturned = operations[remainingByReturn.First];
         longestPrefixFailure = new(
-            GetCurrentOrder(), toSeq(blocked).Strict(),
+            GetCurrentOrder(), blocked.ToValueList(),
             $"Then the state is {state}, and no operation can come next "
             + $"before {firstReturned.Command} of client {firstReturned.Client} returned:"
             + string.Concat(blocked.Select(operation =>

@@ -166,7 +166,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
 
         private void RecordRequests(ScheduleEvent scheduleEvent, Seq<RequestId> requests)
         {
-            var reads = definition.FinalCommands
+            var reads = toSeq(definition.FinalCommands)
                 .Map(command => (command, definition.QueryFor(command))).Filter(read => read.Item2.IsSome).Strict();
             foreach (var request in requests) RecordCalls(scheduleEvent, request, reads);
         }

@@ -28,7 +28,7 @@ internal sealed class RunRecorder
         ? throw new InvalidOperationException(NotAttached)
         : hasMissedStep ? throw new InvalidOperationException("The cluster does not use the algorithm that WrapAlgorithm returned")
         : new(
-            observed.Nodes, toMap(observed.Nodes.Map(node => (node, observed.GetClockRate(node)))), observed.Seed,
+            toSeq(observed.Nodes), toMap(observed.Nodes.Map(node => (node, observed.GetClockRate(node)))), observed.Seed,
             toSeq(scheduleEvents).Strict())
         {
             FirstStarts = toSeq(scheduleEvents.OfType<ScheduleEvent.NodeStart>()).Fold(

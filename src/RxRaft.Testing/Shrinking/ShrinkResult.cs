@@ -1,3 +1,6 @@
+using System.Collections.Generic;
+using System.Linq;
+
 namespace RxRaft.Testing;
 
 /// <summary>A minimal failing schedule, with the events that it causes.</summary>
@@ -6,13 +9,14 @@ public sealed record ShrinkResult
 {
     internal ShrinkResult(
         RecordedRun schedule, SimulationFailure failure, Seq<SimulationEvent> events, int originalEventCount, int attemptCount) =>
-        (Schedule, Failure, Events, OriginalEventCount, AttemptCount) = (schedule, failure, events, originalEventCount, attemptCount);
+        (Schedule, Failure, Events, OriginalEventCount, AttemptCount) =
+        (schedule, failure, events.ToValueList(), originalEventCount, attemptCount);
 
     /// <summary>The violated property.</summary>
     public SimulationFailure Failure { get; }
 
     /// <summary>The events that the schedule causes, up to the failure.</summary>
-    public Seq<SimulationEvent> Events { get; }
+    public IReadOnlyList<SimulationEvent> Events { get; }
 
     /// <summary>Number of events in the original schedule.</summary>
     public int OriginalEventCount { get; }
@@ -23,14 +27,14 @@ public sealed record ShrinkResult
     internal RecordedRun Schedule { get; }
 
     /// <summary>The events as text, one line each: what each node receives, and its reasons.</summary>
-    public Seq<string> Transcript => Events.Filter(IsShown)
-        .Bind(simulationEvent => simulationEvent is SimulationEvent.Delivered delivered
-            ? Seq1(TextFormat.Invariant($"{Testing.Transcript.FormatTime(delivered.At),14}  {delivered.From} -> {delivered.To}  ")
-                + Testing.Transcript.Describe(delivered.Message))
-            : Testing.Transcript.GetLines(simulationEvent, messages: false)).Strict();
+    public IReadOnlyList<string> Transcript => Events.Where(IsShown)
+        .SelectMany(simulationEvent => simulationEvent is SimulationEvent.Delivered delivered
+            ? [TextFormat.Invariant($"{Testing.Transcript.FormatTime(delivered.At),14}  {delivered.From} -> {delivered.To}  ")
+                + Testing.Transcript.Describe(delivered.Message)]
+            : Testing.Transcript.GetLines(simulationEvent, messages: false)).ToValueList();
 
     /// <summary>The events as a Mermaid sequence diagram.</summary>
-    public string Diagram => MermaidDiagram.Create(Events.Filter(IsShown).AsEnumerable());
+    public string Diagram => MermaidDiagram.Create(Events.Where(IsShown));
 
     /// <summary>Returns false for sent messages: only their deliveries are shown.</summary>
     private static bool IsShown(SimulationEvent simulationEvent) => simulationEvent is not SimulationEvent.Sent;

@@ -14,13 +14,11 @@ internal interface INodeHosts : IDisposable
 }
 
 /// <summary>An application's process. It calls <see cref="SimulatedNode.StartNode"/> and <see cref="SimulatedNode.OnExited"/>.</summary>
-internal interface INodeHost
+/// <remarks>Its disposal kills it: none of its code runs.</remarks>
+internal interface INodeHost : IDisposable
 {
     /// <summary>Returns a scheduler whose actions are part of this process, and die with it.</summary>
     IScheduler Bind(IScheduler scheduler);
 
     void Start();
-
-    /// <summary>Ends the process without running any of its code.</summary>
-    void Kill();
 }

@@ -1,3 +1,5 @@
+using System.Linq;
+
 namespace RxRaft.Testing;
 
 /// <summary>What an operator has deployed for the next start of a simulated node.</summary>

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -34,12 +36,12 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         stopwatch = scheduler.StartStopwatch();
 
         var random = new SeededRandom(options.Seed);
-        Nodes = toSeq(options.Configuration.Members.Union(options.NewMembers)).Strict();
-        Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), options.Network, Nodes, PublishEvent);
+        Nodes = options.Configuration.Members.Concat(options.NewMembers).ToSortedIds();
+        Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), options.Network, toSeq(Nodes), PublishEvent);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         if (options.ChecksDeterminism) options = new DeterminismChecks(properties).AddTo(options);
-        nodesById = toMap(Nodes.Map(id =>
-            (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).Strict());
+        nodesById = toMap(Nodes.Select(id =>
+            (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).ToList());
         Hosts = options.CreateHosts?.Invoke(this);
     }
 
@@ -53,13 +55,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public SimulatedNetwork Network { get; }
 
     /// <summary>All nodes, running or not, in the order of their ids: the members and the new members of the options.</summary>
-    public Seq<NodeId> Nodes { get; }
+    public IReadOnlyList<NodeId> Nodes { get; }
 
     /// <summary>The nodes that run at the moment.</summary>
-    public Seq<NodeId> RunningNodes => Nodes.Filter(IsRunning).Strict();
+    public IReadOnlyList<NodeId> RunningNodes => Nodes.Where(IsRunning).ToValueList();
 
     /// <summary>The running nodes in the leader role. There can be several: an isolated leader may have been replaced.</summary>
-    public Seq<NodeId> Leaders => Nodes.Filter(node => nodesById[node] is { Node: not null, State.Role: Role.Leader }).Strict();
+    public IReadOnlyList<NodeId> Leaders =>
+        Nodes.Where(node => nodesById[node] is { Node: not null, State.Role: Role.Leader }).ToValueList();
 
     /// <summary>The running leader with the latest term, if there is a leader.</summary>
     public Option<NodeId> Leader => nodesById.Fold(Option<NodeState>.None, (latest, node) =>
@@ -153,7 +156,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Starts every node that is not running.</summary>
     public SimulatedCluster Start()
     {
-        foreach (var node in Nodes.Filter(node => !IsRunning(node)).Strict()) Restart(node);
+        foreach (var node in Nodes.Where(node => !IsRunning(node)).ToList()) Restart(node);
         return this;
     }
 
@@ -283,7 +286,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Whether all first members have a configuration in their storage, or had one when this was read before.</summary>
     internal bool HasBootstrapped =>
-        field |= options.Configuration.Members.ForAll(member => !GetDurableState(member).Log.Configuration.IsEmpty);
+        field |= options.Configuration.MemberSet.ForAll(member => !GetDurableState(member).Log.Configuration.IsEmpty);
 
     internal SimulatedClusterOptions Options => options;
 
@@ -301,7 +304,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     PersistentState IClusterView.GetDurableState(NodeId node) => GetDurableState(node);
 
-    Seq<NodeId> IClusterView.LeaseHolders => Leaders
+    Seq<NodeId> IClusterView.LeaseHolders => toSeq(Leaders)
         .Filter(node => GetState(node).LeaseEnd.Exists(end => GetRemainingTime(node, end) > TimeSpan.Zero)).Strict();
 
     private Option<CrashMoment> OnEffectStarting(NodeId node, Effect effect)
@@ -318,7 +321,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     private void RefuseConnectionsTo(NodeId node)
     {
-        foreach (var peer in RunningNodes.Filter(peer => peer != node && Network.IsLinkUp(peer, node) && Network.IsLinkUp(node, peer)))
+        foreach (var peer in RunningNodes.Where(peer => peer != node && Network.IsLinkUp(peer, node) && Network.IsLinkUp(node, peer)))
             Network.RefuseConnection(peer, node);
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 
 namespace RxRaft.Testing;
@@ -9,7 +10,7 @@ public sealed record SimulatedClusterOptions
     public ClusterConfiguration Configuration { get; init; } = ClusterConfiguration.Of(1, 2, 3, 4, 5);
 
     /// <summary>Further nodes that run but are not members until they are added to the cluster. By default none.</summary>
-    public Set<NodeId> NewMembers { get; init; } = [];
+    public IReadOnlyList<NodeId> NewMembers { get; init => field = value.ToSortedIds(); } = ValueList<NodeId>.Empty;
 
     /// <summary>How the cluster begins. By default <see cref="ClusterOrigin.Bootstrapped"/>.</summary>
     public ClusterOrigin Origin { get; init; }
@@ -85,7 +86,7 @@ public sealed record SimulatedClusterOptions
     /// <param name="seed">The seed of all random numbers in the simulation.</param>
     public static SimulatedClusterOptions Create(int nodes, ulong seed) => new()
     {
-        Configuration = ClusterConfiguration.OfNodes(toSeq(Enumerable.Range(1, nodes)).Map(id => new NodeId((ulong)id))),
+        Configuration = ClusterConfiguration.OfNodes(Enumerable.Range(1, nodes).Select(id => new NodeId((ulong)id))),
         Seed = seed,
     };
 }

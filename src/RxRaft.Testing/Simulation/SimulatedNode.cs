@@ -208,7 +208,7 @@ internal sealed class SimulatedNode
 
     private void KillHost()
     {
-        Host?.Kill();
+        Host?.Dispose();
         Host = null;
     }
 

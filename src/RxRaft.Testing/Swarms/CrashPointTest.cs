@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -43,7 +44,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// <exception cref="PropertyViolationException">
     /// A safety property did not hold even without a crash. <see cref="Run"/> without a crash point returns the details.
     /// </exception>
-    public Seq<CrashPoint> FindCrashPoints(ulong seed)
+    public IReadOnlyList<CrashPoint> FindCrashPoints(ulong seed)
     {
         using var cluster = CreateCluster(seed);
         var points = Seq<CrashPoint>();
@@ -56,7 +57,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         });
         StartWorkload(cluster, new SeededRandom(seed).Fork());
         cluster.Cluster.RunFor(Duration);
-        return points;
+        return points.ToValueList();
     }
 
     /// <summary>Runs the cluster with a crash at one point. The result is the same in every process.</summary>
@@ -109,7 +110,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
         {
             ChecksDeterminism = definition.ChecksDeterminism,
-            NewMembers = Set(new NodeId(4)),
+            NewMembers = [new NodeId(4)],
             Storage = SlowStorage,
             Step = AlgorithmFactory(),
             Settings = ProtocolSettings.Paper with
@@ -139,7 +140,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         {
             if (cluster.Leader.Case is not NodeId leader) return;
 
-            var voters = toSeq(cluster.Nodes.Filter(cluster.GetState(leader).Configuration.IsVoter)).Strict();
+            var voters = toSeq(cluster.Nodes).Filter(cluster.GetState(leader).Configuration.IsVoter).Strict();
             if (voters.Count > 1) sendRequest(cluster[leader], voters.Filter(node => node != leader).Strict());
         });
     }

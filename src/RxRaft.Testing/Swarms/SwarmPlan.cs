@@ -32,7 +32,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var settings      = ChooseSettings(random);
         var options       = SimulatedClusterOptions.Create(size, seed) with
         {
-            NewMembers    = faultKinds.MembershipChanges ? CreateNewMembers(size, random.NextInt(3)) : [],
+            NewMembers    = faultKinds.MembershipChanges ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
             Network       = ChooseNetworkFaults(random),
             Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random)) with { CanFillUp = faultKinds.FullDisks },
             MaxClockDrift = settings.ClockDriftBound,
@@ -56,7 +56,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     {
         var (network, storage, settings) = (Options.Network, Options.Storage, Options.Settings);
         var hasSmallLimits   = settings.Limits with { MaxSessions = DefaultMaxSessions } != Limits.Default;
-        var hasUniformLimits = Options.Configuration.Members.ForAll(node => Options.CustomizeSettings(node, settings) == settings);
+        var hasUniformLimits = Options.Configuration.MemberSet.ForAll(node => Options.CustomizeSettings(node, settings) == settings);
         return TextFormat.Invariant(
             $"{Options.Configuration.Members.Count} nodes, {Options.NewMembers.Count} new members, {ClientCount} clients; ")
             + TextFormat.Invariant($"{FaultCount} faults ({Faults}); ")
@@ -104,7 +104,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             Options = options with
             {
                 Origin     = random.NextBool(0.4) ? ClusterOrigin.Blank : ClusterOrigin.Bootstrapped,
-                NewMembers = faults.ScaleUps ? CreateNewMembers(size, size + 1) : options.NewMembers,       // a majority of all nodes
+                NewMembers = faults.ScaleUps ? [.. CreateNewMembers(size, size + 1)] : options.NewMembers,  // a majority of all nodes
             },
         };
     }

@@ -12,7 +12,7 @@ internal static class DelayCauses
 
     /// <summary>Whether the configuration contains the node, and, if it is a voter there, the disk that it has now.</summary>
     public static bool IsAcceptedMember(NodeState state) =>
-        state.Configuration.IsVoter(state.Self) ? state.IsVoter : state.Configuration.Members.Contains(state.Self);
+        state.Configuration.IsVoter(state.Self) ? state.IsVoter : state.Configuration.MemberSet.Contains(state.Self);
 
     private static string DescribeWithoutLeader(NodeState state, TimeSpan duration)
     {

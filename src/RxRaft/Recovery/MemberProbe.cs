@@ -18,7 +18,7 @@ internal static class MemberProbe
 
         // Without a leader, the new address of a member that has moved does not get into the log.
         var announced = (own.State.Metadata?.Peers ?? [])
-            .Filter((node, info) => configuration.Members.Contains(node) && info.Address is not null);
+            .Filter((node, info) => configuration.MemberSet.Contains(node) && info.Address is not null);
         var targets = options.Addresses.Select(given => (Node: new NodeId(given.Key), Address: given.Value))
             .Concat(configuration.Metadata.Addresses.AsEnumerable().Select(known => (Node: known.Key, Address: known.Value)))
             .Concat(announced.AsEnumerable().Select(peer => (Node: peer.Key, Address: peer.Value.Address!)))

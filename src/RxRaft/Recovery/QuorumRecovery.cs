@@ -85,10 +85,10 @@ internal static class QuorumRecovery
     private static void RequireAllVoters(StoppedStorage own, Seq<NodeId> lost, Seq<NodeId> named)
     {
         var configuration = own.Log.Configuration;
-        if (lost.Find(node => !configuration.Members.Contains(node)).Case is NodeId unknown)
+        if (lost.Find(node => !configuration.MemberSet.Contains(node)).Case is NodeId unknown)
             throw new RecoveryRefusedException($"{unknown} is named as lost, but {own.Node} knows only the {configuration}: check the id");
 
-        if (configuration.Members.Filter(node => configuration.IsVoter(node) && !named.Contains(node)) is { IsEmpty: false } unnamed)
+        if (configuration.MemberSet.Filter(node => configuration.IsVoter(node) && !named.Contains(node)) is { IsEmpty: false } unnamed)
             throw new RecoveryRefusedException(
                 $"{TextFormat.Nodes(unnamed)} may have acknowledged writes that {own.Node} lacks: name each with --lost or --survivor");
     }

@@ -44,7 +44,7 @@ internal static class NodeOptionsValidation
         var id = options.Id;
         if (options.Transport.NodeId != id) yield return $"Id is {id}, but the transport belongs to {options.Transport.NodeId}";
         if (id == default) yield return $"Id is {id}: {NodeIdRules.StartAtOne}";
-        if (options.InitialConfiguration is { } configuration && configuration.Members.Contains(default))
+        if (options.InitialConfiguration is { } configuration && configuration.MemberSet.Contains(default))
             yield return $"The configuration ({configuration}) contains {default(NodeId)}: {NodeIdRules.StartAtOne}";
         if (options.Storage.Owner.Case is NodeId owner && owner != id) yield return $"Id is {id}, but the storage belongs to {owner}";
     }

@@ -26,7 +26,7 @@ internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, N
         var active = new LogSegment(header, files.Open(StorageFileNames.ForSegment(header.Number)));
         RepairTail(contents.ActiveEnd, active.File);
         foreach (var name in FindSegmentsAfter(header.Number)) DeleteFiles(Seq1(name));
-        DeleteFiles(contents.RecoveryReport.RemovedFiles);
+        DeleteFiles(toSeq(contents.RecoveryReport.RemovedFiles));
         return (contents, active);
     }
 

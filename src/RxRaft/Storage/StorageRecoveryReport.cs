@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Storage;
 
 /// <summary>What a storage found when it was opened.</summary>
@@ -8,7 +10,7 @@ namespace RxRaft.Storage;
 /// <param name="TornTail">The end of a write that a crash interrupted, if there was one. It was removed.</param>
 /// <param name="RemovedFiles">The names of the files that a crash left behind and that were not needed.</param>
 public sealed record StorageRecoveryReport(
-    bool IsNew, int SegmentCount, long ChangeCount, long EntryCount, Option<TornTail> TornTail, Seq<string> RemovedFiles);
+    bool IsNew, int SegmentCount, long ChangeCount, long EntryCount, Option<TornTail> TornTail, IReadOnlyList<string> RemovedFiles);
 
 /// <summary>The end of a log that a crash interrupted: a write that was never reported as durable.</summary>
 /// <param name="File">The path of the file.</param>

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Transport;
 
 /// <summary>Totals of a transport since it was started.</summary>
@@ -15,4 +17,4 @@ namespace RxRaft.Transport;
 /// <param name="RejectedConnections">Inbound connections that were rejected or closed because of an error, by reason.</param>
 public sealed record TransportCounters(
     long FramesSent, long BytesSent, long FramesReceived, long BytesReceived, long MessagesDropped, long MessagesSkipped,
-    long ConnectionsEstablished, long FailedConnectionAttempts, Map<ConnectionRejectionReason, long> RejectedConnections);
+    long ConnectionsEstablished, long FailedConnectionAttempts, IReadOnlyDictionary<ConnectionRejectionReason, long> RejectedConnections);

@@ -20,7 +20,7 @@ internal sealed class TransportMembership(ITransport transport)
         if (ReferenceEquals(state.Configuration, configuration) && ReferenceEquals(state.Identity, identity)) return;
 
         (configuration, identity) = (state.Configuration, state.Identity);
-        transport.SetMembers(MemberAddresses.GetRoutes(state), configuration.Metadata.Removed.Except(configuration.Members));
+        transport.SetMembers(MemberAddresses.GetRoutes(state), configuration.Metadata.Removed.Except(configuration.MemberSet));
     }
 
     /// <summary>Says why the transport could not reach the members that a change names; null if it could. For any thread.</summary>

@@ -25,7 +25,7 @@ internal static class InProcessCommitCost
     {
         var configuration = ClusterConfiguration.Of(1, 2, 3);
         var network = new InMemoryNetwork(configuration);
-        var nodes   = configuration.Members.AsEnumerable().Select(id => RaftNode.Start(new()
+        var nodes   = configuration.Members.Select(id => RaftNode.Start(new()
         {
             Id = id,
             InitialConfiguration = configuration,

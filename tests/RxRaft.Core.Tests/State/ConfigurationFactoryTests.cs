@@ -19,6 +19,35 @@ public class ConfigurationFactoryTests
         ConfigurationFactory.CreateJoint(Ids("2 3"), [], []));
 
     [Fact]
+    public void Select_on_the_members_calls_its_function_in_the_order_of_the_ids()
+    {
+        var calls = "";
+
+        _ = ClusterConfiguration.Of(1, 2, 3).Members.Select(id => calls += id).ToList();
+
+        Assert.Equal("S1S2S3", calls);
+    }
+
+    [Fact]
+    public void Every_member_is_either_a_voter_or_a_learner()
+    {
+        var simple = ClusterConfiguration.OfNodes([S3, S1], learners: [S2]);
+        ClusterConfiguration joint = new ClusterConfiguration.Joint(Set(S1, S2), Set(S2, S3), Learners: Set(S1, S4));
+
+        Assert.Equal("[S1, S3] [S2] [[S1, S3]]", $"{simple.Voters} {simple.Learners} {simple.VoterGroups}");
+        Assert.Equal("[S1, S2, S3] [S4] [[S1, S2], [S2, S3]]", $"{joint.Voters} {joint.Learners} {joint.VoterGroups}");
+    }
+
+    [Fact]
+    public void Replacements_with_the_same_members_are_equal()
+    {
+        var change = new MembershipChange.Replace([S1, S2], [S3]);
+
+        Assert.Equal(change, change with { Voters = [S2, S1, S2] });
+        Assert.NotEqual(change, change with { Learners = [S4] });
+    }
+
+    [Fact]
     public void Valid_member_lists_become_a_configuration()
     {
         Assert.Equal(ClusterConfiguration.Empty, ConfigurationFactory.CreateSimple([], []));

@@ -15,7 +15,7 @@ internal static class ClientScenario
     {
         var leader = Given.Leader(term, cluster, log) with { Settings = settings ?? Given.Settings };
         leader = leader.Persisted().State;
-        foreach (var voter in leader.Configuration.Members)
+        foreach (var voter in leader.Configuration.MemberSet)
             if (leader.CommitIndex < leader.LastLog.Index && voter != S1) leader = leader.AcknowledgedBy(voter);
 
         leader = leader.Applied().State;

@@ -51,7 +51,7 @@ internal static class Given
         ulong term = 4, ClusterConfiguration? cluster = null, RaftLog? log = null, bool durable = true, ProtocolSettings? settings = null)
     {
         var state = PreCandidate(term - 1, cluster, log, settings);
-        foreach (var voter in state.Configuration.Members)
+        foreach (var voter in state.Configuration.MemberSet)
             if (state.Role is Role.PreCandidate && voter != S1)
                 state = state.Receive(voter, Messages.PreVoteGranted(state)).State;
 
@@ -63,7 +63,7 @@ internal static class Given
         ulong term = 4, ClusterConfiguration? cluster = null, RaftLog? log = null, ProtocolSettings? settings = null)
     {
         var state = Candidate(term, cluster, log, settings: settings);
-        foreach (var voter in state.Configuration.Members)
+        foreach (var voter in state.Configuration.MemberSet)
             if (state.Role is Role.Candidate && voter != S1) state = state.Receive(voter, Messages.VoteGranted(term)).State;
 
         return state.Role is Role.Leader ? state : throw new InvalidOperationException("S1 did not win the election");
@@ -74,7 +74,7 @@ internal static class Given
         ulong term = 4, ClusterConfiguration? cluster = null, RaftLog? log = null, ProtocolSettings? settings = null)
     {
         var leader = Leader(term, cluster, log, settings).Persisted().State;
-        return leader.Configuration.Members.Remove(S1).Fold(leader, (state, follower) => state.AcknowledgedBy(follower));
+        return leader.Configuration.MemberSet.Remove(S1).Fold(leader, (state, follower) => state.AcknowledgedBy(follower));
     }
 
     /// <summary>S1 in each role. There are two followers: one without leader, and one with leader S3.</summary>

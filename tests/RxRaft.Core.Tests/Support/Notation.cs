@@ -31,7 +31,7 @@ internal static class Notation
 
     /// <summary>Voters S1 to Sn, and learners.</summary>
     public static ClusterConfiguration WithLearners(int voters, params NodeId[] learners) =>
-        Founded(new ClusterConfiguration.Simple(ClusterOf(voters).Members, toSet(learners)));
+        Founded(new ClusterConfiguration.Simple(ClusterOf(voters).MemberSet, toSet(learners)));
 
     /// <summary>Voters S2 and S3, and learner S1.</summary>
     public static readonly ClusterConfiguration S1AsLearner =

@@ -27,7 +27,7 @@ internal sealed class RandomWalk : TestCluster
 
     public RandomWalk(int size) : base(Settings, () => new SizedReplica(size: 5))
     {
-        foreach (var id in ClusterOf(size).Members)
+        foreach (var id in ClusterOf(size).MemberSet)
         {
             pendingEffects[id] = [];
             stateMachineWork[id] = [];

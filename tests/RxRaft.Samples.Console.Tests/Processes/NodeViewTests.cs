@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Net;
 
 namespace RxRaft.Samples;
@@ -88,7 +89,7 @@ public sealed class NodeViewTests
 
     private static NodeStatus GetStatus(SimulationDriver driver, NodeId node) => new(
         driver.Cluster.Now, driver.Cluster.GetState(node), SinceStep: TimeSpan.Zero, driver.Cluster.GetCount(node), AllConnected,
-        ConfiguredNodes: [], new TransportCounters(1, 2, 3, 4, 5, 6, 7, 8, Map<ConnectionRejectionReason, long>()));
+        ConfiguredNodes: [], new TransportCounters(1, 2, 3, 4, 5, 6, 7, 8, new Dictionary<ConnectionRejectionReason, long>()));
 
     /// <summary>Returns the words in the row of one node in the view of another.</summary>
     private static string[] GetRow(SimulationDriver driver, NodeId viewer, NodeId node) => GetRow(GetStatus(driver, viewer), node);

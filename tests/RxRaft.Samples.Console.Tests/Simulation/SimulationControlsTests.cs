@@ -22,7 +22,7 @@ public sealed class SimulationControlsTests
         driver.Press('n', 'r', 'c', 'c', 'i', 'i', 'x', 'l', 'l', 'a', 'a');
 
         Assert.Equal(5, driver.Cluster.RunningNodes.Count);
-        Assert.DoesNotContain(true, driver.Cluster.Nodes.Map(driver.Cluster.Network.IsIsolated));
+        Assert.DoesNotContain(true, toSeq(driver.Cluster.Nodes).Map(driver.Cluster.Network.IsIsolated));
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class SimulationViewTests
 
         Assert.Equal(["T1#103", "#102", "100"], driver.GetRow(driver.Leader, width)[5..8]);
         Assert.Equal(["T1#102", "-", "-"], driver.GetRow(driver.Follower, width)[5..8]);
-        Assert.Equal(["T1#102", "#102", "100"], driver.GetRow(driver.Cluster.RunningNodes.Last, width)[5..8]);
+        Assert.Equal(["T1#102", "#102", "100"], driver.GetRow(driver.Cluster.RunningNodes[^1], width)[5..8]);
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class SimulationViewTests
         using var driver = new SimulationDriver();
         var cluster = driver.Cluster;
         cluster.Crash(driver.Follower);
-        cluster.Network.IsolateNode(cluster.RunningNodes.Last);
+        cluster.Network.IsolateNode(cluster.RunningNodes[^1]);
         driver.RunFor(seconds: 1);
         return driver.GetLines(width, height);
     }

@@ -22,12 +22,12 @@ internal sealed class SimulationDriver : IDisposable
     public NodeId Leader => Cluster.Leader.IfNone(() => throw new InvalidOperationException("The cluster has no leader"));
 
     /// <summary>The first node that is not the leader.</summary>
-    public NodeId Follower => Cluster.Nodes.Filter(node => node != Leader).Head;
+    public NodeId Follower => toSeq(Cluster.Nodes).Filter(node => node != Leader).Head;
 
     public Seq<EventLine> Events => history.Events;
 
     /// <summary>The counts of all running nodes.</summary>
-    public Seq<long> Counts => Cluster.RunningNodes.Map(Cluster.GetCount).Strict();
+    public Seq<long> Counts => toSeq(Cluster.RunningNodes).Map(Cluster.GetCount).Strict();
 
     public void RunFor(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
 

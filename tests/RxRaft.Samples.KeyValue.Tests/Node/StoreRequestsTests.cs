@@ -50,7 +50,7 @@ public sealed class StoreRequestsTests
         CreateFollower(1, configuration) with
         {
             Role = NodeRole.Leader,
-            MatchIndexes = toMap(followers.Select(follower => (new NodeId(follower.Id), new LogIndex(follower.MatchIndex)))),
+            MatchIndexes = followers.ToDictionary(follower => new NodeId(follower.Id), follower => new LogIndex(follower.MatchIndex)),
         };
 
     private static ClusterConfiguration CreateConfiguration(ulong[] voters, ulong[] learners) =>

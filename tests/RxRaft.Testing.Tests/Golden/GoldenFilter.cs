@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 
 namespace RxRaft.Tests;
@@ -19,7 +20,7 @@ internal sealed record GoldenFilter(Set<string> Names)
         new(names.Bind(name => FindNames(command, name)).Fold(Set<string>(), (found, name) => found.AddOrUpdate(name)));
 
     /// <summary>Returns the transcript lines of an event, without those that are not selected. Halted nodes are always shown.</summary>
-    public Seq<string> GetLines(SimulationEvent currentEvent) => currentEvent switch
+    public IReadOnlyList<string> GetLines(SimulationEvent currentEvent) => currentEvent switch
     {
         SimulationEvent.Started e => Transcript.GetLines(e with { Transition = SelectReasons(e.Transition) }, messages: false),
         SimulationEvent.Stepped e => Transcript.GetLines(e with { Transition = SelectReasons(e.Transition) }, messages: false),

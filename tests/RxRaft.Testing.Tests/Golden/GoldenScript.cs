@@ -52,7 +52,7 @@ internal sealed class GoldenScript
         output.Add($"{Transcript.FormatTime(interpreter.Cluster.Now),14}  {node}  client: {result}");
 
     private void PrintForEachNode(Func<SimulatedCluster, NodeId, string> describe) =>
-        output.AddRange(interpreter.Cluster.Nodes.Map(node => describe(interpreter.Cluster, node)));
+        output.AddRange(toSeq(interpreter.Cluster.Nodes).Map(node => describe(interpreter.Cluster, node)));
 
     /// <summary>Returns the terms of the durable log entries, as in the figures of the dissertation: <c>S1  1 1 2</c>.</summary>
     /// <remarks><c>[T1#5]</c> at the beginning stands for the entries that only the snapshot contains.</remarks>

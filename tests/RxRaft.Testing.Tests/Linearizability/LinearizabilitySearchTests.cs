@@ -21,7 +21,7 @@ public sealed class LinearizabilitySearchTests
             var result = LinearizabilityChecker.Check(history, KeyValueModel.Instance);
 
             Assert.True(result is KeyValueResult.Linearizable, $"seed {seed}: {result}");
-            AssertExplains(history, ((KeyValueResult.Linearizable)result).Order, $"seed {seed}");
+            AssertExplains(history, toSeq(((KeyValueResult.Linearizable)result).Order), $"seed {seed}");
         }
     }
 
@@ -106,7 +106,7 @@ public sealed class LinearizabilitySearchTests
     /// <summary>Requires that the search, with and without partitions, has the same result as brute force, and returns it.</summary>
     private static bool CompareWithBruteForce(KeyValueHistory history, ulong seed)
     {
-        var isLinearizable = IsLinearizable(history.Operations, KeyValueModel.Instance.InitialState, Set<int>());
+        var isLinearizable = IsLinearizable(toSeq(history.Operations), KeyValueModel.Instance.InitialState, Set<int>());
         var description = $"seed {seed}:\n{string.Join('\n', history.Events)}";
 
         var results = new[]
@@ -116,8 +116,8 @@ public sealed class LinearizabilitySearchTests
         foreach (var result in results)
         {
             Assert.True(result is KeyValueResult.Linearizable == isLinearizable, $"{description}\n{result}");
-            if (result is KeyValueResult.Linearizable(var order)) AssertExplains(history, order, description);
-            if (result is KeyValueResult.NotLinearizable violation) AssertValidOrder(violation.LongestPrefix, description);
+            if (result is KeyValueResult.Linearizable(var order)) AssertExplains(history, toSeq(order), description);
+            if (result is KeyValueResult.NotLinearizable violation) AssertValidOrder(toSeq(violation.LongestPrefix), description);
         }
 
         return isLinearizable;

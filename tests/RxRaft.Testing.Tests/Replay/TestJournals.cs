@@ -52,7 +52,7 @@ internal sealed class TestJournals : IDisposable
     {
         using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed) with
         {
-            NewMembers = toSet(Seq1(new NodeId(4))),
+            NewMembers = [new NodeId(4)],
             Settings = ProtocolSettings.Paper with { Snapshots = FrequentSnapshots },
             JournalFor = node => journals.Find(node).Case as Journal,
         });
@@ -66,6 +66,6 @@ internal sealed class TestJournals : IDisposable
         for (var i = 0; i < 30; i++) store.WaitFor(store.Put(store.Cluster.Nodes[i % 3], $"k{i % 7}", $"{i}"));
         for (var i = 0; i < 5; i++) store.WaitFor(store.Get(store.Cluster.Nodes[i % 4], "k1"));
         store.RunForMilliseconds(1_000);
-        return toMap(store.Cluster.Nodes.Filter(journals.ContainsKey).Map(node => (node, store.Cluster.GetState(node))).Strict());
+        return toMap(toSeq(store.Cluster.Nodes).Filter(journals.ContainsKey).Map(node => (node, store.Cluster.GetState(node))).Strict());
     }
 }

@@ -103,7 +103,7 @@ internal sealed class FigureEight : IDisposable
     }
 
     /// <summary>The durable logs as in the figure: for each server, the terms of its entries.</summary>
-    public string[] Logs => [.. Cluster.Nodes.Map(node =>
+    public string[] Logs => [.. toSeq(Cluster.Nodes).Map(node =>
         string.Join(' ', Cluster.GetDurableState(node).Log.EntriesAfter(LogIndex.Zero).Map(entry => entry.Term.Value)))];
 
     /// <summary>The only leader, and its term.</summary>

@@ -102,7 +102,7 @@ public sealed class LeaderLeaseTests
         using var cluster = StartWithLeader(nodes: 3, seed, step);
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
         var leader = cluster.Leader.IfNone(new NodeId(1));
-        var others = cluster.Nodes.Filter(node => node != leader).Strict();
+        var others = toSeq(cluster.Nodes).Filter(node => node != leader).Strict();
         cluster.Network.CutLink(leader, others[0]);
         cluster.Network.CutLink(others[0], leader);
         return CatchViolation(() =>

@@ -10,7 +10,7 @@ public sealed class RandomFaultTests
         {
             using var cluster = RandomFaults.RunCluster(Raft.Step, seed);
             cluster.Violation.IfSome(violation => throw violation);
-            elections += cluster.Nodes.Map(node => cluster.GetState(node).CurrentTerm.Value).Max();
+            elections += toSeq(cluster.Nodes).Map(node => cluster.GetState(node).CurrentTerm.Value).Max();
 
             RandomFaults.Stop(cluster);
             Assert.True(cluster.RunUntil(HaveAllNodesSameLeader, TimeSpan.FromSeconds(5)), $"no leader after the faults, seed {seed}");

@@ -82,7 +82,7 @@ public sealed class SimulatedClusterTests
         {
             using var cluster = StartWithLeader(SimulatedClusterOptions.Create(3, seed));
             var leader = cluster.Leader.IfNone(S1);
-            foreach (var other in cluster.Nodes.Filter(node => node != leader)) cluster.Network.CutLink(other, leader);
+            foreach (var other in toSeq(cluster.Nodes).Filter(node => node != leader)) cluster.Network.CutLink(other, leader);
 
             Assert.True(cluster.RunUntil(current => current.Leader.Exists(known => known != leader), TimeSpan.FromSeconds(3)),
                 $"{leader} receives no messages and is still leader, seed {seed}");
@@ -178,7 +178,7 @@ public sealed class SimulatedClusterTests
             using var cluster = new SimulatedCluster(options, new TestScheduler());
             cluster.Start();
             cluster.RunFor(TimeSpan.FromSeconds(1));
-            var elapsed = cluster.Nodes.Map(node => -cluster.GetRemainingTime(node, MonotonicTime.Zero).TotalSeconds).Strict();
+            var elapsed = toSeq(cluster.Nodes).Map(node => -cluster.GetRemainingTime(node, MonotonicTime.Zero).TotalSeconds).Strict();
             drifts.Add(elapsed.Max() / elapsed.Min() - 1);
         }
 

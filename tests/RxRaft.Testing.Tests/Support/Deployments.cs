@@ -18,7 +18,7 @@ internal static class Deployments
         {
             Origin = origin,
             Step = step ?? Raft.Step,
-            NewMembers = toSet(toSeq(Range(1, nodes + newNodes)).Skip(nodes).Map(id => new NodeId((ulong)id))),
+            NewMembers = [.. toSeq(Range(1, nodes + newNodes)).Skip(nodes).Map(id => new NodeId((ulong)id))],
         });
         store.WaitFor(store.Put(store.Leader, "key", "value"));
         store.WaitUntilCaughtUp();
@@ -27,7 +27,7 @@ internal static class Deployments
 
     extension(KeyValueCluster store)
     {
-        public NodeId Follower => store.Cluster.RunningNodes.Filter(node => node != store.Leader).Head;
+        public NodeId Follower => toSeq(store.Cluster.RunningNodes).Filter(node => node != store.Leader).Head;
 
         public ClusterConfiguration Configuration => store.Cluster.GetState(store.Leader).Configuration;
 

@@ -28,7 +28,7 @@ public sealed class CrashPointTestTests
         var points = ShortTest.FindCrashPoints(seed: 1);
 
         Assert.Equal(
-            Enumerable.Range(1, (int)points.Last.EffectNumber),
+            Enumerable.Range(1, (int)points[^1].EffectNumber),
             points.Filter(point => point.Moment is CrashMoment.BeforeEffect).Map(point => (int)point.EffectNumber));
         Assert.Equal(
             points.Filter(point => point.Moment is CrashMoment.WriteLost).Map(point => point.EffectNumber),

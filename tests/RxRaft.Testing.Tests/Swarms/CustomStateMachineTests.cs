@@ -12,7 +12,7 @@ public sealed class CustomStateMachineTests
     [Fact]
     public void Swarm_test_accepts_any_state_machine()
     {
-        var correct = new SwarmTest<long, int, long>(SumWorkload with { FinalCommands = Seq1(0) });
+        var correct = new SwarmTest<long, int, long>(SumWorkload with { FinalCommands = [0] });
         Assert.All(Enumerable.Range(1, 5), seed => Assert.Equal(Option<SimulationFailure>.None, correct.Run((ulong)seed).Failure));
 
         var wrong = new SwarmTest<long, int, long>(SumWorkload with { Model = new WrongSumModel() });

@@ -14,7 +14,7 @@ public sealed class SwarmPlanTests
         Assert.Equal(7, plans.Select(plan => plan.Options.Configuration.Members.Count).Distinct().Count());
         Assert.All(plans, plan => Assert.Empty(plan.Options.Settings.FindProblems()));
         Assert.All(plans, plan => Assert.True(plan.Options.MaxClockDrift <= plan.Options.Settings.ClockDriftBound));
-        Assert.Contains(plans, plan => !plan.Options.NewMembers.IsEmpty);
+        Assert.Contains(plans, plan => plan.Options.NewMembers.Count > 0);
         Assert.Contains(plans, plan => GetMaxSessions(plan) > plan.Options.Configuration.Members.Count + plan.ClientCount);
         Assert.Contains(plans, plan => GetMaxSessions(plan) < plan.Options.Configuration.Members.Count);
 

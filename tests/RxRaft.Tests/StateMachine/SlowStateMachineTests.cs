@@ -86,7 +86,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
         Assert.Equal(304, await leader.ProposeAsync(1).WaitAsync(MaxWait));
     }
 
-    private static Task<Seq<Alarm>> WaitForAlarms(RaftNode node, int count) =>
+    private static Task<IReadOnlyList<Alarm>> WaitForAlarms(RaftNode node, int count) =>
         node.Alarms.FirstAsync(alarms => alarms.Count == count).Timeout(MaxWait).ToTask();
 
     /// <summary>Adds up all commands. The command 0 blocks until the test releases it.</summary>

@@ -111,18 +111,18 @@ internal sealed record CheckOptions
             .Strict();
     }
 
-    internal Seq<NodeId> Nodes => toSeq(Configuration.Members.Union(NewMembers));
+    internal Seq<NodeId> Nodes => toSeq(Configuration.MemberSet.Union(NewMembers));
 
     /// <summary>Whether an order of the ids decides something: who founds the cluster, or who wins an early pre-vote.</summary>
     internal bool DependsOnOrderOfIds => StartsBlank || ModelRefusedConnections;
 
-    private ClusterConfiguration FullConfiguration => new ClusterConfiguration.Simple(Configuration.Members.Union(NewMembers), []);
+    private ClusterConfiguration FullConfiguration => new ClusterConfiguration.Simple(Configuration.MemberSet.Union(NewMembers), []);
 
     private Seq<string> FindDiskProblems(Func<string, string> getDisplayName)
     {
         var blank = getDisplayName(nameof(StartsBlank));
         var wipes = getDisplayName(nameof(Bounds.Wipes));
-        var voterCount = Configuration.Members.Filter(Configuration.IsVoter).Count;
+        var voterCount = Configuration.MemberSet.Filter(Configuration.IsVoter).Count;
         return ProblemIf(Bounds.Wipes >= voterCount,
                 $"{wipes} is {Bounds.Wipes}: it must be below the number of voters, {voterCount}, or they found a new cluster")
             .Concat(ProblemIf(Bounds.Returns > 0 && Bounds.Wipes == 0,

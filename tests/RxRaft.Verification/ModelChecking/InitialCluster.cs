@@ -21,7 +21,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
         var founded = Boot(faultless, options.Nodes.Map(node => (node, NodeDisks.Blank))).DeliverAllMessages();
         if (founded.Violation.IsSome) return founded;
 
-        var members = founded.Nodes.Filter(node => options.Configuration.Members.Contains(node.State.Self));
+        var members = founded.Nodes.Filter(node => options.Configuration.MemberSet.Contains(node.State.Self));
         if (members.Find(node => node.State.HasNeverJoined).Case is StepRunner outsider)
             return founded with { Violation = new PropertyViolation("Liveness", $"without any fault, {outsider.State.Self} stays blank") };
 
@@ -78,7 +78,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
 
     private ClusterConfiguration AddMetadata(ClusterConfiguration members, ClusterConfiguration first)
     {
-        var disks = toMap(toSeq(members.Members.Filter(members.IsVoter)).Map(voter => (voter, GetInfo(voter).Disk)));
-        return members with { Metadata = first.Metadata with { Disks = disks, Removed = first.Members.Except(members.Members) } };
+        var disks = toMap(toSeq(members.MemberSet.Filter(members.IsVoter)).Map(voter => (voter, GetInfo(voter).Disk)));
+        return members with { Metadata = first.Metadata with { Disks = disks, Removed = first.MemberSet.Except(members.MemberSet) } };
     }
 }

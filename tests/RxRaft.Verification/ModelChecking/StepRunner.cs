@@ -45,7 +45,7 @@ internal sealed class StepRunner(NodeState state, NodeDisks disks, Func<NodeStat
     /// <summary>Starts a node on its current disk, as a real process does.</summary>
     public static StepRunner Boot(NodeId self, NodeDisks disks, CheckOptions options)
     {
-        var listedMembers = options.Configuration.Members.Contains(self) ? options.Configuration : ClusterConfiguration.Empty;
+        var listedMembers = options.Configuration.MemberSet.Contains(self) ? options.Configuration : ClusterConfiguration.Empty;
         var settings = options.Settings with { Seed = 0, StateCheckInterval = TimeSpan.Zero };      // the model has no state machine
         var startId = StartIds.Create(self, disks.StartCount + 1);
 

@@ -51,7 +51,7 @@ internal sealed class CrashPointCommand(
 
     /// <summary>If the run fails even without a crash, only that failure is reported, not the same one for each point.</summary>
     private Seq<CrashPoint> FindPoints(ulong seed) =>
-        crashPointTest.Run(seed, default).Failure.IsSome ? Seq1<CrashPoint>(default) : crashPointTest.FindCrashPoints(seed);
+        crashPointTest.Run(seed, default).Failure.IsSome ? Seq1<CrashPoint>(default) : toSeq(crashPointTest.FindCrashPoints(seed));
 
     private SimulationSummary RunPoints(SwarmOptions options, ulong seed, Seq<CrashPoint> points, TimeSpan timeLimit)
     {

@@ -5,7 +5,7 @@ internal static class CampaignExtensions
 {
     /// <summary>Returns all voters except this node.</summary>
     public static Seq<NodeId> GetOtherVoters(this NodeState state) =>
-        state.Configuration.Members.Fold(Seq<NodeId>(), (others, member) =>
+        state.Configuration.MemberSet.Fold(Seq<NodeId>(), (others, member) =>
             member != state.Self && state.Configuration.IsVoter(member) ? others.Add(member) : others);
 
     /// <summary>Sends the same message to several nodes.</summary>

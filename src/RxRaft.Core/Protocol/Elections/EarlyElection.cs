@@ -23,7 +23,7 @@ internal static class EarlyElection
     public static Transition OnConnectionRefused(NodeState state, NodeId peer)
     {
         var failover = state.Failover;
-        if (!state.Configuration.Members.Contains(state.Self)) return state.ToTransition();
+        if (!state.Configuration.MemberSet.Contains(state.Self)) return state.ToTransition();
         if (state.Role is not Follower || !state.LeaderId.Is(peer)) return state.ToTransition();
         if (state.Now < failover.NextEarlyVote) return state.ToTransition();
 

@@ -19,7 +19,7 @@ internal static class LeaderLifecycle
     public static Transition BecomeLeader(NodeState state, Role.Candidate candidate)
     {
         var noop = new LogEntry(new(state.CurrentTerm, state.Log.LastIndex.Next), FeatureLevels.CreateFirstPayload(state));
-        var otherMembers = state.Configuration.Members.Remove(state.Self);
+        var otherMembers = state.Configuration.MemberSet.Remove(state.Self);
         var initialProgress = ProgressTracker.CreateInitialProgress(state, noop.Index);
         var supporters = state.GetSupporters(candidate.Votes);
 

@@ -30,14 +30,14 @@ internal static class StateChecks
 
     /// <summary>Sends the node's own digest to the other members, and compares it with those that have arrived.</summary>
     public static Transition OnDigestComputed(NodeState state, StateDigest digest) =>
-        state.Configuration.Members.Remove(state.Self).Fold(
+        state.Configuration.MemberSet.Remove(state.Self).Fold(
             OnDigest(state with { StateCheck = state.StateCheck with { LastCheckTime = state.Now } }, state.Self, digest),
             (transition, member) => transition.Send(member, new RaftMessage.ReportDigest(state.CurrentTerm, digest)));
 
     /// <summary>Records the digest of a member, and raises or ends the alarm.</summary>
     public static Transition OnDigest(NodeState state, NodeId from, StateDigest digest)
     {
-        var (check, members) = (state.StateCheck, state.Configuration.Members);
+        var (check, members) = (state.StateCheck, state.Configuration.MemberSet);
         if (check.Digests.Find(from).Exists(known => known.Index > digest.Index)) return state.ToTransition();
 
         var digests = check.Digests.AddOrUpdate(from, digest).Filter((node, _) => members.Contains(node));

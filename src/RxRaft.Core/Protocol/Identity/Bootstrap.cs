@@ -33,7 +33,7 @@ internal static class Bootstrap
     public static Transition OnNodeDiscovered(NodeState state, NodeInfo sender, ClusterConfiguration first)
     {
         var info = state.Identity.Info;
-        var isFirstMember = first.Members.Contains(state.Self) && !first.Metadata.HasOtherDisk(state.Self, info.Disk);
+        var isFirstMember = first.MemberSet.Contains(state.Self) && !first.Metadata.HasOtherDisk(state.Self, info.Disk);
         var canJoin = state.HasNeverJoined && (state.IsBlank || info.Cluster == first.Metadata.Identity);
         return isFirstMember && canJoin && !WasReplaced(state, sender) ? Store(state, first) : CreateClusterIfPossible(state);
     }
@@ -62,7 +62,7 @@ internal static class Bootstrap
 
         // A majority, so that two parts of a partitioned network cannot both create a cluster.
         var missing = GetMissing(state, discovery);
-        var present = listed.Members.Except(missing);
+        var present = listed.MemberSet.Except(missing);
         return listed.GetQuorumValue(present.Contains)
             ? Create(state, new ClusterConfiguration.Simple(present.Filter(listed.IsVoter), present.Filter(node => !listed.IsVoter(node))))
             : Answer(state, new RequestOutcome.Rejected(RejectionCause.NoQuorum,
@@ -80,7 +80,7 @@ internal static class Bootstrap
         state.Identity.Stored.ReplacedDisks.Exists(disk => disk == peer.Disk);
 
     private static Set<NodeId> GetMissing(NodeState state, DiscoveryState discovery) =>
-        discovery.ListedMembers.Members.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
+        discovery.ListedMembers.MemberSet.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
 
     private static NodeId GetLowestId(NodeState state, DiscoveryState discovery) => discovery.Nodes.Keys.Fold(state.Self, Quorum.Min);
 

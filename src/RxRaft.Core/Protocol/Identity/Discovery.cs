@@ -41,13 +41,13 @@ internal static class Discovery
 
     /// <summary>Tells a node that campaigns that it was removed. It never receives the entry that says so (§4.2.3).</summary>
     public static Transition NotifyIfRemoved(NodeState state, NodeId node, NodeInfo sender) =>
-        state.Role is Role.Leader && state.CommittedMetadata.Removed.Contains(node) && !state.Configuration.Members.Contains(node)
+        state.Role is Role.Leader && state.CommittedMetadata.Removed.Contains(node) && !state.Configuration.MemberSet.Contains(node)
             ? Identification.Reject(state, node, sender, SenderRejectionCause.Removed)
             : state.ToTransition();
 
     /// <summary>Contacts the other members without asking to join.</summary>
     private static Transition AnnounceRestart(NodeState state) => state.SendToAll(
-        toSeq(state.Configuration.Members.Remove(state.Self)),
+        toSeq(state.Configuration.MemberSet.Remove(state.Self)),
         new Discover(state.CurrentTerm, state.IsBlank, ClusterConfiguration.Empty, []));
 
     private static Transition ContinueSearch(NodeState state)
@@ -66,7 +66,7 @@ internal static class Discovery
         var problem = state.Now.SinceStart < state.Settings.MaxElectionTimeout ? "" : DescribeProblem(state, discovery);
         var transition = state.WithDiscovery(discovery with { Deadline = state.Now + state.Settings.HeartbeatInterval, Problem = problem })
             .SendToAll(
-                toSeq(listed.Members.Union(state.Configuration.Members).Remove(state.Self)),
+                toSeq(listed.MemberSet.Union(state.Configuration.MemberSet).Remove(state.Self)),
                 new Discover(state.CurrentTerm, state.IsBlank, listed, toSet(discovery.Nodes.Keys)));
         return problem == discovery.Problem || problem == "" ? transition : transition.WithReason(new Reason.WaitingToJoin(problem));
     }
@@ -75,7 +75,7 @@ internal static class Discovery
     {
         var (listed, current) = (state.Identity.Discovery.ListedMembers, state.Configuration);
         return !listed.IsEmpty && !current.Metadata.Removed.Contains(state.Self)
-            && !(listed.IsVoter(state.Self) ? state.IsVoter : current.Members.Contains(state.Self));
+            && !(listed.IsVoter(state.Self) ? state.IsVoter : current.MemberSet.Contains(state.Self));
     }
 
     private static string DescribeProblem(NodeState state, DiscoveryState discovery)
@@ -91,10 +91,10 @@ internal static class Discovery
     private static Transition AdmitIfPossible(NodeState state, NodeId node, Discover request)
     {
         var current = state.Configuration;
-        var asksToJoin = request.ListedMembers.Members.Contains(node) && !current.IsVoter(node);
+        var asksToJoin = request.ListedMembers.MemberSet.Contains(node) && !current.IsVoter(node);
         if (!asksToJoin || state.Role is not Role.Leader leader || !Membership.IsIdle(state, leader)) return state.ToTransition();
 
-        var isMember = current.Members.Contains(node);
+        var isMember = current.MemberSet.Contains(node);
         if (current.Metadata.Removed.Contains(node))
             return isMember ? state.ToTransition() : Identification.Reject(state, node, request.Sender, SenderRejectionCause.Removed);
         if (!isMember && request.Sender.Address is { } address)

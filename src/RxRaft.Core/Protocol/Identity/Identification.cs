@@ -131,7 +131,7 @@ internal static class Identification
     {
         if (known is not null && known.Disk != info.Disk) state = Bootstrap.OnDiskOfPeerReplaced(state, known.Disk);
 
-        var (identity, members) = (state.Identity, state.Configuration.Members);
+        var (identity, members) = (state.Identity, state.Configuration.MemberSet);
         var peers = identity.Stored.Peers;
         if (peers.Count >= members.Count + MaxRememberedNonMembers) peers = peers.Filter((node, _) => members.Contains(node));
         var updated = (state with { Identity = identity with { ReplacedVoters = identity.ReplacedVoters.Remove(peer) } })

@@ -47,7 +47,7 @@ internal static class FeatureLevels
     /// <summary>Says why a feature level is not active, as far as this node knows.</summary>
     public static string DescribeInactive(NodeState state, int level)
     {
-        var members = state.Configuration.Members;
+        var members = state.Configuration.MemberSet;
         var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.MaxFeatureLevel >= level));
         var limited = members.Filter(member => state.FindInfo(member).Exists(node => node.FeatureLevelLimit < level));
         return !tooOld.IsEmpty
@@ -78,5 +78,5 @@ internal static class FeatureLevels
 
     /// <summary>Returns the lowest level of all members. An unknown member counts as 1.</summary>
     private static int GetLowest(NodeState state, Func<NodeInfo, int> getLevel) =>
-        state.Configuration.Members.Fold(int.MaxValue, (lowest, member) => Math.Min(lowest, state.FindInfo(member).Match(getLevel, 1)));
+        state.Configuration.MemberSet.Fold(int.MaxValue, (lowest, member) => Math.Min(lowest, state.FindInfo(member).Match(getLevel, 1)));
 }

@@ -23,7 +23,7 @@ internal static class MemberAddresses
     /// <summary>Sets the addresses for the leader's next configuration. Returns the same object if nothing changes.</summary>
     public static ClusterMetadata Update(NodeState state, ClusterConfiguration next, ClusterMetadata metadata)
     {
-        var (leader, members) = ((Role.Leader)state.Role, next.Members);
+        var (leader, members) = ((Role.Leader)state.Role, next.MemberSet);
         var requested = leader.Requests.Change.Bind(change => change.Address);
         var announced = Map<NodeId, string>();
         foreach (var member in members)
@@ -66,7 +66,7 @@ internal static class MemberAddresses
 
     /// <summary>Whether an operator has given an address for a member, and the configuration does not have it yet.</summary>
     public static bool IsPending(ClusterConfiguration current, PendingMembershipChange change) => change.Address.Exists(named =>
-        current.Members.Contains(named.Node) && current.Metadata.Addresses.Find(named.Node) != Some(named.Address));
+        current.MemberSet.Contains(named.Node) && current.Metadata.Addresses.Find(named.Node) != Some(named.Address));
 
     /// <summary>Reports the addresses in the leader's new configuration that the one before did not have.</summary>
     public static Transition ReportChanges(NodeState state, ClusterMetadata before) => state.Configuration.Metadata.Addresses
@@ -87,7 +87,7 @@ internal static class MemberAddresses
 
     /// <summary>Returns the route to each member. Announcements count before they are in the log: an election may need them.</summary>
     public static Map<NodeId, MemberRoute> GetRoutes(NodeState state) =>
-        toMap(toSeq(state.Configuration.Members).Map(member => (member, GetRoute(state, member))));
+        toMap(toSeq(state.Configuration.MemberSet).Map(member => (member, GetRoute(state, member))));
 
     private static MemberRoute GetRoute(NodeState state, NodeId member)
     {

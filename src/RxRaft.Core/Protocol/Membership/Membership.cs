@@ -169,7 +169,7 @@ internal static class Membership
 
     private static Leader UpdateFollowers(Leader leader, NodeState state, ClusterConfiguration configuration) => leader with
     {
-        Followers = configuration.Members.Remove(state.Self).Fold(Map<NodeId, FollowerProgress>(), (followers, member) =>
+        Followers = configuration.MemberSet.Remove(state.Self).Fold(Map<NodeId, FollowerProgress>(), (followers, member) =>
             followers.Add(member, leader.Followers.Find(member)
                 .IfNone(() => ProgressTracker.CreateInitialProgress(state, state.Log.LastIndex.Next)))),
     };

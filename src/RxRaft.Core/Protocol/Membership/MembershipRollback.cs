@@ -37,7 +37,7 @@ internal static class MembershipRollback
     {
         var jointIndex = state.Log.ConfigurationIndex;
         var old = state.Log.ConfigurationAt(jointIndex.Previous);
-        var missing = state.Configuration.Members.Filter(node => state.Configuration.IsVoter(node)
+        var missing = state.Configuration.MemberSet.Filter(node => state.Configuration.IsVoter(node)
             && (node == state.Self ? state.DurableIndex : leader.Followers[node].MatchIndex) < jointIndex);
         var failed = leader.Requests.Change.Fold(state, (now, change) =>
             Membership.WithChange(now, leader, change with { RollbackCause = missing }));

@@ -11,7 +11,7 @@ internal static class MetadataUpdates
     {
         var (current, metadata) = (state.Configuration, state.Configuration.Metadata);
         var voters = current is Joint joint ? joint.OldVoters : ((Simple)current).Voters;
-        var removed = current.Members.Except(next.Members).Union(voters.Filter(voter => !next.IsVoter(voter)));
+        var removed = current.MemberSet.Except(next.MemberSet).Union(voters.Filter(voter => !next.IsVoter(voter)));
         return MemberAddresses.Update(
             state, next, metadata with { Disks = GetDisks(state, next), Removed = metadata.Removed.Union(removed) });
     }
@@ -30,7 +30,7 @@ internal static class MetadataUpdates
 
     /// <summary>Voters keep their disks. A new voter gets the one with which it has caught up.</summary>
     private static Map<NodeId, DiskId> GetDisks(NodeState state, ClusterConfiguration next) =>
-        next.Members.Filter(next.IsVoter).Fold(Map<NodeId, DiskId>(), (disks, voter) =>
+        next.MemberSet.Filter(next.IsVoter).Fold(Map<NodeId, DiskId>(), (disks, voter) =>
             (state.Configuration.Metadata.Disks.Find(voter) || FindCurrentDisk(state, voter)).Match(disk => disks.Add(voter, disk), disks));
 
     private static Option<DiskId> FindCurrentDisk(NodeState state, NodeId node) =>

@@ -10,7 +10,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
 
     private Map<NodeId, StorageBackup> detachedDisks = [];
     private Seq<NodeId> nodesWithOldTimeouts = [];
-    private Seq<NodeId> nodesWithOldVersion = cluster.Nodes;
+    private Seq<NodeId> nodesWithOldVersion = toSeq(cluster.Nodes);
     private int timeoutFactor = 1;
 
     /// <summary>Returns the actions of the enabled kinds.</summary>
@@ -51,7 +51,8 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
     private void RollOutTimeouts()
     {
         if (nodesWithOldTimeouts.IsEmpty)
-            (nodesWithOldTimeouts, timeoutFactor) = (cluster.Nodes, timeoutFactor == 1 ? 2 + random.NextInt(MaxTimeoutFactor - 1) : 1);
+            (nodesWithOldTimeouts, timeoutFactor) =
+            (toSeq(cluster.Nodes), timeoutFactor == 1 ? 2 + random.NextInt(MaxTimeoutFactor - 1) : 1);
 
         var (min, max, heartbeat, drift) = Timeouts.From(cluster.Options.Settings);
         var timeouts = new Timeouts(min * timeoutFactor, max * timeoutFactor, heartbeat * timeoutFactor, drift);
@@ -66,7 +67,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
         // Before the bootstrap, different lists would only prevent it.
         if (cluster.Nodes.ForAll(node => cluster.GetDurableState(node).Log.LastIndex == LogIndex.Zero)) return;
 
-        foreach (var node in cluster.Options.NewMembers.Filter(node => cluster.GetState(node).IsBlank).AddOrUpdate(other))
+        foreach (var node in toSet(cluster.Options.NewMembers).Filter(node => cluster.GetState(node).IsBlank).AddOrUpdate(other))
             cluster.Redeploy(node, () => cluster.SetListedMembers(node, ClusterConfiguration.OfNodes(cluster.Nodes)));
     }
 

@@ -103,7 +103,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         cluster.RunUntil(current => current.Leader.Exists(node => current.GetState(node).LeaseEnd.IsSome), TimeSpan.FromSeconds(1));
         for (var remaining = 1 + random.NextInt(3); remaining > 0 && cluster.Leader.Case is NodeId leader; remaining--)
         {
-            var refused = cluster.Nodes.Filter(node => node != leader && random.NextBool(share)).Strict();
+            var refused = toSeq(cluster.Nodes).Filter(node => node != leader && random.NextBool(share)).Strict();
             var links = refused.Bind(node => Seq((From: node, To: leader), (From: leader, To: node)))
                 .Filter(link => network.IsLinkUp(link.From, link.To) && random.NextBool(0.9)).Strict();
             foreach (var (from, to) in links) network.CutLink(from, to);
@@ -151,7 +151,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         if (cluster.Leader.Case is not NodeId leaderId) return;
 
         var (node, leader, configuration) = (ChooseNode(), cluster[leaderId], cluster.GetState(leaderId).Configuration);
-        var voters = toSeq(cluster.Nodes.Filter(configuration.IsVoter)).Strict();
+        var voters = toSeq(cluster.Nodes).Filter(configuration.IsVoter).Strict();
         _ = random.NextInt(5) switch
         {
             2 when faultKinds.LeadershipTransfers => leader.TransferLeadershipAsync(node),

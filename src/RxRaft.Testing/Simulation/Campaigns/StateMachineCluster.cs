@@ -106,7 +106,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     }
 
     private Seq<NodeId> GetRunningMembers(NodeId leader) =>
-        Cluster.RunningNodes.Filter(Cluster.GetState(leader).Configuration.Members.Contains);
+        toSeq(Cluster.RunningNodes).Filter(Cluster.GetState(leader).Configuration.MemberSet.Contains);
 
     private void ObserveAppliedStates(NodeId node)
     {

@@ -58,7 +58,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
         var backup = cluster.BackUpStorage(node);
         cluster.Start().RunFor(TimeSpan.FromMilliseconds(500));
 
-        var others = cluster.Nodes.Filter(other => other != node);
+        var others = toSeq(cluster.Nodes).Filter(other => other != node);
         return backup.State.Metadata is { Info.StartCount: > 0 } old && others.ForAll(other =>
                 cluster.GetDurableState(other).Metadata?.Peers.Find(node).Exists(old.Info.IsSupersededBy) is true)
             ? backup

@@ -73,7 +73,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
         while (!isStopping)
         {
             var previousAnswerCount = AnswerCount;
-            if (!cluster.Cluster.RunningNodes.IsEmpty)
+            if (cluster.Cluster.RunningNodes.Count > 0)
                 await SendRequest(client, cluster.ChooseRunningNode(random), GenerateCommand()).ContinueInline();
 
             // Without a result, continue at the leader: if the nodes do not forward requests, only the leader serves them.

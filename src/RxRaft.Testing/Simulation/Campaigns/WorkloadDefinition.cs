@@ -46,7 +46,7 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
     /// Commands that are sent at the end, one after another, when there are no faults. They should read the whole state, so
     /// that the check detects lost writes. By default none.
     /// </summary>
-    public Seq<TCommand> FinalCommands { get; init; } = [];
+    public IReadOnlyList<TCommand> FinalCommands { get; init => field = value.ToValueList(); } = ValueList<TCommand>.Empty;
 
     /// <inheritdoc cref="SimulatedClusterOptions.ChecksDeterminism"/>
     public bool ChecksDeterminism { get; init; } = true;

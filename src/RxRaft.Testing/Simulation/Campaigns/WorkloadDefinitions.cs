@@ -13,7 +13,7 @@ internal static class WorkloadDefinitions
             QueryFor = command => command is KeyValueCommand.Get(var key)
                 ? Some<Func<Map<string, string>, Option<string>>>(state => state.Find(key))
                 : None,
-            FinalCommands = Keys.Map(KeyValueCommand (key) => new KeyValueCommand.Get(key)).Strict(),
+            FinalCommands = [.. Keys.Map(key => new KeyValueCommand.Get(key))],
         };
 
     private static KeyValueCommand GenerateCommand(SeededRandom random, int number, Map<string, string> state)

@@ -97,7 +97,8 @@ internal sealed class GoldenInterpreter(
     /// <summary>Executes an action for each node in the arguments, or for all nodes if there are none. Checks all nodes first.</summary>
     private Action ForEachNode(GoldenCommand command, Action<NodeId> action, Func<NodeId, bool>? hasProblem = null, string problem = "")
     {
-        var (nodes, seen) = (command.HasArguments ? ReadNodes(command) : Cluster.Nodes, new System.Collections.Generic.HashSet<NodeId>());
+        var nodes = command.HasArguments ? ReadNodes(command) : toSeq(Cluster.Nodes);
+        var seen = new System.Collections.Generic.HashSet<NodeId>();
         foreach (var node in nodes)
         {
             if (!seen.Add(node)) throw command.CreateError($"{node} occurs twice");
@@ -133,7 +134,7 @@ internal sealed class GoldenInterpreter(
 
     private void ForEachLinkOf(NodeId node, Action<NodeId, NodeId> action)
     {
-        foreach (var peer in Cluster.Nodes.Filter(peer => peer != node))
+        foreach (var peer in toSeq(Cluster.Nodes).Filter(peer => peer != node))
         {
             action(node, peer);
             action(peer, node);

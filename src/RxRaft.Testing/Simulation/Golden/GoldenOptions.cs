@@ -14,7 +14,7 @@ internal static class GoldenOptions
         var storageLatency = command.ReadOption("storage-latency", command.ParseDuration, TimeSpan.FromMilliseconds(1));
         return SimulatedClusterOptions.Create(nodes, seed) with
         {
-            NewMembers = toSet(command.ReadOption("new-members", command.ParseNodes, [])),
+            NewMembers = [.. command.ReadOption("new-members", command.ParseNodes, [])],
             Network = NetworkFaults.None with { MinLatency = networkLatency, MaxLatency = networkLatency },
             Storage = new StorageFaults(storageLatency, storageLatency),
             MaxClockDrift = 0,

@@ -56,7 +56,7 @@ internal sealed class MitRaftLab
         using var cluster = new SimulatedCluster(options, scheduler);
         cluster.Start();
         var failure = RunCheck(cluster, minDuration, check);
-        var maxCommitIndex = cluster.Nodes.Map(node => cluster.GetState(node).CommitIndex.Value).Max();
+        var maxCommitIndex = toSeq(cluster.Nodes).Map(node => cluster.GetState(node).CommitIndex.Value).Max();
         return new(testName, nodeCount, cluster.Now, cluster.Network.Traffic, maxCommitIndex, failure);
     }
 
@@ -105,7 +105,7 @@ internal sealed class MitRaftLab
         cluster.Network.IsolateNode(third);
         cluster.Network.IsolateNode(other);
         cluster.RunFor(QuietPeriod);
-        Require(cluster.Leaders.IsEmpty, $"{TextFormat.Nodes(cluster.Leaders)} leads without a quorum");
+        Require(cluster.Leaders.Count == 0, $"{TextFormat.Nodes(cluster.Leaders)} leads without a quorum");
 
         var connected = cluster.Nodes.Find(node => node != third && node != other).IfNone(other);
         cluster.Network.ReconnectNode(other);
@@ -120,17 +120,17 @@ internal sealed class MitRaftLab
         for (var round = 0; round < rounds; round++)
         {
             var end = cluster.Now + RoundDuration;
-            var isolated = ChooseThree(cluster.Nodes);
+            var isolated = ChooseThree(toSeq(cluster.Nodes));
             isolated.Iter(cluster.Network.IsolateNode);
-            AwaitLeader(cluster.Nodes.Filter(node => !isolated.Contains(node)).Strict(), ShortLeaderPollInterval);
+            AwaitLeader(toSeq(cluster.Nodes).Filter(node => !isolated.Contains(node)).Strict(), ShortLeaderPollInterval);
 
             cluster.Network.HealAll();
             if (cluster.Now < end) cluster.RunFor(end - cluster.Now);
-            AwaitLeader(cluster.Nodes, ShortLeaderPollInterval);
+            AwaitLeader(toSeq(cluster.Nodes), ShortLeaderPollInterval);
         }
     }
 
-    private NodeId AwaitLeader() => AwaitLeader(cluster.Nodes.Filter(IsConnected).Strict(), LeaderPollInterval);
+    private NodeId AwaitLeader() => AwaitLeader(toSeq(cluster.Nodes).Filter(IsConnected).Strict(), LeaderPollInterval);
 
     /// <summary>Waits for a leader among connected nodes, for at most 5 s. Of several leaders it returns the latest.</summary>
     private NodeId AwaitLeader(Seq<NodeId> connected, TimeSpan pollInterval)
@@ -148,7 +148,7 @@ internal sealed class MitRaftLab
 
     private Term GetAgreedTerm()
     {
-        var terms = cluster.Nodes.Map(node => cluster.GetState(node).CurrentTerm).Distinct().ToSeq();
+        var terms = toSeq(cluster.Nodes).Map(node => cluster.GetState(node).CurrentTerm).Distinct().ToSeq();
         Require(terms.Count == 1 || cluster.Network.Faults != NetworkFaults.None,
             $"nodes disagree on the term: {string.Join(' ', terms)}");
         return terms.Max();
@@ -158,7 +158,7 @@ internal sealed class MitRaftLab
 
     private NodeId ChooseOtherNode(NodeId node)
     {
-        var others = cluster.Nodes.Filter(other => other != node).Strict();
+        var others = toSeq(cluster.Nodes).Filter(other => other != node).Strict();
         return others[random.NextInt(others.Count)];
     }
 

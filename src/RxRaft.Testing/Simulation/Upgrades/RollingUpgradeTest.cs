@@ -89,7 +89,7 @@ public static class RollingUpgradeTest
         void WaitUntil(Func<bool> condition, string expectation)
         {
             var isMet = cluster.RunUntil(_ => condition(), TimeSpan.FromSeconds(10));
-            if (cluster.RunningNodes.Bind(node => cluster.GetState(node).Alarms) is { IsEmpty: false } alarms)
+            if (toSeq(cluster.RunningNodes).Bind(node => cluster.GetState(node).Alarms) is { IsEmpty: false } alarms)
                 throw CreateViolation(cluster, alarms.Head.Message);
             if (!isMet) throw new LivenessException($"no {expectation} within 10 s, seed {seed}");
         }

@@ -44,6 +44,16 @@ internal sealed class SetCodec<T> : ListCodec<T>
     protected override object? CreateList(T[] items) => toSet(items);
 }
 
+/// <summary>Writes a list of the everyday API. Like a set, it is shown as one value.</summary>
+internal sealed class ValueListCodec<T> : ListCodec<T>
+{
+    public override IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) => null;
+
+    protected override IEnumerable<T> GetItems(object? value) => (IReadOnlyList<T>)value!;
+
+    protected override object? CreateList(T[] items) => new ValueList<T>(items);
+}
+
 /// <summary>Writes an optional value as a list of at most one item.</summary>
 internal sealed class OptionCodec<T> : ListCodec<T>
 {

@@ -73,7 +73,7 @@ internal sealed class RecordCodec : TreeCodec
     ];
 
     private PropertyInfo FindField(ParameterInfo parameter) =>
-        System.Array.Find(fields, field => field.Name == parameter.Name)
+        System.Array.Find(fields, field => field.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))
         ?? throw new NotSupportedException(
             $"{constructor.DeclaringType} cannot be part of a journal: it has no property for the parameter {parameter.Name}");
 

@@ -51,6 +51,7 @@ internal abstract class TreeCodec
         : generic == typeof(Nullable<>) ? typeof(NullableCodec<>)
         : generic == typeof(Seq<>) ? typeof(SeqCodec<>)
         : generic == typeof(Set<>) ? typeof(SetCodec<>)
+        : generic == typeof(IReadOnlyList<>) ? typeof(ValueListCodec<>)
         : generic == typeof(Map<,>) ? typeof(MapCodec<,>)
         : generic == typeof(ValueTuple<,>) ? typeof(PairCodec<,>)
         : null;

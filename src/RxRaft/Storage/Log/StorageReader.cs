@@ -68,7 +68,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
         var tornTail      = end.TornLength == 0 ? None : Some(new TornTail(GetSegmentPath(lastUsed), end.Offset, end.TornLength));
         return new(
             log.BuildState(), summary, log.Segments, activeHeader!, end,
-            new(IsNew: false, log.Segments.All.Count, log.ChangeCount, log.EntryCount, tornTail, obsoleteFiles));
+            new(IsNew: false, log.Segments.All.Count, log.ChangeCount, log.EntryCount, tornTail, obsoleteFiles.ToValueList()));
     }
 
     /// <summary>Returns the CRC-32C of the cluster's name, which identifies the cluster in segment headers.</summary>

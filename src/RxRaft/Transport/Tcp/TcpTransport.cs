@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
 using System.Net;
@@ -97,11 +98,13 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public TransportCounters Counters => monitor.Counters;
 
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
-    public Map<NodeId, SendQueueSize> SendQueueSizes => toMap(peers.All.Select(peer => (peer.Id, peer.SendQueueSize)));
+    public IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
+        toMap(peers.All.Select(peer => (peer.Id, peer.SendQueueSize))).ToValueDictionary();
 
     /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
-    public Map<NodeId, string> PeerAddresses => peers.Book.OwnAddresses.HeadOrNone().Fold(
-        toMap(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own));
+    public IReadOnlyDictionary<NodeId, string> PeerAddresses => peers.Book.OwnAddresses.HeadOrNone().Fold(
+        toMap(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own))
+        .ToValueDictionary();
 
     /// <summary>This node's own entry in <see cref="TcpTransportOptions.Peers"/>; null if it has none that others could use.</summary>
     public string? Address => peers.Book.Own;

@@ -25,7 +25,7 @@ internal sealed class TransportMonitor
         Interlocked.Read(ref framesSent), Interlocked.Read(ref bytesSent),
         Interlocked.Read(ref framesReceived), Interlocked.Read(ref bytesReceived),
         Interlocked.Read(ref dropped), Interlocked.Read(ref skipped),
-        Interlocked.Read(ref connections), Interlocked.Read(ref failedAttempts), GetRejectionCounts());
+        Interlocked.Read(ref connections), Interlocked.Read(ref failedAttempts), GetRejectionCounts().ToValueDictionary());
 
     public void CountSent(int frames, int bytes)
     {

@@ -94,7 +94,7 @@ public class ElectionTests
     public void Own_vote_counts_only_when_it_is_durable(int size)
     {
         var candidate = Given.Candidate(term: 4, ClusterOf(size), durable: false);
-        var others = candidate.Configuration.Members.Remove(S1).ToArray();
+        var others = candidate.Configuration.MemberSet.Remove(S1).ToArray();
 
         var beforePersist = others.Aggregate(candidate, (state, voter) => state.Receive(voter, Messages.VoteGranted(4)).State);
         var afterPersist = beforePersist.Persisted();

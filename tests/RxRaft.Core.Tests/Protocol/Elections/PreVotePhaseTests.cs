@@ -52,7 +52,7 @@ public class PreVotePhaseTests
     public void Pre_candidate_starts_an_election_only_with_a_majority_of_pre_votes(int size, int others)
     {
         var preCandidate = Given.PreCandidate(term: 3, ClusterOf(size));
-        var voters = preCandidate.Configuration.Members.Remove(S1).ToArray();
+        var voters = preCandidate.Configuration.MemberSet.Remove(S1).ToArray();
 
         var minority = voters.Take(others - 1)
             .Aggregate(preCandidate, (state, voter) => state.Receive(voter, Messages.PreVoteGranted(state)).State);

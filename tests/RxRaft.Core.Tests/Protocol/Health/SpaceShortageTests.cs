@@ -16,7 +16,7 @@ public class SpaceShortageTests
     public SpaceShortageTests()
     {
         leader = cluster.ElectLeader();
-        followers = [.. ClusterOf(3).Members.Remove(leader)];
+        followers = [.. ClusterOf(3).MemberSet.Remove(leader)];
     }
 
     private static NodeState StoringSnapshot =>

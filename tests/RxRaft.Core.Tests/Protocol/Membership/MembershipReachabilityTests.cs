@@ -45,7 +45,7 @@ public class MembershipReachabilityTests
     [Fact]
     public void Learner_that_fails_while_another_one_catches_up_is_not_promoted()
     {
-        var waiting = ClientScenario.CreateLeader().ChangeMembership(new MembershipChange.Replace(ClusterOf(5).Members, []))
+        var waiting = ClientScenario.CreateLeader().ChangeMembership(new MembershipChange.Replace(ClusterOf(5).MemberSet, []))
             .State.Persisted().State.AcknowledgedBy(S2).AcknowledgedBy(S4);
 
         var checking = waiting.TickAtDeadline().State.AcknowledgedBy(S2).AcknowledgedBy(S5).AcknowledgedBy(S2).AcknowledgedBy(S5);

@@ -56,7 +56,7 @@ public class MembershipTests
         Assert.Equal([WithLearners(3, S4)], GetNewConfigurations(leader, committed));
 
         var joint = committed.AcknowledgedBy(S4).PassReachabilityCheck();
-        ClusterConfiguration both = new ClusterConfiguration.Joint(ClusterOf(3).Members, ClusterOf(4).Members, Set<NodeId>());
+        ClusterConfiguration both = new ClusterConfiguration.Joint(ClusterOf(3).MemberSet, ClusterOf(4).MemberSet, Set<NodeId>());
         Assert.Equal([WithLearners(3, S4), both], GetNewConfigurations(leader, joint));
 
         var simple = joint.Persisted().State.AcknowledgedBy(S2).Receive(S4, Messages.AppendSucceeded(joint));
@@ -90,7 +90,7 @@ public class MembershipTests
 
         Assert.Equal(
             [
-                new ClusterConfiguration.Joint(ClusterOf(3).Members, Set(S1, S2), Set(S3)),
+                new ClusterConfiguration.Joint(ClusterOf(3).MemberSet, Set(S1, S2), Set(S3)),
                 new ClusterConfiguration.Simple(Set(S1, S2), Set(S3)),
             ],
             GetNewConfigurations(leader, after));
@@ -169,7 +169,7 @@ public class MembershipTests
         Assert.Equal(other, cluster.Leader);
         Assert.Contains(
             cluster.Reasons, entry => entry.Node == leader && entry.Reason is Reason.SteppedDown { Cause: StepDownCause.Removed });
-        Assert.Equal(Set(other), cluster[other].Configuration.Members);
+        Assert.Equal(Set(other), cluster[other].Configuration.MemberSet);
         Assert.True(cluster[other].Log.ConfigurationIndex <= cluster[other].CommitIndex);
         Assert.IsType<Role.Follower>(cluster[leader].Role);                 // it no longer campaigns
     }

@@ -58,7 +58,7 @@ public sealed class AgreementTests
         store.StartAndAwaitLeader();
         store.WaitFor(store.Append(store.Leader, "all", "a"));
         store.WaitUntilCaughtUp();
-        var (leader, nodes) = (store.Leader, store.Cluster.Nodes);
+        var (leader, nodes) = (store.Leader, toSeq(store.Cluster.Nodes));
         var isolated = nodes.Filter(node => node != leader).Take(nodes.Count / 2 + nodes.Count % 2).Strict();
         isolated.Iter(store.Cluster.Network.IsolateNode);
 

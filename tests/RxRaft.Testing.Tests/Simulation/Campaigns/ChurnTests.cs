@@ -39,7 +39,7 @@ public sealed class MembershipChurnTests : ChurnCampaign
     {
         var installedSnapshots = Run(network, hasOperatorActions: true, options => UseSmallSnapshots(options) with
         {
-            NewMembers = toSet(Enumerable.Range(options.Configuration.Members.Count + 1, 2).Select(id => new NodeId((ulong)id))),
+            NewMembers = [.. Enumerable.Range(options.Configuration.Members.Count + 1, 2).Select(id => new NodeId((ulong)id))],
         });
 
         Assert.True(installedSnapshots > Campaign.SeedCount / 4, $"only {installedSnapshots} snapshots were installed");

@@ -15,7 +15,7 @@ public sealed class DuplicateCommandTests
     public void Duplicate_of_a_command_is_not_applied_after_its_session_expired()
     {
         using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1) with { Settings = Settings });
-        var (leader, followers) = (store.Leader, store.Cluster.Nodes.Filter(node => node != store.Leader).Strict());
+        var (leader, followers) = (store.Leader, toSeq(store.Cluster.Nodes).Filter(node => node != store.Leader).Strict());
         var (client, other) = (followers[0], followers[1]);
         var lastForward = Option<RaftMessage>.None;
         store.Cluster.Events.OfType<SimulationEvent.Sent>()

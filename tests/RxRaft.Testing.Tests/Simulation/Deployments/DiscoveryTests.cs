@@ -1,3 +1,4 @@
+using System.Linq;
 using static RxRaft.Tests.Deployments;
 
 namespace RxRaft.Tests;
@@ -50,7 +51,7 @@ public sealed class DiscoveryTests
         store.Redeploy(node, StorageBackup.Blank);
         store.RunForMilliseconds(2_000);
 
-        Assert.False(store.Configuration.Members.Contains(node));
+        Assert.False(store.Configuration.MemberSet.Contains(node));
         Assert.Contains("it was removed", store.GetAlarm(node), StringComparison.Ordinal);
     }
 
@@ -84,7 +85,7 @@ public sealed class DiscoveryTests
     {
         var nodes = store.Cluster.Nodes;
         nodes.Iter(store.Cluster.Crash);
-        foreach (var node in nodes.Skip(oldNodes) + nodes.Take(oldNodes))
+        foreach (var node in nodes.Skip(oldNodes).Concat(nodes.Take(oldNodes)))
         {
             store.Redeploy(node, listed: ClusterConfiguration.OfNodes(nodes));
             store.RunForMilliseconds(1_500);

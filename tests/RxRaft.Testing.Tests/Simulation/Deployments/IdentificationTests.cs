@@ -162,7 +162,7 @@ public sealed class IdentificationTests
     private static NodeId LoseLatestWrite(KeyValueCluster store, bool isRestored)
     {
         var (leader, node) = (store.Leader, store.Follower);
-        var behind = store.Cluster.Nodes.Filter(other => other != leader && other != node).Head;
+        var behind = toSeq(store.Cluster.Nodes).Filter(other => other != leader && other != node).Head;
         var backup = BackUpAndRestart(store, node);
         store.Cluster.Crash(behind);
         store.WaitFor(store.Put(leader, "key", "latest"));

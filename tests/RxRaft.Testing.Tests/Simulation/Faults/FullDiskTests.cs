@@ -36,7 +36,7 @@ public sealed class FullDiskTests : IDisposable
     [Fact]
     public void Follower_drops_a_snapshot_that_does_not_fit_and_installs_it_later()
     {
-        var follower = store.Cluster.Nodes.Filter(node => node != store.Leader).Head;
+        var follower = toSeq(store.Cluster.Nodes).Filter(node => node != store.Leader).Head;
         store.Cluster.SetDiskSpace(follower, DiskSpace.Exhausted);
 
         for (var i = 0; i < 20; i++) store.WaitFor(store.Append(store.Leader, "k", "x"));

@@ -18,7 +18,7 @@ public sealed class RefusedConnectionTests
             if (down > 0) store.Cluster.Crash(store.Follower);
             var (cluster, old, follower, random) = (store.Cluster, store.Leader, store.Follower, new SeededRandom(seed));
             var elections = store.Collect<Reason.ElectionStarted>();
-            foreach (var node in cluster.Nodes.Filter(_ => random.NextBool(0.5))) cluster.Network.CutLink(old, node);
+            foreach (var node in toSeq(cluster.Nodes).Filter(_ => random.NextBool(0.5))) cluster.Network.CutLink(old, node);
             _ = store.Put(old, "other", "value");
             cluster.RunFor(FromMilliseconds(1));
             cluster.Network.HealAll();
@@ -62,7 +62,7 @@ public sealed class RefusedConnectionTests
         using var store = Start(nodes: 5);
         var elections = store.Collect<Reason.ElectionStarted>();
 
-        RefuseRepeatedly(store.Cluster, store.Cluster.Nodes.Filter(node => node != store.Leader).Take(2).Strict());
+        RefuseRepeatedly(store.Cluster, toSeq(store.Cluster.Nodes).Filter(node => node != store.Leader).Take(2).Strict());
 
         Assert.Empty(elections);
     }
@@ -73,7 +73,7 @@ public sealed class RefusedConnectionTests
         using var store = Start();
         var elections = store.Collect<Reason.ElectionWon>();
 
-        RefuseRepeatedly(store.Cluster, store.Cluster.Nodes);
+        RefuseRepeatedly(store.Cluster, toSeq(store.Cluster.Nodes));
 
         Assert.Equal(3, elections.Count);
     }
@@ -98,7 +98,7 @@ public sealed class RefusedConnectionTests
     {
         using var store = Start(leaseReads: true);
         var old = RefuseAll(store);
-        var target = store.Cluster.Nodes.Filter(node => node != old && node != store.Leader).Head;
+        var target = toSeq(store.Cluster.Nodes).Filter(node => node != old && node != store.Leader).Head;
 
         _ = store[store.Leader].TransferLeadershipAsync(target);
         store.Cluster.RunFor(FromMilliseconds(20));

@@ -36,7 +36,7 @@ public sealed class StalledStateMachineTests : IDisposable
 
     private SimulatedCluster Cluster => store.Cluster;
 
-    private Seq<NodeId> Followers => Cluster.Nodes.Filter(node => node != leader);
+    private Seq<NodeId> Followers => toSeq(Cluster.Nodes).Filter(node => node != leader);
 
     private IEnumerable<Reason.StateMachineBehind> Transfers => reasons.OfType<Reason.StateMachineBehind>();
 

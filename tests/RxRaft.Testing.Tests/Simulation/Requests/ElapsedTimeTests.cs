@@ -14,7 +14,7 @@ public sealed class ElapsedTimeTests
 
         cluster.Crash((NodeId)cluster.Leader);
 
-        Assert.InRange((ReadClock(cluster, cluster.RunningNodes.Head) - before).TotalSeconds, 19.8, 21);
+        Assert.InRange((ReadClock(cluster, cluster.RunningNodes[0]) - before).TotalSeconds, 19.8, 21);
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class ElapsedTimeTests
         {
             // The isolated node gets the command late, perhaps in a snapshot, and then leads.
             var isolated = cluster.Nodes[random.NextInt(3)];
-            var other = cluster.Nodes.Filter(node => node != isolated).Head;
+            var other = toSeq(cluster.Nodes).Filter(node => node != isolated).Head;
             ReadClock(cluster, other);
             cluster.Network.IsolateNode(isolated);
             cluster.RunFor(TimeSpan.FromSeconds(2));

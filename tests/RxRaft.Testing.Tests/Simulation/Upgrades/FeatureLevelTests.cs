@@ -137,7 +137,7 @@ public sealed class FeatureLevelTests
     [Fact]
     public void Node_that_is_too_old_does_not_become_a_voter()
     {
-        var options = SimulatedClusterOptions.Create(1, seed: 1).WithStateMachine(new NewAccount()) with { NewMembers = Set(S2) };
+        var options = SimulatedClusterOptions.Create(1, seed: 1).WithStateMachine(new NewAccount()) with { NewMembers = [S2] };
         using var cluster = new SimulatedCluster(options, new System.Reactive.Concurrency.HistoricalScheduler()).Start();
         cluster.Deploy(new OldAccount(), S2);
 

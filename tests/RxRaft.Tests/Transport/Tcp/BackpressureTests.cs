@@ -52,7 +52,7 @@ public sealed class BackpressureTests : IDisposable
         using var processing = ProcessMessages(node, out var busyThread);
         using var client = new TcpClient();
         var sending = SendAllMessages(client, node);
-        Assert.False(await BecomesTrue(() => !node.Transport.Counters.RejectedConnections.IsEmpty, 1.5 * frameTimeout));
+        Assert.False(await BecomesTrue(() => node.Transport.Counters.RejectedConnections.Count > 0, 1.5 * frameTimeout));
 
         busyNode.Release();
         await hasProcessedAll.Task.WaitAsync(MaxWait);

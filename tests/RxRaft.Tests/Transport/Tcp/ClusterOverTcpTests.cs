@@ -25,9 +25,8 @@ public sealed class ClusterOverTcpTests
         Assert.All(states, state => Assert.Equal((300, 300), (state.Count, state.Distinct().Count())));
 
         // A node may be rejected as unknown at first, because the transports do not add each other as peers at the same time.
-        Assert.All(cluster.Transports.Values, transport => Assert.Equal(
-            Map<ConnectionRejectionReason, long>(),
-            transport.Transport.Counters.RejectedConnections.Remove(ConnectionRejectionReason.UnknownNode)));
+        Assert.All(cluster.Transports.Values, transport => Assert.Empty(
+            transport.Transport.Counters.RejectedConnections.Keys.Except([ConnectionRejectionReason.UnknownNode])));
     }
 
     [Fact]

@@ -114,7 +114,7 @@ public sealed class KeepAliveTests
         client.Client.Shutdown(SocketShutdown.Send);
         await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
 
-        Assert.True(node.Transport.Counters.RejectedConnections.IsEmpty);
+        Assert.Empty(node.Transport.Counters.RejectedConnections);
     }
 
     [Fact]

@@ -124,7 +124,7 @@ public sealed class PeerTableTests
         await using var node = Start(CreateOptions(S1) with { UnresponsivePeerTimeout = Short });
         node.Transport.AddPeer(S2, address);
         node.Transport.SetMembers([], removed: Set(S2));
-        await Observable.Interval(Short / 10).FirstAsync(_ => node.Transport.PeerAddresses.IsEmpty).Timeout(MaxWait);
+        await Observable.Interval(Short / 10).FirstAsync(_ => node.Transport.PeerAddresses.Count == 0).Timeout(MaxWait);
 
         await using var removed = Start(S2, address.Port);
         removed.Transport.AddPeer(S1, node.Transport.LocalEndPoint);

@@ -73,7 +73,7 @@ public sealed class ResourceExhaustionTests
         await using var node2 = TestTransport.Start(S2);
         ConnectAll(node1, node2);
         await node2.WaitForConnection(S1);
-        Assert.Equal(Map<ConnectionRejectionReason, long>(), node1.Transport.Counters.RejectedConnections);
+        Assert.Empty(node1.Transport.Counters.RejectedConnections);
     }
 
     private static TestTransport StartNode(TransportPlatform platform) =>
