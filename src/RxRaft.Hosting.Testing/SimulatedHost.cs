@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -14,6 +15,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     private readonly VirtualProcess process;
     private readonly SimulatedLog log;
     private readonly IHost host;
+    private IMeterFactory? meters;
     private TimeSpan shutdownTimeout;
 
     /// <exception cref="InvalidOperationException">The registration has no node.</exception>
@@ -43,6 +45,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     {
         process.Dispose();
         log.Dispose();
+        meters?.Dispose();      // else listeners in the whole test process would measure the dead node for ever
     }
 
     /// <inheritdoc cref="SimulatedServices.Invoke"/>
@@ -84,7 +87,10 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         services.PostConfigure<RaftOptions>(ReplaceDeployment);
         services.PostConfigure<HostOptions>(ReplaceTimeouts);
         builder.Logging.AddProvider(log).AddFilter<SimulatedLog>(category: null, LogLevel.Information);
-        return builder.Build();
+        var built = builder.Build();
+        var isShared = services.Any(service => service.ServiceType == typeof(IMeterFactory) && service.ImplementationInstance is not null);
+        meters = isShared ? null : built.Services.GetRequiredService<IMeterFactory>();
+        return built;
     }
 
     /// <summary>Gives valid values to the options that describe the real machine. All other options are validated as they are.</summary>

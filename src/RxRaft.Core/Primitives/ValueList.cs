@@ -41,7 +41,8 @@ internal static class ValueListExtensions
         items as ValueList<T> ?? new(new List<T>(items).ToArray());
 
     /// <summary>Copies the items. An empty sequence, as that of the alarms after most steps, costs nothing.</summary>
-    public static IReadOnlyList<T> ToValueList<T>(this Seq<T> items) => items.IsEmpty ? ValueList<T>.Empty : ToValueList(items.AsEnumerable());
+    public static IReadOnlyList<T> ToValueList<T>(this Seq<T> items) =>
+        items.IsEmpty ? ValueList<T>.Empty : ToValueList(items.AsEnumerable());
 
     /// <summary>Copies the ids in ascending order, each once.</summary>
     public static IReadOnlyList<NodeId> ToSortedIds(this IEnumerable<NodeId> ids) => Set<NodeId>().AddOrUpdateRange(ids).ToValueList();

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -84,6 +85,27 @@ public sealed class ServiceLifetimeTests
                     service.Note("finally");
                 }
             }
+        }
+    }
+
+    [Fact]
+    public void Dead_process_has_no_metrics()
+    {
+        using var test = new ServiceCluster(nodes: 1).Run(1);
+        var meters = test.Cluster.Invoke(S1, services => services.GetRequiredService<IMeterFactory>());
+        Assert.NotEqual(0, CountInstruments());
+
+        test.Cluster.Kill(S1);
+
+        Assert.Equal(0, CountInstruments());
+
+        int CountInstruments()
+        {
+            var count = 0;
+            using var listener = new MeterListener();
+            listener.InstrumentPublished = (instrument, _) => count += instrument.Meter.Scope == meters ? 1 : 0;
+            listener.Start();
+            return count;
         }
     }
 
