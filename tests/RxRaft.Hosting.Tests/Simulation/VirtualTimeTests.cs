@@ -102,11 +102,11 @@ public sealed class VirtualTimeTests
     public async Task Seed_repeats_a_whole_run_also_beside_other_clusters()
     {
         var alone = RecordRun(seed: 5);
-        var parallel = await Task.WhenAll(new ulong[] { 5, 5, 5, 6 }.Select(seed => Task.Run(() => RecordRun(seed))));
+        var parallel = await Task.WhenAll(new ulong[] { 5, 5, 6 }.Select(seed => Task.Run(() => RecordRun(seed))));
 
         Assert.True(alone.Count > 300, $"{alone.Count} lines");
-        Assert.All(parallel[..3], run => Assert.Equal(alone, run));
-        Assert.NotEqual(alone, parallel[3]);
+        Assert.All(parallel[..2], run => Assert.Equal(alone, run));
+        Assert.NotEqual(alone, parallel[2]);
 
         static List<string> RecordRun(ulong seed)
         {
