@@ -109,7 +109,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <remarks>
     /// Values never go back in time, also across fail-overs. Of changes in quick succession only the last may arrive. Without a leader
     /// nothing arrives, so silence does not prove that a value is still current. Observers run on the thread pool, one value at a time.
-    /// Fails with a <see cref="RaftRequestException"/> if a node rejects the query, and completes when the client is disposed.
+    /// Fails with a <see cref="RaftRequestException"/> if a node rejects the query, and completes when the client is disposed. An observer
+    /// that throws is unsubscribed, and its exception is written to standard error.
     /// </remarks>
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument) =>
         Observe(Encode(query, argument), query.ResultSerializer);
@@ -145,5 +146,6 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>
-            sender.ObserveAsync(new() { Observe = query }, value => observer.OnNext(Decode(value, serializer)), unsubscribed));
+            sender.ObserveAsync(new() { Observe = query }, value => observer.OnNext(Decode(value, serializer)), unsubscribed))
+            .Guard($"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}");
 }

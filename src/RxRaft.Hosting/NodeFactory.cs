@@ -44,7 +44,7 @@ internal sealed class NodeFactory(
                 RequestTimeout                = resolved.RequestTimeout,
                 Journal                       = resources.Journal,
                 AllowSynchronousContinuations = resolved.AllowSynchronousContinuations,
-                Host                          = new(telemetry, stopNode),
+                Host                          = new(telemetry, stopNode) { LogObserverFailure = LogObserverFailure },
             });
             return new(node, resources, storage, telemetry);
         }
@@ -54,4 +54,7 @@ internal sealed class NodeFactory(
             throw;
         }
     }
+
+    private void LogObserverFailure(string stream, Exception failure) =>
+        loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).ObserverFailed(failure, stream);
 }

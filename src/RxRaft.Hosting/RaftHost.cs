@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
+using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Hosting;
@@ -46,11 +47,14 @@ internal sealed class RaftHost(
     /// <summary>Completes when the node has stopped or halted. If it halted, the host has then been requested to stop.</summary>
     public Task Monitoring { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Emits the node once it has started. Completes when the node is stopped.</summary>
-    public IObservable<RaftNode> NodeStarted => nodeStarted.AsObservable();
+    /// <summary>Emits the node once it has started. Completes when the node is stopped; fails with the reason when it halts.</summary>
+    public IObservable<RaftNode> NodeStarted => Guard(nodeStarted);
 
-    /// <summary>Emits the current leader, beginning with the start of the node. Completes when the node ends.</summary>
-    public IObservable<Leadership> Leadership => nodeStarted.Take(1).SelectMany(node => node.Leadership);
+    /// <summary>The node's <see cref="RaftNode.Leadership"/>, from its start on.</summary>
+    public IObservable<Leadership> Leadership => Guard(nodeStarted.Take(1).SelectMany(node => node.Leadership));
+
+    /// <summary>The node's <see cref="RaftNode.Lease"/>, from its start on.</summary>
+    public IObservable<Option<Term>> Lease => Guard(nodeStarted.Take(1).SelectMany(node => node.Lease));
 
     /// <exception cref="InvalidOperationException">The node has not started.</exception>
     public RaftNode Node => StartedNode.Node;
@@ -79,6 +83,8 @@ internal sealed class RaftHost(
         running.Resources.Peers.Serve(Operators.ReplyAsync);
         Monitoring = MonitorNodeAsync(running.Node);
         nodeStarted.OnNext(running.Node);
+        _ = Monitoring.ContinueWith(
+            _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return Task.CompletedTask;
     }
 
@@ -126,7 +132,16 @@ internal sealed class RaftHost(
             await StopOnceAsync(running => running.StopAsync(timeout.Token), timeout.Token).ConfigureAwait(false);
         }
 
-        nodeStarted.OnCompleted();
+        EndNodeStarted();
+    }
+
+    private IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
+        source.Guard(failure => logger.ObserverFailed(failure, name));
+
+    private void EndNodeStarted()
+    {
+        if (Running?.Node.Completion.Exception?.InnerException is { } reason) nodeStarted.OnError(reason);
+        else nodeStarted.OnCompleted();
     }
 
     /// <exception cref="ObjectDisposedException">The node has already ended, so there is no leadership to transfer.</exception>
@@ -161,7 +176,7 @@ internal sealed class RaftHost(
         finally
         {
             stopped.SetResult();
-            nodeStarted.OnCompleted();      // last, because an observer may throw
+            EndNodeStarted();       // last, because an observer may block
         }
     }
 

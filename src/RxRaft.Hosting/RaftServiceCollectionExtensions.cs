@@ -19,9 +19,10 @@ public static class RaftServiceCollectionExtensions
     /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
     /// <remarks>
     /// Services can inject <see cref="RaftNode"/> and its <see cref="TcpTransport"/> after the host has started. At any time they
-    /// can inject <see cref="RaftOperations"/>, <c>IObservable&lt;Leadership&gt;</c>, and <c>IObservable&lt;RaftNode&gt;</c>, which emits
-    /// the node once it has started. A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> in real time are added, unless the
-    /// application has its own. Services that use them for their timers can be tested in virtual time.
+    /// can inject <see cref="RaftOperations"/>, <c>IObservable&lt;Leadership&gt;</c>, the lease as
+    /// <c>IObservable&lt;Option&lt;Term&gt;&gt;</c>, and <c>IObservable&lt;RaftNode&gt;</c>, which emits the node once it has started and
+    /// has <see cref="StartedNodeExtensions"/>. A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> in real time are added, unless
+    /// the application has its own. Services that use them for their timers can be tested in virtual time.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder AddRaft(this IServiceCollection services, IConfiguration section) =>
@@ -199,6 +200,7 @@ public static class RaftServiceCollectionExtensions
             ?? throw new NotSupportedException($"A simulated node has no {nameof(TcpTransport)}: replace the service that needs it"));
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().NodeStarted);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Leadership);
+        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Lease);
         return new(services);
     }
 }

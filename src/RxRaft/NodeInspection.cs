@@ -14,7 +14,8 @@ public static class NodeInspection
 
     /// <summary>
     /// Returns the latest step and every later one, with their effects and reasons. Completes when the node is disposed; fails with the
-    /// reason when the node halts. Observers run within the step, like all observers of a <see cref="RaftNode"/>.
+    /// reason when the node halts. Unlike all other observers of a node, these run within the step, before its effects start.
+    /// One that blocks stops the whole node, and so does code after an <c>await</c> of this stream.
     /// </summary>
     /// <exception cref="ArgumentNullException">The node is null.</exception>
     public static IObservable<Transition> ObserveTransitions(this RaftNode node)

@@ -5,7 +5,8 @@ namespace RxRaft;
 /// <summary>What one node knows about itself and its cluster after one step. It is immutable, and compared by value.</summary>
 /// <remarks>
 /// It is for display and monitoring. A node that is cut off may still call itself the leader for a moment, so use
-/// <see cref="RaftNode.RunWhileLeaderAsync"/> for work that only one node may do. All indexes are inclusive.
+/// <see cref="RaftNode.WhileLeader"/> for work that only one node may do. A node that has stopped is a follower without a leader.
+/// All indexes are inclusive.
 /// </remarks>
 public sealed record NodeStatus
 {
@@ -90,7 +91,7 @@ public sealed record NodeStatus
 /// <summary>The role of a node (§3.3).</summary>
 public enum NodeRole
 {
-    /// <summary>It receives the log from a leader, or waits for one. A learner has this role, too.</summary>
+    /// <summary>It receives the log from a leader, or waits for one. Learners and stopped nodes have this role, too.</summary>
     Follower,
 
     /// <summary>It checks whether it could win an election, without disturbing the other nodes (§9.6).</summary>

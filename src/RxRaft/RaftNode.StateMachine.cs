@@ -11,13 +11,16 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 {
     private readonly RaftClient<TState, TCommand, TResult> client;
     private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
+    private readonly StateStream<(LogIndex Index, TState State)> statesForUsers;
 
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
     {
         StateMachine = stateMachine;
         client = new(runtime.View, runtime.Clients, stateMachine);
         var progress = new StateMachineProgress();
-        states = new((LogIndex.Zero, stateMachine.InitialState), state => progress.OnStarted(StateMachineActivity.Publishing, state.Index));
+        var initial = (LogIndex.Zero, stateMachine.InitialState);
+        statesForUsers = runtime.Observers.CreateStream<(LogIndex, TState)>(initial, new() { IsFrequent = true });
+        states = new(initial, statesForUsers);
         var monitor = new StateMachineMonitor(
             progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
@@ -27,27 +30,26 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         runtime.Start(worker, monitor);
     }
 
-    /// <summary>The state machine's latest state and every later one, in order, each with the index of the entry applied last.</summary>
+    /// <summary>The state machine's latest state and the later ones, in order, each with the index of the entry applied last.</summary>
     /// <remarks>
     /// <para>
     /// Until an entry is applied, the value is the initial state, at index 0. Entries that are not commands repeat the state with their own
-    /// index. A restored snapshot replaces the states that it covers. Completes when the node stops or halts; fails with the reason if an
-    /// internal error or a storage error in the state machine's work caused the halt. An exception in <c>Apply</c> halts nothing.
+    /// index. A restored snapshot replaces the states that it covers. A restart repeats the states after the last snapshot.
     /// </para>
     /// <para>
-    /// Observers run one at a time on the thread that applies commands, before the client of the command gets its result. A slow observer
-    /// delays all clients of this node, and counts as a slow state machine: see <see cref="AlarmKind.StateMachineStalled"/>. One that
-    /// throws is unsubscribed, and a host logs its exception.
+    /// Observers run outside the node, so a client may get its result before an observer gets that state; a new observer never begins with
+    /// an older one. In real time, states that follow each other quickly arrive in groups, about every 5 ms. An observer that needs more
+    /// than 100 ms for a group skips to the latest state. So wait for a condition that stays true, not for one particular state.
     /// </para>
     /// </remarks>
-    public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(UnguardedAppliedStates);
+    public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(statesForUsers);
 
     internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
     /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
     internal (LogIndex Index, TState State) LatestState => states.Latest;
 
-    /// <summary>The same states for checks of the simulator: an observer that throws halts the node.</summary>
+    /// <summary>Every state, on the thread that applies commands, for RxRaft itself: an observer that throws halts the node.</summary>
     internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();
 
     /// <summary>Proposes a command and returns its result. Retries if necessary, and never applies the command twice.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Reactive.Linq;
-using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -8,10 +7,11 @@ namespace RxRaft;
 
 /// <summary>A running node of a Raft cluster: publishes its status as observables, and runs work while it is the leader.</summary>
 /// <remarks>
-/// Observers run inside the node's step, one at a time, before the effects of that step start. They run on the thread that delivered the
-/// input: a thread of a connection, the storage, a timer or a caller. So an observer must be quick and must not wait for the node. One that
-/// throws is unsubscribed, and a host logs its exception; the node and its other observers continue. A new subscriber gets the
-/// latest value at once.
+/// A new observer gets the current value within <c>Subscribe</c>. Later values arrive outside the node, on a thread of RxRaft, in order and
+/// one at a time. An observer may block: that delays neither the node nor other observers, and it then skips to the latest value. In
+/// virtual time it gets every value, at the same instant. The last value is that of a stopped node; then a disposal completes the stream,
+/// and a halt fails it with the reason. An observer that throws is unsubscribed. A host logs its exception; without a host, it is written
+/// to standard error.
 /// </remarks>
 public class RaftNode : IAsyncDisposable
 {
@@ -80,41 +80,49 @@ public class RaftNode : IAsyncDisposable
     /// <summary>The node's own id.</summary>
     public NodeId Id => State.Self;
 
-    /// <summary>The status after the node's latest step, also when the node has stopped. Can be read from any thread.</summary>
-    public NodeStatus Status => NodeStatus.From(State);
+    /// <summary>The status after the node's latest step. A stopped node is a follower without a leader. For any thread.</summary>
+    public NodeStatus Status => NodeStatus.From(Runtime.Observers.ShowToUsers(State));
 
-    /// <summary>The current <see cref="Status"/> and every change. Completes when the node stops or halts.</summary>
-    /// <remarks>Under load it changes with almost every step. The observables below cost less, because they change seldom.</remarks>
-    public IObservable<NodeStatus> StatusChanges => ObserveChanges(NodeStatus.From);
+    /// <summary>The current <see cref="Status"/> and its changes.</summary>
+    /// <remarks>Under load the indexes change with almost every step. In real time, an observer gets them about every 5 ms.</remarks>
+    public IObservable<NodeStatus> StatusChanges => Runtime.Observers.ObserveSteps(NodeStatus.From);
 
     /// <summary>What <see cref="NodeInspection.GetState"/> returns.</summary>
     internal NodeState State => Runtime.View.State;
 
     /// <summary>What <see cref="NodeInspection.ObserveTransitions"/> returns.</summary>
-    internal IObservable<Transition> Transitions => Runtime.Observers.Guard(UnguardedTransitions);
+    internal IObservable<Transition> Transitions => Runtime.Observers.Guard(Observable.Create<Transition>(observer =>
+        UnguardedTransitions.WaitForReplay()
+            .Subscribe(step => Runtime.View.RunObserver(observer, step), observer.OnError, observer.OnCompleted)));
 
     /// <summary>The same steps for checks of the simulator: an observer that throws halts the node.</summary>
     internal IObservable<Transition> UnguardedTransitions => Runtime.Observers.Transitions;
 
-    /// <summary>
-    /// The leader and term according to this node: the current value and every change. Completes when the node stops or halts.
-    /// </summary>
-    public IObservable<Leadership> Leadership => ObserveChanges(state => new Leadership(state.LeaderId, state.CurrentTerm));
+    /// <summary>The term in which this node holds the leader lease, or none: the current value and every change.</summary>
+    /// <remarks>
+    /// §6.4.1. No two nodes hold the lease at the same time, as long as <see cref="ProtocolSettings.ClockDriftBound"/> holds. A term is
+    /// checked again just before an observer gets it. A loss is never skipped, and waits neither for the thread pool nor for another
+    /// observer. But the node does not wait for the observer either, so it may learn of the loss when another node already leads: use
+    /// <see cref="WhileLeader"/> for work that only one node may do.
+    /// </remarks>
+    public IObservable<Option<Term>> Lease => Runtime.Observers.ObserveLease((state, isHeld) => isHeld ? Some(state.CurrentTerm) : None);
 
-    /// <summary>The node's role: the current value and every change. Completes when the node stops or halts.</summary>
-    public IObservable<NodeRole> Role => ObserveChanges(NodeStatus.GetRole);
+    /// <summary>The leader and term according to this node: the current value and every change.</summary>
+    /// <remarks>The node names itself only while it holds its <see cref="Lease"/>, and a loss is delivered in the same way.</remarks>
+    public IObservable<Leadership> Leadership => Runtime.Observers.ObserveLease((state, isHeld) =>
+        new Leadership(state.LeaderId.Filter(leader => isHeld || leader != state.Self), state.CurrentTerm));
+
+    /// <summary>The node's role (§3.3): the current value and every change. A leader that is cut off keeps it for a moment.</summary>
+    public IObservable<NodeRole> Role => Runtime.Observers.ObserveStanding(NodeStatus.GetRole);
 
     /// <summary>
     /// The cluster configuration that this node uses: the current value and every change. A new configuration is used before it is
-    /// committed, and given up if it is never committed (§4.1). Completes when the node stops or halts.
+    /// committed, and given up if it is never committed (§4.1).
     /// </summary>
-    public IObservable<ClusterConfiguration> Membership => ObserveChanges(state => state.Configuration);
+    public IObservable<ClusterConfiguration> Membership => Runtime.Observers.ObserveStanding(state => state.Configuration);
 
-    /// <summary>
-    /// The problems that need an operator, oldest first: the current value and every change. Empty if there are none. Completes when the
-    /// node stops or halts.
-    /// </summary>
-    public IObservable<IReadOnlyList<Alarm>> Alarms => ObserveChanges(state => state.Alarms.ToValueList());
+    /// <summary>The problems that need an operator, oldest first: the current value and every change. Empty if there are none.</summary>
+    public IObservable<IReadOnlyList<Alarm>> Alarms => Runtime.Observers.ObserveStanding(state => state.Alarms.ToValueList());
 
     /// <summary>Completes when the node has stopped; fails with the reason when the node has halted.</summary>
     public Task Completion => Runtime.View.Completion;
@@ -236,16 +244,37 @@ public class RaftNode : IAsyncDisposable
         return Runtime.LeaderWork.Run(work, cancellationToken);
     }
 
+    /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
+    /// <typeparam name="T">The values of the work.</typeparam>
+    /// <param name="work">Gets the term, which is a fencing token, and returns the work. Called outside the node, for each lease.</param>
+    /// <returns>
+    /// A cold observable: each subscription runs the work by itself. Values arrive on the thread on which the work emits them. Completes
+    /// when the node is disposed. Fails when the work fails, which is then not started again, or with the reason when the node halts.
+    /// Work that completes is not started again in the same term.
+    /// </returns>
+    /// <exception cref="ArgumentNullException">The work is null.</exception>
+    /// <remarks>
+    /// §6.4.1. The work starts and ends as that of <see cref="RunWhileLeaderAsync"/>. Each value is checked against the lease and the
+    /// clock, so forwarding stops before another node can get the lease. The node waits for no code of a user: a call of the observer that
+    /// has passed the check continues, and the subscription to the work is disposed a moment later, on another thread. The next run starts
+    /// when that disposal has returned.
+    /// </remarks>
+    public IObservable<T> WhileLeader<T>(Func<Term, IObservable<T>> work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return Runtime.Observers.Guard(Runtime.LeaderWork.Observe(work));
+    }
+
     /// <summary>
     /// Stops the node. First cancels the leader's work and waits until it returns, while the node still leads. Then stops the node and
     /// completes every observable. When this completes, the node's own threads have ended, and no other thread runs a step, applies
     /// commands or writes a snapshot. The transport and storage can then be used again: the node can restart on its storage.
     /// </summary>
     /// <remarks>
-    /// Does not wait for leader's work that disposes its own node, for callers' code after an <c>await</c>, or for a step on a scheduler
-    /// that was given in the options. Observers of the node or of its applied states, and code that runs as a synchronous continuation,
-    /// must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this also closes its transport and
-    /// storage, and waits no longer than <c>LeadershipTransferTimeout</c>.
+    /// Does not wait for observers, which may get their last values later, for leader's work that disposes its own node, for callers' code
+    /// after an <c>await</c>, or for a step on a scheduler that was given in the options. Observers of the node's steps, and code that runs
+    /// as a synchronous continuation, must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this
+    /// also closes its transport and storage, and waits no longer than <c>LeadershipTransferTimeout</c>.
     /// </remarks>
     public async ValueTask DisposeAsync()
     {
@@ -272,9 +301,6 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Stops at once, like a process that is killed. Waits for nothing.</summary>
     internal void StopImmediately() => Runtime.Dispose();
-
-    private IObservable<T> ObserveChanges<T>(Func<NodeState, T> select, [CallerMemberName] string name = "") =>
-        Runtime.Observers.Guard(Runtime.Observers.States.Select(select).DistinctUntilChanged(), name);
 
     private static RaftNodeOptions RequireConfiguration(RaftNodeOptions options)
     {

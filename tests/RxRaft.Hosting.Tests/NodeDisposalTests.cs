@@ -106,8 +106,9 @@ public sealed class NodeDisposalTests
         using var subscription = hosts.GetService<IObservable<RaftNode>>()
             .Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
 
-        await Assert.ThrowsAnyAsync<Exception>(() => hosts.First.StopAsync());
+        await hosts.First.StopAsync();
 
+        Assert.Single(hosts.GetLogRecords(), record => record.Exception?.Message == "observer");
         await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
     }
 

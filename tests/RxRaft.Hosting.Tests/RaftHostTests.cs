@@ -96,16 +96,53 @@ public sealed class RaftHostTests : IDisposable
     }
 
     [Fact]
-    public async Task Leadership_completes_when_the_node_halts_although_its_host_continues()
+    public async Task Injected_streams_fail_after_a_truthful_value_when_the_node_halts_although_its_host_continues()
     {
         await using var hosts = await TestHosts.Start(
             1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), ("StopHostOnFailure", "false"));
-        var lastLeadership = hosts.GetService<IObservable<Leadership>>().LastAsync().ToTask(TestHosts.ContinuationScheduler);
+        var nodes   = Record(hosts.GetService<IObservable<RaftNode>>());
+        var leaders = Record(hosts.GetService<IObservable<Leadership>>().Select(leadership => leadership.Leader));
+        var leases  = Record(hosts.GetService<IObservable<Option<Term>>>());
+        var work    = Record(hosts.GetService<IObservable<RaftNode>>().WhileLeader(Observable.Return));
 
         await Assert.ThrowsAnyAsync<Exception>(
             () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
 
-        Assert.Equal(new NodeId(1), (await lastLeadership.WaitAsync(TestHosts.MaxWait)).Leader);
+        Assert.True((await leaders)[^2].Value.IsNone);
+        Assert.True((await leases)[^2].Value.IsNone);
+        Exception?[] errors = [(await nodes)[^1].Exception, (await leaders)[^1].Exception, (await leases)[^1].Exception];
+        var reason = hosts.GetNode().Completion.Exception?.InnerException;
+        Assert.All([.. errors, (await work)[^1].Exception], error => Assert.Same(reason, error));
+
+        static async Task<System.Reactive.Notification<T>[]> Record<T>(IObservable<T> stream) =>
+            await stream.Materialize().ToArray().Timeout(TestHosts.MaxWait).ToTask(TestHosts.ContinuationScheduler);
+    }
+
+    [Fact]
+    public async Task Services_can_observe_the_lease_and_run_leader_work_before_the_node_has_started()
+    {
+        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var lease = hosts.GetService<IObservable<Option<Term>>>().FirstAsync(term => term.IsSome).ToTask(TestHosts.ContinuationScheduler);
+        var work = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>()
+            .WhileLeader((node, term) => Observable.Return((node.Id, term))).FirstAsync().ToTask(TestHosts.ContinuationScheduler);
+
+        await hosts.First.StartAsync();
+
+        Assert.Equal(new Term(1), await lease.WaitAsync(TestHosts.MaxWait));
+        Assert.Equal((new NodeId(1), new Term(1)), await work.WaitAsync(TestHosts.MaxWait));
+    }
+
+    [Fact]
+    public async Task Observer_that_throws_is_logged_also_after_the_node_has_stopped()
+    {
+        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var node = hosts.GetService<RaftNode>();
+        await node.DisposeAsync();
+
+        using var subscription = node.Role.Subscribe(_ => throw new InvalidOperationException("observer"));
+
+        var record = Assert.Single(hosts.GetLogRecords(), record => record.Exception?.Message == "observer");
+        Assert.Equal((LogLevel.Warning, "An observer of Role threw an exception and was unsubscribed"), (record.Level, record.Message));
     }
 
     [Fact]

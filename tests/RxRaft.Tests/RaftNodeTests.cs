@@ -92,9 +92,9 @@ public sealed class RaftNodeTests
     {
         var harness = new NodeHarness(Configuration);
         var error = default(Exception);
-        var completed = false;
+        var leadershipError = default(Exception);
         using var transitions = harness.Node.Transitions.Subscribe(_ => { }, failure => error = failure);
-        using var leadership = harness.Node.Leadership.Subscribe(_ => { }, () => completed = true);
+        using var leadership = harness.Node.Leadership.Subscribe(_ => { }, failure => leadershipError = failure);
 
         harness.ReceiveHeartbeat(2);
         harness.ReceiveHeartbeat(3);                                                      // a second leader in the same term
@@ -104,7 +104,7 @@ public sealed class RaftNodeTests
         Assert.Contains("Election Safety", violation.Message, StringComparison.Ordinal);
         Assert.Contains("From = S3", violation.Message, StringComparison.Ordinal);
         Assert.Same(violation, harness.Node.Completion.Exception?.InnerException);
-        Assert.True(completed);                                                     // Leadership completes without an error
+        Assert.Same(violation, leadershipError);
 
         harness.RecordedEffects.Clear();
         harness.AdvanceBy(5_000);

@@ -61,7 +61,7 @@ internal sealed class LocalNode : IAsyncDisposable
 
         subscriptions.Add(node.AppliedStates.Subscribe(applied => Volatile.Write(ref count, applied.State), _ => { }));
         subscriptions.Add(node.Leadership.SkipWhile(leadership => leadership.Leader.IsNone)
-            .Subscribe(leadership => events.OnNext(NodeEvents.LeaderChanged(stopwatch.Elapsed, Self, leadership))));
+            .Subscribe(leadership => events.OnNext(NodeEvents.LeaderChanged(stopwatch.Elapsed, Self, leadership)), _ => { }));
     }
 
     /// <summary>Opens the storage, the journal and the transport, and starts the node.</summary>

@@ -31,7 +31,8 @@ internal sealed class StoreNode : IDisposable
     public WriteBatcher WriteBatcher { get; }
 
     /// <summary>The latest store that this node has applied. Other nodes may have a newer one.</summary>
-    public Store LatestStore => Volatile.Read(ref latest).Store;
+    /// <remarks>Does not block: a new observer gets the current state at once, while one that stays gets it a little later.</remarks>
+    public Store LatestStore => raft?.AppliedStates.FirstAsync().Wait().State ?? Store.Empty;
 
     /// <summary>Estimates what the store's clock would show after a write now.</summary>
     public long EstimateStoreTime()

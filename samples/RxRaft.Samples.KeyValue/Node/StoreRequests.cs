@@ -83,7 +83,7 @@ internal static class StoreRequests
                     .FirstAsync(status => status.Role is not NodeRole.Leader || CountReplicas(status, index) >= minCount)
                     .ToTask(timeout.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OperationCanceledException or InvalidOperationException)
+        catch (Exception failure) when (failure is OperationCanceledException || node.Raft.Completion.IsCompleted)
         {
             // Timeout, or the node has stopped: returns the count reached so far.
         }
@@ -115,7 +115,7 @@ internal static class StoreRequests
                 .ConfigureAwait(false);
             return true;
         }
-        catch (Exception failure) when (failure is OperationCanceledException or InvalidOperationException)
+        catch (Exception failure) when (failure is OperationCanceledException || node.Raft.Completion.IsCompleted)
         {
             return false;
         }

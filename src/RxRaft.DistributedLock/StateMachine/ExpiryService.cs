@@ -20,8 +20,7 @@ internal sealed class ExpiryService(RaftNode<LockTable, LockCommand, LockResult>
 
     public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
     {
-        // ObserveOn leaves the thread that applies commands.
-        var inUse = node.AppliedStates.FirstAsync(applied => !applied.State.Requests.IsEmpty).ObserveOn(scheduler);
+        var inUse = node.AppliedStates.FirstAsync(applied => !applied.State.Requests.IsEmpty);
         while (true)
         {
             await inUse.ToTask(leadershipLost).ConfigureAwait(false);

@@ -27,7 +27,8 @@ internal static class EventLogLevels
 
         Reason.MembershipChangeRolledBack or Reason.CatchUpAbandoned => LogLevel.Warning,
 
-        Reason.StateMachineBehind or Reason.ObserverFailed => LogLevel.Warning,
+        Reason.StateMachineBehind => LogLevel.Warning,
+        Reason.ObserverFailed => LogLevel.Debug,        // it was logged as a warning when it happened
 
         Reason.LeaderRefusedConnection or Reason.OldLeaseAwaited => LogLevel.Information,
         Reason.Started or Reason.LeaderTimedOut or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaseGained

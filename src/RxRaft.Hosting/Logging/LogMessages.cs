@@ -86,6 +86,9 @@ internal static partial class LogMessages
     [LoggerMessage(18, LogLevel.Warning, "{Node} has an incomplete journal: {Error}")]
     public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
 
+    [LoggerMessage(32, LogLevel.Warning, "An observer of {Stream} threw an exception and was unsubscribed")]
+    public static partial void ObserverFailed(this ILogger logger, Exception failure, string stream);
+
     [LoggerMessage(31, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
     public static partial void OperatorRequestEnded(
         this ILogger logger, NodeId node, OperatorRequest request, NodeId receiver, string result);

@@ -80,9 +80,9 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     /// <summary>Returns what this node knows without asking.</summary>
     public RaftStatus GetOwnReport()
     {
-        var state = running.Node.State;
+        var state = running.Node.Runtime.Observers.ShowToUsers(running.Node.State);
         var metadata = state.Configuration.Metadata;
-        var leader = state.LeaderId.Case is NodeId id && !running.Node.Completion.IsCompleted ? id.Value : (ulong?)null;
+        var leader = state.LeaderId.Case is NodeId id ? id.Value : (ulong?)null;
         return new(
             options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
             [.. state.Configuration.Members.Select(member => DescribeMember(state, member))]);

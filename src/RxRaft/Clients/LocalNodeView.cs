@@ -10,6 +10,7 @@ internal sealed class LocalNodeView(NodeState bootState, Func<MonotonicTime> now
 {
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MonotonicTime lastStepAsLeader;
+    private volatile bool isInObserver;
 
     public NodeState State { get; private set; } = bootState;
 
@@ -27,6 +28,14 @@ internal sealed class LocalNodeView(NodeState bootState, Func<MonotonicTime> now
         if (state.Role is Role.Leader) lastStepAsLeader = state.Now;
     }
 
+    /// <summary>Runs the observer of a tool within a step, so that <see cref="DescribeDelay"/> can name it if it blocks.</summary>
+    public void RunObserver(IObserver<Transition> observer, Transition step)
+    {
+        isInObserver = true;
+        observer.OnNext(step);
+        isInObserver = false;
+    }
+
     /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
     public void OnStopped(Exception? reason)
     {
@@ -38,6 +47,9 @@ internal sealed class LocalNodeView(NodeState bootState, Func<MonotonicTime> now
     public string DescribeDelay()
     {
         var state = State;
+        if (isInObserver && now() - state.Now > state.Settings.HeartbeatInterval)
+            return $"an observer of ObserveTransitions() blocks the steps of {state.Self}";
+
         return DelayCauses.Describe(state, now() - MonotonicTime.Max(state.LastLeaderContact, lastStepAsLeader));
     }
 

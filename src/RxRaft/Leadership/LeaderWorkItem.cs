@@ -1,81 +1,96 @@
-using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
 /// <summary>Work that runs while a node holds its lease: one run at a time, each cancelled when its lease ends.</summary>
-/// <param name="work">The work. Gets the term, and a token that is cancelled when the lease ends.</param>
-/// <param name="scheduler">Starts each run.</param>
+/// <param name="work">The work. Gets the lease, and a token that is cancelled when the lease ends.</param>
+/// <param name="start">Starts each run, outside the node.</param>
+/// <param name="leases">Says whether a lease is still held when its run starts.</param>
 /// <param name="cancelToken">Cancels the token of a run.</param>
+/// <param name="onEnded">Called once, on any thread, with the exception of <see cref="Completion"/> or null.</param>
 internal sealed class LeaderWorkItem(
-    Func<Term, CancellationToken, Task> work, IScheduler scheduler, Action<CancellationTokenSource> cancelToken)
-    : IObserver<Option<Term>>
+    Func<Lease, CancellationToken, Task> work, Action<Action> start, LeaseTracker leases, Action<CancellationTokenSource> cancelToken,
+    Action<Exception?> onEnded)
 {
-    /// <summary>The work item that the calling code is part of, if any. That code must not wait for its own completion.</summary>
-    public static readonly AsyncLocal<LeaderWorkItem?> Current = new();
+    private static readonly AsyncLocal<LeaderWorkItem?> Current = new();
 
     private readonly Lock gate = new();
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Action cancelRun = () => { };
+    private Action? cancelRun;
     private Option<Term> finishedTerm;              // work that returned without cancellation is not started again in its term
     private Task lastRun = Task.CompletedTask;
-    private bool stopped;
+    private Exception? error;
+    private volatile Thread? startingThread;
+    private bool isStopped;
 
-    /// <summary>Completes after <see cref="Stop"/>, when the last run has returned. Fails as soon as the work fails.</summary>
+    /// <summary>Completes after <see cref="Stop"/> or a failure of the work, when the last run has returned.</summary>
     public Task Completion => completion.Task;
 
-    /// <summary>Called when the lease begins, with its term, and when it ends, with none.</summary>
-    public void OnNext(Option<Term> lease)
+    /// <summary>Whether the calling code is part of this work. It must then not wait for <see cref="Completion"/>.</summary>
+    /// <remarks>The code of a user who awaits a value of the work has a context of its own, so the thread counts, too.</remarks>
+    public bool IsCaller => Current.Value == this || startingThread == Thread.CurrentThread;
+
+    /// <summary>Called when a lease begins, and with null when it ends.</summary>
+    public void OnLeaseChanged(Lease? lease)
     {
         lock (gate)
         {
-            Cancel();
-            if (stopped || completion.Task.IsCompleted || lease.Case is not Term term) return;
+            CancelRun();
+            if (isStopped || lease is null) return;
 
             var leaseLost = new CancellationTokenSource();
             cancelRun = () => cancelToken(leaseLost);
-            lastRun = RunAfter(lastRun, term, leaseLost.Token);
+            lastRun = RunAfter(lastRun, lease, leaseLost.Token);
         }
     }
 
-    public void OnCompleted() => Stop(error: null);
-
-    public void OnError(Exception error) => Stop(error);
-
     /// <summary>
-    /// Cancels the current run. When it has returned, <see cref="Completion"/> completes, or fails with the error if there is one.
+    /// Cancels the current run. When it has returned, <see cref="Completion"/> completes, or fails with the first error if there is one.
     /// </summary>
     public void Stop(Exception? error)
     {
         Task currentRun;
         lock (gate)
         {
-            Cancel();
-            stopped = true;
+            this.error ??= error;
+            if (isStopped) return;
+
+            isStopped = true;
+            CancelRun();
             currentRun = lastRun;
         }
 
         _ = currentRun.ContinueWith(
-            _ => error is null ? completion.TrySetResult() : completion.TrySetException(error),
-            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            _ => End(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private void Cancel()
+    private void End()
     {
-        cancelRun();
-        cancelRun = () => { };
+        Exception? reason;
+        lock (gate) reason = error;
+        onEnded(reason);
+        if (reason is null) completion.SetResult();
+        else completion.SetException(reason);
     }
 
-    private async Task RunAfter(Task previousRun, Term term, CancellationToken leaseLost)
+    private void CancelRun()
+    {
+        var cancel = cancelRun;
+        cancelRun = null;
+        cancel?.Invoke();
+    }
+
+    private async Task RunAfter(Task previousRun, Lease lease, CancellationToken leaseLost)
     {
         await previousRun.ContinueInline();
-        if (leaseLost.IsCancellationRequested || finishedTerm == term) return;
+        if (leaseLost.IsCancellationRequested || finishedTerm == lease.Term) return;
 
         try
         {
-            await RunOnScheduler(term, leaseLost).ContinueInline();
-            if (!leaseLost.IsCancellationRequested) finishedTerm = term;
+            var run = await Start(lease, leaseLost).ContinueInline();
+            await run.ContinueInline();
+            if (!leaseLost.IsCancellationRequested) finishedTerm = lease.Term;
         }
         catch (OperationCanceledException) when (leaseLost.IsCancellationRequested)
         {
@@ -83,25 +98,42 @@ internal sealed class LeaderWorkItem(
         }
         catch (Exception failure)
         {
-            completion.TrySetException(failure);        // for the caller of RunWhileLeaderAsync
+            Stop(failure);
         }
     }
 
-    /// <summary>Starts the work on its scheduler, and completes with the work.</summary>
-    private async Task RunOnScheduler(Term term, CancellationToken leaseLost)
+    /// <summary>Starts a run outside the node, and returns its task. A run that is cancelled before it starts is not waited for.</summary>
+    private Task<Task> Start(Lease lease, CancellationToken leaseLost)
     {
         var started = new TaskCompletionSource<Task>();
-        scheduler.Schedule(() => started.SetResult(RunWork()));
-        await started.Task.ContinueInline();
-        await started.Task.Result.ContinueInline();
+        var isDecided = false;
+        leaseLost.Register(() => Decide(() => Task.CompletedTask));
+        start(() => Decide(() => RunWork(lease, leaseLost)));
+        return started.Task;
 
-        // An async method, so that an exception of the work fails the task and does not reach the scheduler.
-        async Task RunWork()
+        void Decide(Func<Task> run)
         {
-            if (leaseLost.IsCancellationRequested) return;      // the lease ended before the scheduler started this
-
-            Current.Value = this;
-            await work(term, leaseLost).ContinueInline();
+            if (!Interlocked.Exchange(ref isDecided, true)) started.SetResult(run());
         }
+    }
+
+    // An async method, so that an exception of the work fails the task and does not reach the scheduler.
+    private async Task RunWork(Lease lease, CancellationToken leaseLost)
+    {
+        if (!leases.IsHeld(lease) || leaseLost.IsCancellationRequested) return;     // the start has waited in a queue
+
+        Task run;
+        Current.Value = this;
+        startingThread = Thread.CurrentThread;
+        try
+        {
+            run = work(lease, leaseLost);
+        }
+        finally
+        {
+            startingThread = null;
+        }
+
+        await run.ContinueInline();
     }
 }

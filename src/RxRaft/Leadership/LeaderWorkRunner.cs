@@ -1,51 +1,93 @@
 using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Runs the work that a node does only while it is the leader.</summary>
-/// <param name="lease">The term in which the node holds its lease, or none: the current value and every change.</param>
-/// <param name="scheduler">Starts the work.</param>
+/// <summary>Runs the work that a node does only while it is the leader. The work is a task or an observable.</summary>
+/// <param name="leases">The node's lease.</param>
+/// <param name="scheduler">Starts tasks.</param>
+/// <param name="observers">Subscribes to observables, and unsubscribes.</param>
 /// <param name="cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
-internal sealed class LeaderWorkRunner(IObservable<Option<Term>> lease, IScheduler scheduler, Action<CancellationTokenSource> cancel)
+internal sealed class LeaderWorkRunner(
+    LeaseTracker leases, IScheduler scheduler, ObserverScheduler observers, Action<CancellationTokenSource> cancel)
 {
     private readonly Lock gate = new();
     private Seq<LeaderWorkItem> workItems = [];
-
-    /// <summary>Runs work in every lease, until it fails, the node stops or the token is cancelled.</summary>
-    public async Task Run(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken)
-    {
-        var workItem = new LeaderWorkItem(work, scheduler, cancel);
-        lock (gate) workItems = workItems.Add(workItem);
-        try
-        {
-            using var leaseSubscription = lease.Subscribe(workItem);
-            using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
-            await workItem.Completion.ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (gate) workItems = workItems.Filter(other => other != workItem).Strict();
-        }
-    }
+    private bool isStopped;
+    private Exception? haltReason;
 
     /// <summary>Whether the calling code is part of this work.</summary>
     public bool IsCaller
     {
         get
         {
-            lock (gate) return workItems.Exists(workItem => workItem == LeaderWorkItem.Current.Value);
+            lock (gate) return workItems.Exists(workItem => workItem.IsCaller);
         }
     }
 
-    /// <summary>Cancels all work.</summary>
+    /// <summary>Runs work in every lease, until it fails, the node stops or the token is cancelled.</summary>
+    public async Task Run(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken)
+    {
+        var workItem = Add((lease, leaseLost) => work(lease.Term, leaseLost), run => scheduler.Schedule(run), _ => { }, cancellationToken);
+        using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
+        await workItem.Completion.ConfigureAwait(false);
+    }
+
+    /// <summary>Subscribes to work in every lease, and forwards its values, until it fails or the node stops.</summary>
+    /// <remarks>The observers of the result must not throw: see <see cref="ObserverGuard"/>.</remarks>
+    public IObservable<T> Observe<T>(Func<Term, IObservable<T>> work) => Observable.Create<T>(observer =>
+    {
+        var forwarder = new LeaderWorkForwarder<T>(work, observer, leases, observers);
+        var workItem = Add(forwarder.Run, observers.Run, forwarder.End, CancellationToken.None);
+        return () =>
+        {
+            forwarder.Close();
+            using var scope = observers.EnterNode();
+            workItem.Stop(error: null);
+        };
+    });
+
+    /// <summary>Cancels all work, also that which is added later.</summary>
     /// <returns>Completes when all work has returned, except for work that calls this method itself.</returns>
     public Task Stop(Exception? error)
     {
         Seq<LeaderWorkItem> all;
-        lock (gate) all = workItems;
-        foreach (var workItem in all) workItem.Stop(error);
-        return Task.WhenAll(all.Filter(workItem => workItem != LeaderWorkItem.Current.Value).Map(workItem => workItem.Completion).Strict());
+        lock (gate)
+        {
+            if (!isStopped) haltReason = error;
+            isStopped = true;
+            all = workItems;
+        }
+
+        using (observers.EnterNode())
+            foreach (var workItem in all) workItem.Stop(error);
+        return Task.WhenAll(all.Filter(workItem => !workItem.IsCaller).Map(workItem => workItem.Completion).Strict());
+    }
+
+    private LeaderWorkItem Add(
+        Func<Lease, CancellationToken, Task> work, Action<Action> start, Action<Exception?> onEnded, CancellationToken cancellationToken)
+    {
+        var watch = new SingleAssignmentDisposable();
+        LeaderWorkItem? workItem = null;
+        workItem = new(work, start, leases, cancel, error =>
+        {
+            watch.Dispose();
+            lock (gate) workItems = workItems.Filter(other => other != workItem).Strict();
+            onEnded(error);
+        });
+
+        bool isTooLate;
+        lock (gate)
+        {
+            workItems = workItems.Add(workItem);
+            isTooLate = isStopped;
+        }
+
+        if (isTooLate) workItem.Stop(haltReason);
+        else if (!cancellationToken.IsCancellationRequested) watch.Disposable = leases.Watch(workItem.OnLeaseChanged);
+        return workItem;
     }
 }

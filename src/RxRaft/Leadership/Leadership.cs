@@ -1,7 +1,10 @@
 namespace RxRaft;
 
 /// <summary>The current leader and term according to one node.</summary>
-/// <param name="Leader">The leader of the term; none while the node has received no message from it.</param>
+/// <param name="Leader">
+/// The leader of the term. None while the node has received no message from it, while the node is the leader itself but does not hold its
+/// lease, and after the node has stopped.
+/// </param>
 /// <param name="Term">The node's current term.</param>
 public readonly record struct Leadership(Option<NodeId> Leader, Term Term)
 {

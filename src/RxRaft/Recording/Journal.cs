@@ -1,5 +1,4 @@
 using System.IO;
-using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 
@@ -40,7 +39,7 @@ public sealed class Journal : IDisposable
     {
         (this.options, this.directoryLock) = (options, directoryLock);
         Directory = files.Directory;
-        writer = new JournalWriter(files, options, ReportProblem);
+        writer = new JournalWriter(files, options, problems.OnNext);
         worker = new("raft journal", items =>
         {
             var weight = 0L;
@@ -84,8 +83,11 @@ public sealed class Journal : IDisposable
     /// <summary>
     /// A message for each problem: what is not recorded, and the reason. New subscribers also receive the last 16 messages.
     /// </summary>
-    /// <remarks>Subscribers are called on the thread of the journal.</remarks>
-    public IObservable<string> Problems => problems.AsObservable();
+    /// <remarks>
+    /// Observers run on the thread of the journal, so a slow one delays the recording, but not the node. One that throws is unsubscribed,
+    /// and its exception is written to standard error.
+    /// </remarks>
+    public IObservable<string> Problems => problems.Guard($"{nameof(Journal)}.{nameof(Problems)}");
 
     /// <summary>The number of steps that were not recorded because too many inputs were waiting.</summary>
     public long DroppedStepCount => Interlocked.Read(ref droppedStepCount);
@@ -151,18 +153,6 @@ public sealed class Journal : IDisposable
     }
 
     private void Post(JournalItem item) => worker.Post(item with { StartTime = startTime });
-
-    private void ReportProblem(string message)
-    {
-        try
-        {
-            problems.OnNext(message);
-        }
-        catch (Exception)
-        {
-            // A failing subscriber must not stop the journal.
-        }
-    }
 
     /// <param name="input">The input of the step.</param>
     /// <param name="stateAfter">

@@ -7,4 +7,8 @@ namespace RxRaft;
 /// <param name="Stop">
 /// Stops the node, together with the transport and storage that the host opened for it. <see cref="RaftNode.DisposeAsync"/> calls this.
 /// </param>
-internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop);
+internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
+{
+    /// <summary>Logs the name of a stream and the exception of its observer. If it is null, they go to standard error.</summary>
+    public Action<string, Exception>? LogObserverFailure { get; init; }
+}

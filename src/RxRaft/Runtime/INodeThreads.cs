@@ -21,6 +21,9 @@ internal interface INodeThreads : IRequestThreads
     /// <summary>Runs the leader's work, and other code of the application that may never return.</summary>
     IScheduler LeaderWork { get; }
 
+    /// <summary>Runs the observers of users, outside the steps and the state machine.</summary>
+    ObserverScheduler Observers { get; }
+
     /// <summary>Writes and verifies snapshots, and computes state digests.</summary>
     IScheduler Snapshots { get; }
 

@@ -1,47 +1,138 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Runtime.CompilerServices;
+using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Publishes the steps of a node, and protects the node and its observers from an observer that throws.</summary>
-/// <param name="transitions">Replays the latest step. It is never disposed, because observers may subscribe after the stop.</param>
-/// <param name="report">Gives the node an input. Called from any thread, also within a step.</param>
-internal sealed class NodeObservers(ReplaySubject<Transition> transitions, Action<Input> report)
+/// <summary>Turns the steps of a node into its streams: synchronous ones for RxRaft and tools, and queued ones for users.</summary>
+/// <remarks>A step only stores its state. The values for users are computed and compared on the threads of their observers.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The subject is never disposed, because observers may subscribe after the stop")]
+internal sealed class NodeObservers
 {
-    /// <summary>The latest step and every later one. An observer that throws halts the node, unless it has a <see cref="Guard"/>.</summary>
+    private readonly Lock gate = new();         // steps and the timer of the lease both change the standing
+    private readonly ReplaySubject<Transition> transitions = new(bufferSize: 1);
+    private readonly StateStream<NodeMoment> steps;
+    private readonly StateStream<NodeMoment> standings;
+    private readonly ObserverScheduler scheduler;
+    private readonly Action<string, Exception> reportFailure;
+    private NodeState lastState;                // only steps use it
+    private NodeMoment standing;
+    private Action<Exception?>? endOtherStreams;
+    private volatile bool hasStopped;
+
+    /// <param name="bootState">The state before the first step.</param>
+    /// <param name="now">The node's clock.</param>
+    /// <param name="timers">Runs the timer for the end of the lease.</param>
+    /// <param name="scheduler">Runs the observers of users.</param>
+    /// <param name="reportFailure">Gets the name of a stream, and the exception of one of its observers. Called on any thread.</param>
+    public NodeObservers(
+        NodeState bootState, Func<MonotonicTime> now, IScheduler timers, ObserverScheduler scheduler,
+        Action<string, Exception> reportFailure)
+    {
+        (this.scheduler, this.reportFailure) = (scheduler, reportFailure);
+        lastState = bootState;
+        standing = new(bootState, Lease: null, NodeChange.Standing);
+        steps = new(standing, scheduler, new() { IsFrequent = true, IsReplaceable = moment => moment.Change == NodeChange.Progress });
+        standings = new(standing, scheduler, new() { IsLoss = moment => moment.Change == NodeChange.LeaseLost });
+        Leases = new(now, timers, scheduler, OnLeaseChanged);
+    }
+
+    public LeaseTracker Leases { get; }
+
+    /// <summary>The latest step and every later one, within the step. An observer that throws halts the node.</summary>
     public IObservable<Transition> Transitions => transitions.WithExceptionSafeCompletion();
 
-    /// <summary>The states after these steps. Completes also when the node halts.</summary>
+    /// <summary>The states after these steps, within the step. Completes also when the node halts.</summary>
     public IObservable<NodeState> States => Transitions.Select(transition => transition.State).Catch(Observable.Empty<NodeState>());
 
-    /// <summary>The term in which the node holds its lease, or none. Ends with the node, because a stopped node holds no lease.</summary>
-    public IObservable<Option<Term>> ObserveLease(Func<MonotonicTime> now, IScheduler timers) =>
-        transitions.ObserveLease(now, timers).TakeUntil(transitions.LastOrDefaultAsync());
+    /// <summary>Returns a state as users see it now: a stopped node has no leader, and is none.</summary>
+    public NodeState ShowToUsers(NodeState state) => hasStopped ? state with { Role = new Role.Follower(None) } : state;
 
-    /// <summary>Unsubscribes an observer that throws when it gets a value, and reports the exception to the node.</summary>
+    /// <summary>Observes a value that may change in every step.</summary>
+    public IObservable<T> ObserveSteps<T>(Func<NodeState, T> select, [CallerMemberName] string name = "") =>
+        Guard(steps.Select(moment => select(moment.State)).DistinctUntilChanged(), name);
+
+    /// <summary>Observes a value that depends only on the role, term, leader, members and alarms.</summary>
+    public IObservable<T> ObserveStanding<T>(Func<NodeState, T> select, [CallerMemberName] string name = "") =>
+        Guard(standings.Select(moment => select(moment.State)).DistinctUntilChanged(), name);
+
+    /// <summary>Observes a value that also depends on whether the node holds its lease. That is checked again at the delivery.</summary>
+    public IObservable<T> ObserveLease<T>(Func<NodeState, bool, T> select, [CallerMemberName] string name = "")
+    {
+        var values = standings.Select(moment => select(moment.State, HoldsLease(moment))).DistinctUntilChanged();
+        return Guard(Observable.Using(KeepTimerRunning, _ => values), name);
+    }
+
+    /// <summary>Creates a stream of other values. It ends with the node. Call it before the node starts.</summary>
+    public StateStream<T> CreateStream<T>(T initialValue, DeliveryRules<T> rules)
+    {
+        var stream = new StateStream<T>(initialValue, scheduler, rules);
+        endOtherStreams += stream.End;
+        return stream;
+    }
+
+    /// <summary>Unsubscribes an observer that throws, and reports the exception.</summary>
     public IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
-        Observable.Create<T>(observer => source.Subscribe(
-            value =>
-            {
-                try
-                {
-                    observer.OnNext(value);
-                }
-                catch (Exception failure)       // Observable.Create has disposed the subscription
-                {
-                    report(new Input.ObserverFailed(name, failure.ToString()));
-                }
-            },
-            observer.OnError, observer.OnCompleted));
+        source.Guard(failure => reportFailure(name, failure));
 
+    /// <summary>Publishes the state after a step to users, and ends leader work if the lease is lost. Runs no observer.</summary>
+    public void OnState(NodeState state)
+    {
+        var change = HasSameStanding(lastState, state) ? NodeChange.Progress : NodeChange.Standing;
+        lastState = state;
+        steps.Publish([new(state, Lease: null, change)]);
+        if (change == NodeChange.Standing)
+            lock (gate) PublishStanding(standing with { State = state, Change = change });
+        Leases.OnStep(state);
+    }
+
+    /// <summary>Runs the synchronous observers of a step.</summary>
     public void OnStep(Transition transition) => transitions.OnNext(transition);
+
+    /// <summary>Publishes the last value of each stream, before anything else shows that the node has stopped.</summary>
+    public void OnStopping(NodeState state)
+    {
+        hasStopped = true;
+        Leases.Stop();
+        var last = new NodeMoment(ShowToUsers(state), Lease: null, NodeChange.Standing);
+        steps.Publish([last], isLast: true);
+        standings.Publish([last], isLast: true);
+    }
 
     /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
     public void OnStopped(Exception? reason)
     {
+        steps.End(reason);
+        standings.End(reason);
+        endOtherStreams?.Invoke(reason);
         if (reason is null) transitions.OnCompleted();
         else transitions.OnError(reason);
+    }
+
+    /// <remarks>Runs in every step, so it compares references where it can. A wrong "no" only wakes a thread.</remarks>
+    private static bool HasSameStanding(NodeState before, NodeState after) =>
+        before.CurrentTerm == after.CurrentTerm
+        && before.Role.GetType() == after.Role.GetType()
+        && (after.Role is not Role.Follower || ReferenceEquals(before.Role, after.Role) || before.LeaderId == after.LeaderId)
+        && ReferenceEquals(before.Configuration, after.Configuration)
+        && ((before.Alarms.IsEmpty && after.Alarms.IsEmpty) || before.Alarms == after.Alarms);
+
+    private bool HoldsLease(NodeMoment moment) =>
+        moment is { Lease: { } lease, State.Role: Role.Leader } && lease.Term == moment.State.CurrentTerm && Leases.IsHeld(lease);
+
+    private IDisposable KeepTimerRunning() => Leases.Watch(static _ => { });
+
+    private void OnLeaseChanged(Lease? lease)
+    {
+        lock (gate) PublishStanding(standing with { Lease = lease, Change = lease is null ? NodeChange.LeaseLost : NodeChange.Standing });
+    }
+
+    private void PublishStanding(NodeMoment moment)
+    {
+        standing = moment;
+        standings.Publish([moment]);
     }
 }

@@ -40,8 +40,8 @@ internal sealed class NodeRuntime : IDisposable
         Clients = new ClientRequests(
             View, queue, Threads, new RequestIdGenerator(startId), options.RequestTimeout, options.Settings.HeartbeatInterval);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
-        Observers = new NodeObservers(new ReplaySubject<Transition>(bufferSize: 1), Report);
-        LeaderWork = new LeaderWorkRunner(Observers.ObserveLease(now, Threads.Timers), Threads.LeaderWork, Threads.CancelLeaderWork);
+        Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
+        LeaderWork = new LeaderWorkRunner(Observers.Leases, Threads.LeaderWork, Threads.Observers, Threads.CancelLeaderWork);
     }
 
     public RaftNodeOptions Options { get; }
@@ -111,11 +111,20 @@ internal sealed class NodeRuntime : IDisposable
 
     private long GetClockStart() => (Threads.Node.Now - DateTimeOffset.UnixEpoch - now().SinceStart).Ticks;
 
+    /// <remarks>The input is for journals and tools. The message does not wait for its step, which a stopped node never takes.</remarks>
+    private void ReportObserverFailure(string stream, Exception failure)
+    {
+        if (Options.Host?.LogObserverFailure is { } log) log(stream, failure);
+        else ObserverGuard.WriteToStandardError($"{stream} at {Options.Id}", failure);
+        Report(new Input.ObserverFailed(stream, failure.ToString()));
+    }
+
     private void OnStep(Transition transition)
     {
         View.OnStep(transition.State);
         try
         {
+            Observers.OnState(transition.State);        // first: the loss of the lease must not wait for a logger or a tool
             membership.OnStep(transition.State);
             Options.Host?.Telemetry.OnTransition(transition);
             Observers.OnStep(transition);
@@ -131,10 +140,12 @@ internal sealed class NodeRuntime : IDisposable
     /// <param name="reason">Why the node halts, for all observers; null if the node stops on request.</param>
     private void StopImmediately(Exception? reason)
     {
+        using var scope = Threads.Observers.EnterNode();
         pipeline.Dispose();
         Options.Journal?.StopRecording();
+        Observers.OnStopping(View.State);
         View.OnStopped(reason);
-        LeaderWork.Stop(reason);        // before the observers are notified: they may block or throw
+        LeaderWork.Stop(reason);        // before the observers of steps are notified: they may block or throw
         Clients.Close();
         try
         {

@@ -22,6 +22,7 @@ namespace RxRaft;
 /// timers; snapshots              a thread each
 /// the leader's work              the thread pool
 /// callbacks of its token         a new thread
+/// observers                      the observer threads of the process       another thread runs the other observers
 /// </code>
 /// The benchmark page shows what each of these rules gains.
 /// </remarks>
@@ -82,6 +83,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     public IScheduler StateMachine => stateMachine;
 
     public IScheduler LeaderWork => TaskPoolScheduler.Default;
+
+    public ObserverScheduler Observers => ObserverThreads.Instance;
 
     public IScheduler Snapshots => snapshotThread;
 

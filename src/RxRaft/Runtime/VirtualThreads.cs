@@ -7,13 +7,16 @@ namespace RxRaft;
 /// <summary>Runs all work of a node on one scheduler, which the node does not stop: in virtual time, or in a browser.</summary>
 internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests) : INodeThreads
 {
+    private readonly ObserverTrampoline observers = new();
     private bool isFlushScheduled;
 
-    public IInputQueue InputQueue { get; } = new SchedulerInputQueue(scheduler);
+    public IInputQueue InputQueue => field ??= new SchedulerInputQueue(observers.MarkAsNode(Node));
 
     public IScheduler Node { get; } = scheduler;
 
-    public IScheduler StateMachine { get; init; } = scheduler;
+    public IScheduler StateMachine { get => observers.MarkAsNode(field); init; } = scheduler;
+
+    public ObserverScheduler Observers => observers;
 
     public IScheduler Timers => Node;
 

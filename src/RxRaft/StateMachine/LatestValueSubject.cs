@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Reactive.Disposables;
 using System.Reactive.Subjects;
+using System.Runtime.InteropServices;
 using System.Threading;
 
 namespace RxRaft;
@@ -11,8 +12,8 @@ namespace RxRaft;
 /// 3 % of the work of a busy cluster. So while there is no observer, only the last value of a batch is published.
 /// </remarks>
 /// <param name="initialValue">The latest value until the first one is published.</param>
-/// <param name="onPublishing">Called before observers get a new value.</param>
-internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublishing = null) : IObservable<T>
+/// <param name="users">Gets every value, for the observers of users. The observers of this subject run on the publishing thread.</param>
+internal sealed class LatestValueSubject<T>(T initialValue, StateStream<T>? users = null) : IObservable<T>
 {
     private readonly Lock gate = new();
     private readonly ReplaySubject<T> subject = CreateSubject(initialValue);
@@ -48,6 +49,7 @@ internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublish
         lock (gate)
         {
             latest = values[^1];
+            users?.Publish(CollectionsMarshal.AsSpan(values));      // within the lock, so that they never get a value before Latest has it
             if (Volatile.Read(ref observerCount) == 0)
             {
                 subject.OnNext(values[^1]);     // kept for the next observer
@@ -55,11 +57,7 @@ internal sealed class LatestValueSubject<T>(T initialValue, Action<T>? onPublish
             }
         }
 
-        foreach (var value in values)
-        {
-            onPublishing?.Invoke(value);
-            subject.OnNext(value);
-        }
+        foreach (var value in values) subject.OnNext(value);
     }
 
     /// <summary>Completes the observers, or fails them with the reason if there is one.</summary>

@@ -84,8 +84,6 @@ internal sealed class StateMachineMonitor(
     private StrongBox<StalledWork?> DescribeWork() => progress.CurrentWork switch
     {
         null => new(),
-        _ when position.Activity == StateMachineActivity.Publishing =>
-            new(new(position.Index, $"an observer of AppliedStates at {position.Index}")),
         _ when position.Activity == StateMachineActivity.Answering =>
             new(new(position.Index, $"the synchronous continuation of the request at {position.Index}")),
         StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == position.Index).IfNone(entries[0])),

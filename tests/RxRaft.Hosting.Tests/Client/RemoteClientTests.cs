@@ -119,6 +119,17 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
+    public async Task Observer_that_throws_is_reported_on_standard_error()
+    {
+        using var errors = new StandardError();
+        await using var cluster = new ServingCluster(1).StartAll();
+
+        using var faulty = cluster.Connect().States.Subscribe(_ => throw new FormatException("remote"));
+
+        await WaitUntil(() => errors.Contains("RemoteClient.States threw an exception and was unsubscribed: System.FormatException"));
+    }
+
+    [Fact]
     public async Task Cancelled_attempt_does_not_remove_a_later_attempt_of_the_same_command()
     {
         await using var cluster = new ServingCluster(1).StartAll();

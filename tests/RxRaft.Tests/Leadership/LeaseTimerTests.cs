@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -20,8 +19,9 @@ public sealed class LeaseTimerTests
         var (time, end, isHeld) = (leader.Now, (MonotonicTime)leader.LeaseEnd, false);
         var isHeldAfterPause = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        using var lease = Observable.Return(new Transition(leader, [], [])).ObserveLease(ReadClockAndPause, timers)
-            .Subscribe(term => isHeld = term.IsSome);
+        var leases = new LeaseTracker(ReadClockAndPause, timers, ObserverThreads.Instance, _ => { });
+        using var watch = leases.Watch(lease => isHeld = lease is not null);
+        leases.OnStep(leader);
         timers.Schedule(() => isHeldAfterPause.SetResult(isHeld));
 
         Assert.False(await isHeldAfterPause.Task);

@@ -121,7 +121,7 @@ public sealed class NodeThreadOptionsTests
         });
 
         // Another thread answers only when the caller waits. Otherwise the caller would find the answer and continue on its own thread.
-        using var subscription = node.AppliedStates.Subscribe(_ =>
+        using var subscription = node.UnguardedAppliedStates.Subscribe(_ =>
         {
             answeringThread = Thread.CurrentThread;
             if (answeringThread != caller) callerIsWaiting.Wait();

@@ -77,10 +77,11 @@ public sealed class RaftPipelineTests
     }
 
     [Fact]
-    public void Observers_see_a_step_before_its_effects_start()
+    public void Observers_of_steps_see_a_step_before_its_effects_start()
     {
         var harness = new NodeHarness(ClusterConfiguration.Of(1, 2, 3));
-        using var subscription = harness.Node.Role.Subscribe(role => harness.RecordedEffects.Add($"{role}"));
+        using var subscription = harness.Node.Transitions.Select(step => NodeStatus.GetRole(step.State)).DistinctUntilChanged()
+            .Subscribe(role => harness.RecordedEffects.Add($"{role}"));
 
         harness.AdvanceBy(301);
 

@@ -56,15 +56,12 @@ public sealed class AppliedStatesTests
     public void State_is_published_before_its_client_is_answered()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
-        var events = new List<string>();
-        using var subscription = cluster.Leader.AppliedStates.Skip(1).Where(applied => applied.State.Count > 0)
-            .Subscribe(_ => events.Add("published"));
-
         var result = cluster.Leader.ProposeAsync("a");
-        _ = result.ContinueWith(_ => events.Add("answered"), TaskContinuationOptions.ExecuteSynchronously);
-        cluster.GetResult(result);
 
-        Assert.Equal(["published", "answered"], events);
+        var seen = result.ContinueWith(
+            _ => ThreeNodeCluster.GetAppliedCommands(cluster.Leader), TaskContinuationOptions.ExecuteSynchronously);
+
+        Assert.Equal(["a"], cluster.GetResult(seen));
     }
 
     [Fact]
@@ -135,7 +132,7 @@ public sealed class AppliedStatesTests
             _ => { });
         using var withoutErrorHandler = node.Transitions.Subscribe(_ => { });
         using var transitions = node.Transitions.Subscribe(_ => { }, _ => notified.Add("transitions"));
-        using var roles = node.Role.Subscribe(_ => { }, () => notified.Add("roles"));
+        using var roles = node.Role.Subscribe(_ => { }, _ => notified.Add("roles"));
         cluster.Isolate(node);
         cluster.RunUntil(() => node.State.Role is Role.PreCandidate, "the node has no leader");
         var read = node.ReadAsync(state => state.Count);            // waits for the next attempt, because there is no leader

@@ -68,18 +68,23 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leader_with_a_blocking_observer_is_replaced_and_recovers()
+    public async Task Leader_with_a_blocking_read_is_replaced_and_recovers()
     {
         for (var n = 0; n < 300; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);
         var leader = nodes.Single(node => node.State.Role is Role.Leader);
         var follower = nodes.First(node => node != leader);
         using var faulty = leader.AppliedStates.Where(applied => applied.State > 300).Subscribe(_ => throw new InvalidOperationException());
-        using var blocking = leader.AppliedStates.Where(applied => applied.State > 301).Subscribe(_ => stateMachine.SlowCommand.Run());
+        _ = Task.Run(() => leader.ReadAsync(state =>
+        {
+            stateMachine.SlowCommand.Run();
+            return state;
+        }));
+        await Task.Run(stateMachine.SlowCommand.WaitUntilStarted);
 
         for (var n = 0; n < 2; n++) await follower.ProposeAsync(1).WaitAsync(MaxWait);
         await follower.Leadership.FirstAsync(current => current.Leader.Exists(id => id != leader.Id)).Timeout(MaxWait).ToTask();
 
-        Assert.Matches("stalled by an observer of AppliedStates", (await WaitForAlarms(leader, count: 1))[0].Message);
+        Assert.Matches("stalled by a read", (await WaitForAlarms(leader, count: 1))[0].Message);
         Assert.Equal(303, await follower.ProposeAsync(1).WaitAsync(MaxWait));
         stateMachine.SlowCommand.Release();
         await WaitForAlarms(leader, count: 0);

@@ -90,9 +90,13 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public IObservable<NodeId> ForeignPeers => monitor.ForeignPeers.AsObservable();
 
     /// <summary>
-    /// Changes in the connections, for logging. At most 100 per second, on any thread. A slow observer delays the transport.
+    /// Changes in the connections, for logging; at most 100 per second. Observers run on a thread of RxRaft, and delay neither the
+    /// transport nor the node. One that throws is unsubscribed, and its exception is written to standard error.
     /// </summary>
-    public IObservable<TransportEvent> Events => monitor.Events;
+    public IObservable<TransportEvent> Events => monitor.Events.ObserveOnOwnThreads().Guard($"{nameof(TcpTransport)}.{nameof(Events)}");
+
+    /// <summary>The same events on the thread that raises them, which may be within a step of the node.</summary>
+    internal IObservable<TransportEvent> SynchronousEvents => monitor.Events;
 
     /// <summary>Totals since the start.</summary>
     public TransportCounters Counters => monitor.Counters;

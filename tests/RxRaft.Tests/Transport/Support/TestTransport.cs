@@ -25,7 +25,7 @@ internal sealed class TestTransport : IAsyncDisposable
     {
         Transport     = transport;
         received = transport.Received.SelectMany(batch => batch).Replay().AutoConnect(0);
-        events   = transport.Events.Replay().AutoConnect(0);
+        events   = transport.SynchronousEvents.Replay().AutoConnect(0);
         received.Subscribe(receivedMessages.Enqueue);
         events.Subscribe(raisedEvents.Enqueue);
     }

@@ -46,7 +46,7 @@ public sealed class CertificateRenewalTests
         await using var node2 = StartNode(S2, CreateTlsOptions(S2));
         await Connect(node1, node2);
         RaftMessage[] messages = [.. Enumerable.Range(1, 300).Select(term => new RaftMessage.TimeoutNow(new((ulong)term), new(1)))];
-        using var betweenConnections = node1.Transport.Events.OfType<TransportEvent.Disconnected>().Take(1)
+        using var betweenConnections = node1.Transport.SynchronousEvents.OfType<TransportEvent.Disconnected>().Take(1)
             .Subscribe(_ => node1.Send(S2, messages[100..200]));
 
         node1.Send(S2, messages[..100]);

@@ -1,0 +1,101 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Runtime.ExceptionServices;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Turns leader work that is an observable into the runs of a <see cref="LeaderWorkItem"/>, and forwards its values.</summary>
+/// <remarks>
+/// A step must not wait for the code of a user, and unsubscribing is such code. So the step only ends the lease, and each value is checked
+/// against the lease on its own thread, just before the observer gets it.
+/// </remarks>
+/// <param name="work">Returns the work of a term.</param>
+/// <param name="observer">Gets the values of all runs, one at a time. Must not throw.</param>
+/// <param name="leases">The node's lease.</param>
+/// <param name="observers">Unsubscribes from the work, and ends the observer.</param>
+internal sealed class LeaderWorkForwarder<T>(
+    Func<Term, IObservable<T>> work, IObserver<T> observer, LeaseTracker leases, ObserverScheduler observers)
+{
+    private readonly Lock gate = new();         // held while the observer runs, so the node never takes it
+    private volatile TaskCompletionSource<Exception?>? runEnded;
+    private volatile bool isClosed;
+    private bool isForwarding;
+    private Action? deferredEnd;
+
+    /// <summary>Subscribes to the work. Completes when it has ended or the token is cancelled, and the subscription is disposed.</summary>
+    public Task Run(Lease lease, CancellationToken leaseLost)
+    {
+        var (subscribed, ended) = (new TaskCompletionSource<IDisposable>(), new TaskCompletionSource<Exception?>());
+        runEnded = ended;
+        leaseLost.Register(() => observers.Run(() => ended.TrySetResult(null)));
+        var run = UnsubscribeAtEnd(subscribed.Task, ended.Task);
+
+        // Within Rx's trampoline, endless work such as Repeat() returns its subscription before it starts, and so can be stopped.
+        Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(lease, ended, leaseLost)));
+        return run;
+    }
+
+    /// <summary>Ends the observer with the error, or with a completion if it is null.</summary>
+    public void End(Exception? error)
+    {
+        if (!isClosed) observers.Run(() => DeliverEnd(error is null ? observer.OnCompleted : () => observer.OnError(error)));
+    }
+
+    /// <summary>Forwards nothing more, and unsubscribes from the current run, because the observer has unsubscribed.</summary>
+    public void Close()
+    {
+        isClosed = true;
+        runEnded?.TrySetResult(null);
+    }
+
+    private static async Task UnsubscribeAtEnd(Task<IDisposable> subscribed, Task<Exception?> ended)
+    {
+        var failure = await ended.ContinueInline();
+        var subscription = await subscribed.ContinueInline();
+        subscription.Dispose();
+        if (failure is not null) ExceptionDispatchInfo.Throw(failure);
+    }
+
+    private IDisposable Subscribe(Lease lease, TaskCompletionSource<Exception?> ended, CancellationToken leaseLost)
+    {
+        try
+        {
+            var values = work(lease.Term) ?? throw new InvalidOperationException(
+                "The work of WhileLeader returned null: return Observable.Empty if there is nothing to do");
+            return values.Subscribe(
+                value => Forward(value, lease, leaseLost), error => ended.TrySetResult(error), () => ended.TrySetResult(null));
+        }
+        catch (Exception failure)
+        {
+            ended.TrySetResult(failure);
+            return Disposable.Empty;
+        }
+    }
+
+    private void Forward(T value, Lease lease, CancellationToken leaseLost)
+    {
+        lock (gate)
+        {
+            // After the lock, because the value may have waited there for the observer.
+            if (!leases.IsHeld(lease) || leaseLost.IsCancellationRequested || isClosed) return;
+
+            var wasForwarding = isForwarding;
+            isForwarding = true;
+            observer.OnNext(value);
+            isForwarding = wasForwarding;
+            if (deferredEnd is { } end) DeliverEnd(end);
+        }
+    }
+
+    /// <remarks>In virtual time, an observer that stops the node causes its own end, on its own thread.</remarks>
+    private void DeliverEnd(Action end)
+    {
+        lock (gate)
+        {
+            deferredEnd = isForwarding ? end : null;
+            if (!isForwarding) end();
+        }
+    }
+}

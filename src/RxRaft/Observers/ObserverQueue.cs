@@ -1,0 +1,157 @@
+using System.Collections.Generic;
+using System.Runtime.InteropServices;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>The values that wait for one observer. It gets them in order, one at a time, and then the end. Thread-safe.</summary>
+/// <remarks>
+/// The observer takes all waiting values as one round. Adding a value never waits for the observer, and wakes a thread only if no round
+/// runs or is planned. Rx's <c>ObserveOn</c> has no bound, wakes a thread for each value, and lets an error overtake values.
+/// </remarks>
+internal sealed class ObserverQueue<T> : IDisposable
+{
+    /// <summary>More than a node applies between two rounds at full speed.</summary>
+    public const int Capacity = 65_536;
+
+    /// <summary>An observer is slow if one round takes longer.</summary>
+    private const long MaxRoundMilliseconds = 100;
+
+    /// <summary>Reading the clock costs more than most observers. So a long round reads it only once for this many values.</summary>
+    private const int ValuesPerClockReading = 16;
+
+    private const long NoDeadline = long.MaxValue;
+
+    private readonly Lock gate = new();
+    private readonly IObserver<T> observer;
+    private readonly ObserverScheduler scheduler;
+    private readonly DeliveryRules<T> rules;
+    private readonly Action deliverLaterRound;
+    private List<T> waiting = [];
+    private List<T> round = [];
+    private long roundDeadline = NoDeadline;
+    private bool isRoundPlanned = true;         // Start runs the first one
+    private bool hasEnded;
+    private Exception? error;
+    private volatile bool isDisposed;
+
+    /// <param name="observer">Must not throw: see <see cref="ObserverGuard"/>.</param>
+    /// <param name="scheduler">Runs all rounds but the first.</param>
+    /// <param name="rules">What may be skipped.</param>
+    public ObserverQueue(IObserver<T> observer, ObserverScheduler scheduler, DeliveryRules<T> rules)
+    {
+        (this.observer, this.scheduler) = (observer, scheduler);
+        this.rules = scheduler.IsConcurrent ? rules : new() { SkipsWhenSlow = false };
+        deliverLaterRound = () => DeliverRound(mayPause: this.rules.IsFrequent);
+    }
+
+    private bool IsSlow => roundDeadline != NoDeadline && scheduler.TickCount > roundDeadline;
+
+    /// <summary>Delivers what was added so far on the calling thread. Later values go to the scheduler.</summary>
+    public void Start() => DeliverRound(mayPause: false);
+
+    public void Add(ReadOnlySpan<T> values)
+    {
+        lock (gate)
+        {
+            if (hasEnded) return;
+
+            if (waiting is [.., var last] && rules.IsReplaceable?.Invoke(last) == true) waiting.RemoveAt(waiting.Count - 1);
+            waiting.AddRange(values);
+            if (IsSlow || (waiting.Count > Capacity && scheduler.IsConcurrent)) SkipToLatest();
+            if (!TryPlanRound()) return;
+        }
+
+        scheduler.Run(deliverLaterRound);
+    }
+
+    /// <summary>Ends the stream after the waiting values: with the error, or with a completion if it is null.</summary>
+    public void End(Exception? error)
+    {
+        lock (gate)
+        {
+            if (hasEnded) return;
+
+            hasEnded = true;
+            this.error = error;
+            if (!TryPlanRound()) return;
+        }
+
+        scheduler.Run(deliverLaterRound);
+    }
+
+    public void Dispose() => isDisposed = true;
+
+    private bool TryPlanRound()
+    {
+        if (isRoundPlanned) return false;
+
+        isRoundPlanned = true;
+        return true;
+    }
+
+    private void DeliverRound(bool mayPause)
+    {
+        lock (gate)
+        {
+            (round, waiting) = (waiting, round);
+            if (rules.SkipsWhenSlow) roundDeadline = scheduler.TickCount + MaxRoundMilliseconds;
+        }
+
+        var deliveredCount = DeliverValues();
+        if (isDisposed) return;
+
+        bool isAtEnd, pauses;
+        lock (gate)
+        {
+            EndRound(deliveredCount);
+            isAtEnd = hasEnded && waiting.Count == 0;
+            pauses = mayPause && deliveredCount > 0;
+            isRoundPlanned = hasEnded || pauses || waiting.Count > 0;
+            if (!isRoundPlanned) return;
+        }
+
+        if (isAtEnd) DeliverEnd();
+        else if (pauses) scheduler.RunAfterPause(deliverLaterRound);
+        else scheduler.Run(deliverLaterRound);
+    }
+
+    /// <returns>How many values of the round the observer got before it became slow.</returns>
+    private int DeliverValues()
+    {
+        var values = CollectionsMarshal.AsSpan(round);
+        var count = 0;
+        while (count < values.Length && !isDisposed)
+        {
+            observer.OnNext(values[count++]);
+            if ((count < ValuesPerClockReading || count % ValuesPerClockReading == 0) && IsSlow) break;
+        }
+
+        return count;
+    }
+
+    private void EndRound(int deliveredCount)
+    {
+        waiting.InsertRange(0, CollectionsMarshal.AsSpan(round)[deliveredCount..]);
+        if (IsSlow) SkipToLatest();
+        round.Clear();
+        roundDeadline = NoDeadline;
+    }
+
+    private void SkipToLatest()
+    {
+        if (waiting.Count < 2) return;
+
+        var latest = waiting.Count - 1;
+        var loss = rules.IsLoss is { } isLoss ? waiting.FindLastIndex(isLoss) : -1;
+        var first = loss >= 0 ? loss : latest;
+        if (first < latest) waiting.RemoveRange(first + 1, latest - first - 1);
+        waiting.RemoveRange(0, first);
+    }
+
+    private void DeliverEnd()
+    {
+        if (error is null) observer.OnCompleted();
+        else observer.OnError(error);
+    }
+}

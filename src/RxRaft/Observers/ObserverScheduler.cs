@@ -1,0 +1,28 @@
+namespace RxRaft;
+
+/// <summary>Runs the observers of users outside the node. Thread-safe.</summary>
+internal abstract class ObserverScheduler
+{
+    /// <summary>Whether the node continues while an observer runs. Only then can an observer be slow, and skip values.</summary>
+    public abstract bool IsConcurrent { get; }
+
+    /// <summary>A coarse clock in milliseconds, which tells whether an observer is slow.</summary>
+    public virtual long TickCount => Environment.TickCount64;
+
+    /// <summary>Runs an action as soon as possible. It waits neither for the thread pool nor for another action.</summary>
+    /// <param name="action">Must not throw.</param>
+    public abstract void Run(Action action);
+
+    /// <summary>Runs an action a few milliseconds later, together with others, so that one wake-up of a thread serves them all.</summary>
+    /// <inheritdoc cref="Run"/>
+    public virtual void RunAfterPause(Action action) => Run(action);
+
+    /// <summary>Marks work of the node, until the result is disposed. No action starts on the calling thread within that work.</summary>
+    public virtual NodeScope EnterNode() => default;
+
+    /// <summary>Work of the node. See <see cref="EnterNode"/>.</summary>
+    public readonly struct NodeScope(Action? exit) : IDisposable
+    {
+        public void Dispose() => exit?.Invoke();
+    }
+}

@@ -1,0 +1,60 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using Microsoft.Reactive.Testing;
+using RxRaft;
+
+namespace Examples;
+
+public sealed class ObservableExamples
+{
+    [Fact]
+    public async Task Leader_sweeps_every_second_until_it_stops()
+    {
+        var (scheduler, store) = (new TestScheduler(), new Store());
+        var node = StartNode(scheduler);
+
+        // example
+        using var sweeping = node
+            .WhileLeader(term => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => term))
+            .Subscribe(term => store.Sweep(fencingToken: term.Value), error => Console.WriteLine($"No more sweeps: {error}"));
+        // end
+
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(3.5).Ticks);
+        await node.DisposeAsync();
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(3).Ticks);
+        Assert.Equal([1, 1, 1], store.Tokens);
+    }
+
+    [Fact]
+    public async Task Caller_waits_for_a_leader()
+    {
+        await using var node = StartNode(scheduler: null);
+
+        // example
+        var leadership = await node.Leadership.FirstAsync(current => current.Leader.IsSome);
+        Console.WriteLine(leadership);          // for example "S1 leads T1"
+        // end
+
+        Assert.Equal("S1 leads T1", $"{leadership}");
+    }
+
+    private static RaftNode StartNode(IScheduler? scheduler)
+    {
+        var (id, cluster) = (new NodeId(1), ClusterConfiguration.Of(1));
+        return RaftNode.Start(new()
+        {
+            Id = id,
+            InitialConfiguration = cluster,
+            Transport = new InMemoryNetwork(cluster).Connect(id),
+            Storage = new InMemoryStorage(),
+            Scheduler = scheduler,
+        });
+    }
+
+    private sealed class Store
+    {
+        public List<ulong> Tokens { get; } = [];
+
+        public void Sweep(ulong fencingToken) => Tokens.Add(fencingToken);
+    }
+}
