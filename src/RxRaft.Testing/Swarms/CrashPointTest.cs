@@ -93,11 +93,12 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     {
         try
         {
+            var leaseCheck = new LeaseCheck(cluster.Cluster);
             var workload = StartWorkload(cluster, new SeededRandom(seed).Fork());
             cluster.Cluster.RunUntil(isOver, Duration);
             cluster.Cluster.Start();
             SwarmTest<TState, TCommand, TResult>.RequireRecovery(RecoveryTimeout, cluster, workload);
-            return SwarmTest<TState, TCommand, TResult>.CheckClientHistory(workload);
+            return SwarmTest<TState, TCommand, TResult>.CheckClientHistory(workload) | leaseCheck.Failure;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

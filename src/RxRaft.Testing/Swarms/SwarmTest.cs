@@ -49,9 +49,10 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             definition.Model.StateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
+        var leaseCheck = new LeaseCheck(cluster.Cluster);
         onCreated?.Invoke(cluster.Cluster);
         var failure = RunPlan(plan, cluster, new SeededRandom(seed).Fork());
-        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure | alarmCheck.Failure);
+        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure | alarmCheck.Failure | leaseCheck.Failure);
     }
 
     /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
