@@ -21,8 +21,10 @@ internal static class ClusterComparison
     private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(0.7);
 
     /// <param name="AllowSynchronousContinuations">Whether callers of RxRaft continue on the thread that completes their request.</param>
+    /// <param name="HasObservers">Whether the first cluster has observers, and the second is RxRaft without them, not DotNext.</param>
     private sealed record Options(
-        int[] Callers, int SampleCount, TimeSpan Duration, bool IncludesDotNext, bool AllowSynchronousContinuations, int CommandBytes);
+        int[] Callers, int SampleCount, TimeSpan Duration, bool IncludesDotNext, bool AllowSynchronousContinuations, int CommandBytes,
+        bool HasObservers);
 
     private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Three samples of 0.4 s.");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (2).");
@@ -35,6 +37,8 @@ internal static class ClusterComparison
         CreateFlag("--inplace", "Callers of RxRaft continue on the thread that completes their request.");
     private static readonly Cli.Option<bool> LimitOption =
         CreateFlag("--limit", "Compare one caller in memory, or --callers on disk, with programs without Raft.");
+    private static readonly Cli.Option<bool> ObserversOption =
+        CreateFlag("--observers", "Compare RxRaft with one observer on every stream of every node, with RxRaft without observers.");
     private static readonly Cli.Option<bool> ServeOption =
         CreateFlag("--serve", "Measure on requests from standard input, so that two builds can take turns.");
 
@@ -42,7 +46,7 @@ internal static class ClusterComparison
         new Cli.Command("cluster", "Throughput and latency of whole clusters, compared with DotNext.")
         {
             QuickOption, SecsOption, RepsOption, OnlyOption, CallersOption, BytesOption, OursOption, InplaceOption,
-            LimitOption, ServeOption,
+            LimitOption, ObserversOption, ServeOption,
         }.RunsAsync(RunAsync);
 
     private static async Task RunAsync(Cli.ParseResult input)
@@ -68,7 +72,7 @@ internal static class ClusterComparison
         var options = new Options(
             callers > 0 ? [callers] : DefaultCallers, sampleCount, duration, IncludesDotNext: !input.GetValue(OursOption),
             AllowSynchronousContinuations: input.GetValue(InplaceOption),
-            commandBytes);
+            commandBytes, HasObservers: input.GetValue(ObserversOption));
         PrintHeader(options);
         foreach (var storage in Enum.GetValues<StorageKind>())
         {
@@ -119,6 +123,10 @@ internal static class ClusterComparison
 
     private static async Task<(IBenchmarkCluster RxRaft, IBenchmarkCluster? DotNext)> StartAsync(StorageKind storage, Options options)
     {
+        if (options.HasObservers)
+            return (await RxRaftCluster.StartObservedAsync(storage, options.AllowSynchronousContinuations),
+                await RxRaftCluster.StartAsync(storage, options.AllowSynchronousContinuations));
+
         var rxRaft  = RxRaftCluster.StartAsync(storage, options.AllowSynchronousContinuations);
         var dotNext = options.IncludesDotNext ? DotNextCluster.StartAsync(storage) : null;
         return (await rxRaft, dotNext is null ? null : await dotNext);
@@ -126,6 +134,7 @@ internal static class ClusterComparison
 
     private static void PrintHeader(Options options)
     {
+        var (first, second) = options.HasObservers ? ("observed", "plain") : ("RxRaft", "DotNext");
         var gen0Size = Environment.GetEnvironmentVariable("DOTNET_GCgen0size") ?? "(unset)";
         Console.WriteLine(
             $".NET {Environment.Version}, {Environment.ProcessorCount} cores, medians of {options.SampleCount} samples of "
@@ -133,8 +142,8 @@ internal static class ClusterComparison
         Console.WriteLine(
             $"{"",16} {"commits per second",27} {"latency p50 / p99 in us",34} {"CPU us per commit",18} {"bytes per commit",18}");
         Console.WriteLine(
-            $"{"storage",-8} {"callers",7} {"RxRaft",9} {"DotNext",10} {"ratio",6} {"RxRaft",17} {"DotNext",16} {"RxRaft",9} {"DotNext",8}"
-            + $" {"RxRaft",9} {"DotNext",8}");
+            $"{"storage",-8} {"callers",7} {first,9} {second,10} {"ratio",6} {first,17} {second,16} {first,9} {second,8}"
+            + $" {first,9} {second,8}");
     }
 
     private static void Report(StorageKind storage, int callers, (List<CommitSample> RxRaft, List<CommitSample> DotNext) samples)

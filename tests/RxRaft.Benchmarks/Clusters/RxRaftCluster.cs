@@ -50,6 +50,26 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
         return cluster;
     }
 
+    /// <summary>Starts a cluster with one observer on every stream of every node, except the raw steps. The observers do nothing.</summary>
+    public static async Task<IBenchmarkCluster> StartObservedAsync(StorageKind storage, bool allowSynchronousContinuations)
+    {
+        var cluster = (RxRaftCluster)await StartAsync(storage, allowSynchronousContinuations);
+        foreach (var transport in cluster.transports) transport.Events.Subscribe();
+        foreach (var node in cluster.nodes)
+        {
+            node.Lease.Subscribe();
+            node.Leadership.Subscribe();
+            node.Role.Subscribe();
+            node.Membership.Subscribe();
+            node.Alarms.Subscribe();
+            node.StatusChanges.Subscribe();
+            node.AppliedStates.Subscribe();
+            node.WhileLeader(_ => Observable.Never<long>()).Subscribe();
+        }
+
+        return cluster;
+    }
+
     public Task CommitAsync(byte[] command) => leader!.ProposeAsync(command);
 
     public async ValueTask DisposeAsync()
