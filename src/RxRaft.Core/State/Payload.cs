@@ -74,7 +74,14 @@ public abstract record Payload
     /// The number of sessions to keep, above 0. It is part of the entry so that all state machines remove the same sessions.
     /// </param>
     /// <remarks>§6.3.</remarks>
-    public sealed record OpenSession(RequestId Request, int MaxSessions) : Payload;
+    public sealed record OpenSession(RequestId Request, int MaxSessions) : Payload
+    {
+        /// <summary>
+        /// Whether the session applies its commands only in the order of their sequence numbers, without a gap, and none after one that
+        /// has failed. A command that comes too early has the outcome unknown, and leaves no trace.
+        /// </summary>
+        public bool IsOrdered { get; init; }
+    }
 
     /// <summary>A configuration. It is in force from the moment it is appended to the log.</summary>
     /// <param name="Configuration">The new configuration.</param>

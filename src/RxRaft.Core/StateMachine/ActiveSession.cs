@@ -17,6 +17,7 @@ internal sealed class ActiveSession<TResult>
     private SessionResults<TResult> mergedResults;
     private LogIndex lastUsedIndex;
     private ulong lastSequence;
+    private Option<ulong> nextSequence;
     private int trimThreshold = MinTrimCount;
 
     /// <summary>The id of the session; <see cref="SessionId.None"/> if none is loaded.</summary>
@@ -26,13 +27,14 @@ internal sealed class ActiveSession<TResult>
     public ulong FirstUnanswered { get; private set; }
 
     /// <summary>The current session as an immutable value.</summary>
-    public Session<TResult> Session => new(lastUsedIndex, MergeNewResults());
+    public Session<TResult> Session => new(lastUsedIndex, MergeNewResults()) { NextSequence = nextSequence };
 
     public void Load(SessionId id, Session<TResult> session)
     {
         (Id, lastUsedIndex, mergedResults, FirstUnanswered) =
             (id, session.LastUsedIndex, session.Results, session.Results.FirstUnanswered);
         lastSequence = mergedResults.Last;
+        nextSequence = session.NextSequence;
         newResults.Clear();
     }
 
@@ -40,6 +42,9 @@ internal sealed class ActiveSession<TResult>
 
     /// <summary>Returns the stored outcome of a command; null if there is none.</summary>
     public RequestOutcome<TResult>? Find(ulong sequence) => sequence > lastSequence ? null : FindStored(sequence);
+
+    /// <summary>Whether the session is ordered, and a command before this one was not applied or has failed.</summary>
+    public bool IsEarly(ulong sequence) => nextSequence.IsSome && (ulong)nextSequence != sequence;
 
     /// <summary>Adds the outcome of an applied command.</summary>
     /// <param name="index">The index of the command's entry.</param>
@@ -50,6 +55,7 @@ internal sealed class ActiveSession<TResult>
     {
         lastUsedIndex = index;
         if (firstUnanswered > FirstUnanswered) FirstUnanswered = firstUnanswered;
+        if (nextSequence.IsSome && outcome.IsApplied) nextSequence = sequence + 1;      // a failure leaves a gap for ever
 
         if (sequence < FirstUnanswered) return;
         if (sequence < lastSequence) AddOutOfOrder(sequence, outcome.ToOutcome()); else newResults.Add((lastSequence = sequence, outcome));

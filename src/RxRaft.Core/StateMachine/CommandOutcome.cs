@@ -9,6 +9,16 @@ internal readonly record struct CommandOutcome<TResult>(TResult Result, RequestO
 
     public bool IsNone => Other is not null && ReferenceEquals(Other, None.Other);
 
+    public bool IsApplied => Other is null or RequestOutcome<TResult>.Applied;
+
+    /// <summary>Whether another attempt in the same session may have another outcome.</summary>
+    public bool IsRetryable =>
+        Other is RequestOutcome<TResult>.NotLeader or RequestOutcome<TResult>.Busy or RequestOutcome<TResult>.Unknown;
+
+    /// <summary>Whether this attempt was certainly not applied, and never will be.</summary>
+    public bool HadNoEffect => Other is RequestOutcome<TResult>.NotLeader or RequestOutcome<TResult>.Busy
+        or RequestOutcome<TResult>.Rejected or RequestOutcome<TResult>.SessionExpired;
+
     public static implicit operator CommandOutcome<TResult>(RequestOutcome<TResult> outcome) => new(default!, outcome);
 
     public RequestOutcome<TResult> ToOutcome() => Other ?? new RequestOutcome<TResult>.Applied(Result);

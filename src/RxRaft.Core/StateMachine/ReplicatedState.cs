@@ -120,7 +120,7 @@ public static class ReplicatedState
     private static CommandOutcome<TResult> OpenSession<TState, TResult>(
         ReplicatedStateBuilder<TState, TResult> builder, Payload.OpenSession openSession)
     {
-        builder.OpenSession(openSession.MaxSessions);
+        builder.OpenSession(openSession);
         return CommandOutcome<TResult>.None;
     }
 
@@ -135,6 +135,9 @@ public static class ReplicatedState
             if ((session = builder.FindSession(id)) is null) return new RequestOutcome<TResult>.SessionExpired(id);
             if (sequence < session.FirstUnanswered) return CommandOutcome<TResult>.None;    // the client has already received the answer
             if (session.Find(sequence) is { } previous) return previous;
+
+            // Not final, because the network may have delivered another copy of this attempt that comes in its turn.
+            if (session.IsEarly(sequence)) return new RequestOutcome<TResult>.Unknown();
         }
 
         var outcome = key is null ? ApplyCommand(stateMachine, builder, command) : ApplyOncePerKey(stateMachine, builder, key, command);

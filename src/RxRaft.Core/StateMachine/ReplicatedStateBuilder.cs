@@ -51,10 +51,9 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     }
 
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>
-    /// <param name="maxSessions">The number of sessions to keep, above 0.</param>
-    internal void OpenSession(int maxSessions)
+    internal void OpenSession(Payload.OpenSession request)
     {
-        sessions = MergeActiveSession().OpenSession(LastApplied, maxSessions);
+        sessions = MergeActiveSession().OpenSession(LastApplied, request);
         activeSession.Clear();
     }
 

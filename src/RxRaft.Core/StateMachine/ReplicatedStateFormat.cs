@@ -12,7 +12,7 @@ namespace RxRaft.Protocol;
 /// feature level, elapsed time, number of idempotency keys
 /// for each key:      upper and lower half of the hash, expiration time, outcome
 /// number of sessions
-/// for each session:  id, last used index, first unanswered sequence number, number of outcomes
+/// for each session:  id, last used index, next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
 ///   for each of these: sequence number, outcome
 /// a block with the state machine's state
 /// </code>
@@ -21,7 +21,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
-    private const ulong Version = 3;
+    private const ulong Version = 4;
     private const ulong FailedMarker = ulong.MaxValue, RejectedMarker = ulong.MaxValue - 1;
 
     /// <summary>Writes a snapshot.</summary>
@@ -51,6 +51,7 @@ internal static class ReplicatedStateFormat
         {
             WriteNumber(writer, id.Value);
             WriteNumber(writer, session.LastUsedIndex.Value);
+            WriteNumber(writer, session.NextSequence.IfNone(0));
             WriteNumber(writer, session.Results.FirstUnanswered);
             var results = session.Results.ToSortedArray();
             WriteNumber(writer, (ulong)results.Length);
@@ -143,6 +144,7 @@ internal static class ReplicatedStateFormat
         ISerializer<TResult> serializer, ref ReadOnlyMemory<byte> bytes)
     {
         var lastUsedIndex = new LogIndex(ReadNumber(ref bytes));
+        var nextSequence = ReadNumber(ref bytes);
         var results = SessionResults<TResult>.Empty.RemoveBelow(below: ReadNumber(ref bytes));
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
@@ -153,7 +155,7 @@ internal static class ReplicatedStateFormat
             results = results.Add(sequence, ReadOutcome(serializer, ref bytes));
         }
 
-        return new(lastUsedIndex, results);
+        return new(lastUsedIndex, results) { NextSequence = nextSequence == 0 ? None : Some(nextSequence) };
     }
 
     private static void WriteNumber(IBufferWriter<byte> writer, ulong value)

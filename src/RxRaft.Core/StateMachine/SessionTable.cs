@@ -4,7 +4,14 @@ namespace RxRaft.Protocol;
 /// <param name="LastUsedIndex">The index of its latest command, or of the entry that opened it.</param>
 /// <param name="Results">The outcomes of its commands that the client may still request again.</param>
 [Experimental("RXRAFT001")]
-public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionResults<TResult> Results);
+public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionResults<TResult> Results)
+{
+    /// <summary>
+    /// The only new sequence number that an ordered session accepts; none if the session accepts any order.
+    /// See <see cref="Payload.OpenSession.IsOrdered"/>.
+    /// </summary>
+    public Option<ulong> NextSequence { get; init; }
+}
 
 /// <summary>All client sessions. They are part of the replicated state, so they are the same on every node at the same index.</summary>
 /// <param name="ById">The open sessions.</param>
@@ -21,11 +28,12 @@ public sealed record SessionTable<TResult>(Map<SessionId, Session<TResult>> ById
 
     /// <summary>Opens a session. If there are too many, the least recently used ones are removed.</summary>
     /// <param name="index">The index of the entry that opens the session. It becomes the session id.</param>
-    /// <param name="maxSessions">The number of sessions to keep, above 0.</param>
-    internal SessionTable<TResult> OpenSession(LogIndex index, int maxSessions)
+    /// <param name="request">That entry.</param>
+    internal SessionTable<TResult> OpenSession(LogIndex index, Payload.OpenSession request)
     {
-        var sessions = ById.Add(new SessionId(index.Value), new Session<TResult>(index, SessionResults<TResult>.Empty));
-        while (sessions.Count > maxSessions) sessions = sessions.Remove(FindLeastRecentlyUsed(sessions));
+        var session = new Session<TResult>(index, SessionResults<TResult>.Empty) { NextSequence = request.IsOrdered ? 1UL : None };
+        var sessions = ById.Add(new SessionId(index.Value), session);
+        while (sessions.Count > request.MaxSessions) sessions = sessions.Remove(FindLeastRecentlyUsed(sessions));
         return new(sessions);
     }
 

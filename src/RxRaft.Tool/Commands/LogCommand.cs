@@ -58,7 +58,7 @@ internal static class LogCommand
         Payload.Command command => ("command", FormatCommand(command.Bytes.Span)),
         Payload.Configure(var members) => ("configuration", $"{members}, feature level {members.Metadata.FeatureLevel}"),
         Payload.Noop => ("noop", ""),
-        Payload.OpenSession => ("open-session", ""),
+        Payload.OpenSession open => ("open-session", open.IsOrdered ? "ordered" : ""),
         Payload.CheckState => ("check-state", ""),
         _ => throw Unreachable.Case(payload),
     };

@@ -8,6 +8,8 @@ internal ref struct PayloadReader
 {
     private const int MaxSharedBufferSize = 32 << 10;
 
+    private const Kind LastKind = Kind.OpenOrderedSession;
+
     private readonly Proto.Payloads columns;
     private DeltaReader sessions;
     private DeltaReader sequences;
@@ -49,7 +51,7 @@ internal ref struct PayloadReader
         get
         {
             for (var run = 0; run < columns.RunKind.Count; run++)
-                if (columns.RunKind[run] > (uint)Kind.KeyedCommand) return false;
+                if (columns.RunKind[run] > (uint)LastKind) return false;
             return true;
         }
     }
@@ -65,8 +67,9 @@ internal ref struct PayloadReader
         Kind.Noop => Payload.Noop.Instance,
         Kind.CheckState => Payload.CheckState.Instance,
         Kind.OpenSession => ReadOpenSession(),
+        Kind.OpenOrderedSession => ReadOpenSession() with { IsOrdered = true },
         Kind.Configure => new Payload.Configure(ReadConfiguration()),
-        _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)Kind.KeyedCommand}"),
+        _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)LastKind}"),
     };
 
     /// <summary>Reads all payloads as log entries.</summary>

@@ -127,6 +127,7 @@ internal ref struct PayloadWriter
         Payload.Command => Kind.Command,
         Payload.Noop => Kind.Noop,
         Payload.CheckState => Kind.CheckState,
+        Payload.OpenSession { IsOrdered: true } => Kind.OpenOrderedSession,
         Payload.OpenSession => Kind.OpenSession,
         Payload.Configure => Kind.Configure,
         _ => throw Unreachable.Case(payload),

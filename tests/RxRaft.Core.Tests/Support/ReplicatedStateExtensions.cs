@@ -10,6 +10,9 @@ internal static class ReplicatedStateExtensions
     public static ReplicatedState<string, string?> OpenSession(this ReplicatedState<string, string?> state, int maximum = 8) =>
         state.Apply(new Payload.OpenSession(Samples.Request(1), maximum)).Replica;
 
+    public static ReplicatedState<string, string?> OpenOrderedSession(this ReplicatedState<string, string?> state) =>
+        state.Apply(new Payload.OpenSession(Samples.Request(1), MaxSessions: 8) { IsOrdered = true }).Replica;
+
     public static ReplicatedState<string, string?> Write(
         this ReplicatedState<string, string?> state, SessionId session, ulong sequence, string text, ulong firstUnanswered = 1) =>
         state.Apply(TextStateMachine.CreateCommand(session, sequence, text, firstUnanswered)).Replica;

@@ -113,7 +113,7 @@ internal sealed record CheckOptions
 
     internal Seq<NodeId> Nodes => toSeq(Configuration.MemberSet.Union(NewMembers));
 
-    /// <summary>Whether an order of the ids decides something: who founds the cluster, or who wins an early pre-vote.</summary>
+    /// <summary>Whether an order of the ids decides something: which node founds the cluster, or wins an early pre-vote.</summary>
     internal bool DependsOnOrderOfIds => StartsBlank || ModelRefusedConnections;
 
     private ClusterConfiguration FullConfiguration => new ClusterConfiguration.Simple(Configuration.MemberSet.Union(NewMembers), []);

@@ -51,7 +51,8 @@ internal static class NodeFingerprint
         Payload.CheckState => fingerprint.AddWord(5UL),
         Payload.Command command => fingerprint.AddWord(2UL).AddRequestId(command.Request)
             .AddWord(command.FirstUnanswered).AddWord(command.TimeSincePrevious.Ticks).AddBytes(command.Bytes),
-        Payload.OpenSession open => fingerprint.AddWord(3UL).AddRequestId(open.Request).AddWord((long)open.MaxSessions),
+        Payload.OpenSession open =>
+            fingerprint.AddWord(3UL).AddRequestId(open.Request).AddWord((long)open.MaxSessions).AddWord(open.IsOrdered ? 1UL : 0UL),
         Payload.Configure configure => fingerprint.AddWord(4UL).Add(configure.Configuration),
         _ => throw Unreachable.Case(payload),
     };

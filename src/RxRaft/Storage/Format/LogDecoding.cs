@@ -66,8 +66,9 @@ internal static class LogDecoding
         LogEncoding.KeyedCommand =>
             bytes.ReadCommand(bytes.ReadVarint(), bytes.ReadMessage(Proto.IdempotencyKey.Parser, MetadataEncoding.FromProto)),
         LogEncoding.OpenSession => new Payload.OpenSession(bytes.ReadRequestId(), bytes.ReadMaxSessions()),
+        LogEncoding.OpenOrderedSession => new Payload.OpenSession(bytes.ReadRequestId(), bytes.ReadMaxSessions()) { IsOrdered = true },
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
-        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.KeyedCommand}"),
+        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.OpenOrderedSession}"),
     };
 
     private static Payload.Command ReadCommand(this StorageByteReader bytes, ulong ticks, IdempotencyKey? key) =>

@@ -9,7 +9,8 @@ internal static class LogEncoding
     public const byte Checkpoint = 1, Change = 2, CheckpointWithMetadata = 3, ChangeWithMetadata = 4;
 
     /// <summary>The first byte of an entry's payload: its kind.</summary>
-    public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6;
+    public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6,
+        OpenOrderedSession = 7;
 
     public static void WriteCheckpoint(this StorageByteWriter buffer, LogSummary summary)
     {
@@ -79,8 +80,8 @@ internal static class LogEncoding
             Payload.Noop => buffer.WriteKind(Noop),
             Payload.CheckState => buffer.WriteKind(CheckState),
             Payload.Command command => buffer.Write(command),
-            Payload.OpenSession(var request, var maxSessions) =>
-                buffer.WriteKind(OpenSession).Write(request).WriteNumber((ulong)maxSessions),
+            Payload.OpenSession(var request, var maxSessions) open =>
+                buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request).WriteNumber((ulong)maxSessions),
             Payload.Configure(var configuration) => buffer.WriteKind(Configure).Write(configuration),
             _ => throw Unreachable.Case(entry.Payload),
         };
