@@ -1,10 +1,8 @@
-using System.Buffers;
 using System.Reactive.Linq;
-using Google.Protobuf;
 
 namespace RxRaft.Client;
 
-/// <summary>Creates clients for processes outside a Raft group.</summary>
+/// <summary>Creates clients for processes outside a Raft group, and passes streams of commands to them.</summary>
 public static class RemoteClient
 {
     /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
@@ -20,6 +18,30 @@ public static class RemoteClient
             ? throw new ArgumentException(string.Join("; ", problems), nameof(options))
             : new(new RequestSender(options), stateMachine);
     }
+
+    /// <inheritdoc cref="CommandStreamExtensions.ProposeTo{TState, TCommand, TResult}(
+    ///     IObservable{TCommand}, RaftNode{TState, TCommand, TResult}, int)"/>
+    /// <param name="commands">The commands, in their order.</param>
+    /// <param name="client">Proposes them. Results are delivered on the thread pool.</param>
+    /// <param name="bufferSize">The number of commands that may wait for their turn, above 0.</param>
+    public static IObservable<TResult> ProposeTo<TState, TCommand, TResult>(
+        this IObservable<TCommand> commands, RemoteClient<TState, TCommand, TResult> client,
+        int bufferSize = CommandStreamExtensions.DefaultBufferSize)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.Streams.Propose(commands, bufferSize, canBlock: true).Guard(nameof(ProposeTo));
+    }
+
+    /// <inheritdoc cref="CommandStreamExtensions.ProposeTo{TState, TCommand, TResult}(
+    ///     IAsyncEnumerable{TCommand}, RaftNode{TState, TCommand, TResult})"/>
+    /// <param name="commands">The commands, in their order.</param>
+    /// <param name="client">Proposes them.</param>
+    public static IAsyncEnumerable<TResult> ProposeTo<TState, TCommand, TResult>(
+        this IAsyncEnumerable<TCommand> commands, RemoteClient<TState, TCommand, TResult> client)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.Streams.Propose(commands);
+    }
 }
 
 /// <summary>A client of a replicated state machine in other processes. It is thread-safe: use one for the whole process.</summary>
@@ -31,9 +53,18 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
 {
     private readonly RequestSender sender;
     private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
+    private readonly RaftClient<TCommand, TResult> client;
 
-    internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine) =>
+    internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
         (this.sender, this.stateMachine) = (sender, stateMachine);
+        var channel = new RemoteChannel<TCommand, TResult>(sender, stateMachine.CommandSerializer, stateMachine.ResultSerializer);
+        client = new(channel);
+        Streams = new(channel);
+    }
+
+    /// <summary>Runs <c>ProposeTo</c> for this client.</summary>
+    internal CommandStreams<TCommand, TResult> Streams { get; }
 
     /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
     public NodeId? CurrentNode => sender.Route.Connection?.Node;
@@ -63,9 +94,12 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// </exception>
     /// <exception cref="InvalidOperationException">The command was applied, but its result does not fit into a frame.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed. The command may have been applied.</exception>
-    /// <remarks>§6.3. Commands of concurrent calls may be applied in any order.</remarks>
+    /// <remarks>
+    /// §6.3. A command is applied after all commands whose calls had returned a result before its own call began. Calls that overlap are
+    /// applied in any order, even if one thread makes them. For commands in a given order, use <c>commands.ProposeTo(client)</c>.
+    /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
-        ProposeWithKeyAsync(command, idempotencyKey: "", cancellationToken);
+        Propose(command, idempotencyKey: null, cancellationToken);
 
     /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
@@ -77,7 +111,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
-        return ProposeWithKeyAsync(command, idempotencyKey, cancellationToken);
+        return Propose(command, idempotencyKey, cancellationToken);
     }
 
     /// <summary>Runs a query linearizably: the state includes all commands that completed before the call, in any process.</summary>
@@ -118,31 +152,23 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <summary>Ends all requests and observations, and closes the connections.</summary>
     public ValueTask DisposeAsync() => sender.DisposeAsync();
 
-    private static ByteString Serialize<T>(ISerializer<T> serializer, T value)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        serializer.Serialize(value, buffer);
-        return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
-    }
-
     private static Wire.Query Encode<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return new() { Name = query.Name, Argument = Serialize(query.ArgumentSerializer, argument) };
+        return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument) };
     }
 
     private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
         (new(value.Index), serializer.Deserialize(value.Value_.Memory));
 
-    private async Task<TResult> ProposeWithKeyAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken)
+    private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
-        var message = new Wire.Command { Command_ = Serialize(stateMachine.CommandSerializer, command), IdempotencyKey = idempotencyKey };
-        return Decode(await sender.ProposeAsync(message, cancellationToken).ConfigureAwait(false), stateMachine.ResultSerializer).Result;
+        return client.Propose(command, idempotencyKey, cancellationToken);
     }
 
-    private async Task<(LogIndex Index, T Result)> ReadAsync<T>(Wire.Request read, ISerializer<T> serializer, CancellationToken token) =>
-        Decode(await sender.ReadAsync(read, token).ConfigureAwait(false), serializer);
+    private Task<(LogIndex Index, T Result)> ReadAsync<T>(Wire.Request read, ISerializer<T> serializer, CancellationToken token) =>
+        sender.Repeat(deadline => sender.SendAsync(read, reply => Decode(reply.Value, serializer), deadline, token), token);
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>

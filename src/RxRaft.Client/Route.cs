@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -9,6 +10,11 @@ namespace RxRaft.Client;
 /// <param name="Replaced">Cancelled when another route replaces this one. Open requests are then repeated.</param>
 internal sealed record Route(NodeConnection? Connection, ulong Term, ulong Leader, CancellationToken Replaced)
 {
+    private readonly long createdAt = Stopwatch.GetTimestamp();
+
+    /// <summary>The time since the client began to use this route.</summary>
+    public TimeSpan Age => Stopwatch.GetElapsedTime(createdAt);
+
     /// <summary>Orders nodes from the worst to the best. A leader that is cut off loses against a follower in a later term.</summary>
     public static (bool, bool, ulong, bool) Rank(NodeId node, Status status) =>
         (status.IsReady, status.Leader != 0, status.Term, status.Leader == node.Value);

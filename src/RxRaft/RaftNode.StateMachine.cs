@@ -9,14 +9,16 @@ namespace RxRaft;
 /// <typeparam name="TResult">The results that clients get.</typeparam>
 public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 {
-    private readonly RaftClient<TState, TCommand, TResult> client;
+    private readonly RaftClient<TCommand, TResult> client;
     private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
     private readonly StateStream<(LogIndex Index, TState State)> statesForUsers;
 
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
     {
         StateMachine = stateMachine;
-        client = new(runtime.View, runtime.Clients, stateMachine);
+        var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, stateMachine);
+        client = new(channel);
+        Streams = new(channel, MeasureAttempt);
         var progress = new StateMachineProgress();
         var initial = (LogIndex.Zero, stateMachine.InitialState);
         statesForUsers = runtime.Observers.CreateStream<(LogIndex, TState)>(initial, new() { IsFrequent = true });
@@ -46,6 +48,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
+    /// <summary>Runs <c>ProposeTo</c> for this node.</summary>
+    internal CommandStreams<TCommand, TResult> Streams { get; }
+
     /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
     internal (LogIndex Index, TState State) LatestState => states.Latest;
 
@@ -72,6 +77,11 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// it is proposed; if the serializer throws, the caller gets the exception, and nothing was proposed.
     /// </para>
     /// <para>
+    /// Order: a command is applied after all commands whose calls had returned a result before its own call began, at any node. Calls
+    /// that overlap are applied in any order, even if one thread makes them: a retry lets later ones overtake. For commands in a given
+    /// order without a round trip for each, use <c>commands.ProposeTo(node)</c> of <see cref="CommandStreamExtensions"/>.
+    /// </para>
+    /// <para>
     /// Code after the <c>await</c> usually runs on a thread of the node. If it takes long, other threads take over the other work of that
     /// thread. In virtual time it runs at once, on the scheduler. See also
     /// <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>.
@@ -93,7 +103,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
-        return Propose(command, PreparedCommand.CreateKey(idempotencyKey, State.Settings), cancellationToken);
+        return Propose(command, idempotencyKey, cancellationToken);
     }
 
     /// <summary>Proposes a command once, without retries, and returns the outcome of this attempt.</summary>
@@ -109,7 +119,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<RequestOutcome<TResult>> TryProposeAsync(TCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return MeasureAttempt(() => client.TryPropose(command, cancellationToken));
+        return Telemetry.MeasureAttempt(() => client.TryPropose(command, cancellationToken));
     }
 
     /// <summary>
@@ -131,7 +141,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     {
         ArgumentNullException.ThrowIfNull(read);
         var sample = Telemetry?.ReadLatency?.Start();
-        var result = client.Read(read, cancellationToken);
+        var result = Runtime.Clients.Repeat(deadline => Runtime.Clients.Read(read, deadline, cancellationToken), cancellationToken);
         sample?.StopAfter(result);
         return result;
     }
@@ -156,16 +166,13 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.Clients.Read(static (TState _) => true, deadline, cancellationToken);
 
-    /// <summary>Runs one attempt of a proposal, of this process or of a remote client, and records it in the metrics.</summary>
-    internal Task<RequestOutcome<TResult>> MeasureAttempt(Func<Task<RequestOutcome<TResult>>> attempt)
+    /// <summary>A stream has no call for each command, so its attempts are measured, like those of remote clients.</summary>
+    private void MeasureAttempt(StreamCommand<TResult> command)
     {
-        var sample = Telemetry?.ProposalLatency?.Start();
-        var outcome = Telemetry is { MeasuresProposals: true } telemetry ? telemetry.MeasureProposalAttempt(attempt) : attempt();
-        sample?.StopAfter(outcome);
-        return outcome;
+        if (Telemetry is { MeasuresProposals: true } or { ProposalLatency: not null }) _ = Telemetry.MeasureAttempt(command.ObserveAttempt);
     }
 
-    private Task<TResult> Propose(TCommand command, IdempotencyKey? key, CancellationToken cancellationToken)
+    private Task<TResult> Propose(TCommand command, string? key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
         var sample = Telemetry?.ProposalLatency?.Start();
@@ -178,6 +185,6 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     // A separate method, so that calls without telemetry allocate no closure.
     private Task<TResult> ProposeWithTelemetry(
-        INodeTelemetry telemetry, TCommand command, IdempotencyKey? key, CancellationToken cancellationToken) =>
+        INodeTelemetry telemetry, TCommand command, string? key, CancellationToken cancellationToken) =>
         telemetry.MeasureProposal(() => client.Propose(command, key, cancellationToken));
 }

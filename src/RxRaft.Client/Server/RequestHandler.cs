@@ -49,7 +49,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             return await (request.KindCase switch
             {
                 Request.KindOneofCase.Ping => Task.FromResult<DeferredReply>(GetStatus),
-                Request.KindOneofCase.OpenSession => OpenSessionAsync(cancellationToken),
+                Request.KindOneofCase.OpenSession => OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
                 Request.KindOneofCase.Command => ProposeAsync(request.Command, cancellationToken),
                 Request.KindOneofCase.Read => ReadAsync(Bind(request.Read), cancellationToken),
                 Request.KindOneofCase.Observe => ReadAsync(Bind(request.Observe), cancellationToken),
@@ -73,12 +73,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     /// <summary>Shortens the message, which may quote a whole request.</summary>
     private static string Describe(Exception failure) => Handshake.SanitizeForLog(failure.Message);
 
-    private async Task<DeferredReply> OpenSessionAsync(CancellationToken cancellationToken)
+    private async Task<DeferredReply> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
-        var request = Requests.Ids.Next();
-        var pending = Requests.Pending.Add<SessionId>(request, Requests.Timeouts.CreateDeadline());
-        var payload = new Payload.OpenSession(request, node.State.Settings.Limits.MaxSessions);
-        var outcome = await Requests.Propose(pending, payload, cancellationToken).ConfigureAwait(false);
+        var outcome = await Requests.OpenSession(isOrdered, Requests.CreateDeadline(), cancellationToken).ConfigureAwait(false);
         return () => CreateReply(outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value } });
     }
 
@@ -106,11 +103,11 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
 
         var request = new RequestId(new(session.Id), command.Sequence);
-        var pending = new PendingRequest<TResult>(request, Requests.Timeouts.CreateDeadline(), Requests.Pending);
-        if (!Requests.Pending.TryAdd(pending)) return () => new() { Unknown = $"an earlier attempt is still pending at {node.Id}" };
-
-        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = prepared.Key };
-        var outcome = await node.MeasureAttempt(() => Requests.Propose(pending, payload, cancellationToken)).ConfigureAwait(false);
+        var key = command.IdempotencyKey.Length == 0 ? null : PreparedCommand.CreateKey(command.IdempotencyKey, node.State.Settings);
+        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key };
+        var outcome = await node.Telemetry
+            .MeasureAttempt(() => Requests.Propose<TResult>(payload, Requests.CreateDeadline(), cancellationToken))
+            .ConfigureAwait(false);
         return () => CreateReply(outcome, CreateResult);
     }
 
@@ -120,8 +117,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         try
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
-            var key = command.IdempotencyKey.Length == 0 ? null : PreparedCommand.CreateKey(command.IdempotencyKey, node.State.Settings);
-            return PreparedCommand.Create(node.StateMachine, value, key, Requests.Queue);
+            return PreparedCommand.Create(node.StateMachine, value, Requests.Queue);
         }
         catch (Exception failure)
         {
@@ -152,7 +148,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     }
 
     private Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
-        node.TryReadAsync(cancellationToken, Requests.Timeouts.CreateDeadline());
+        node.TryReadAsync(cancellationToken, Requests.CreateDeadline());
 
     private DeferredReply Bind(Query query)
     {

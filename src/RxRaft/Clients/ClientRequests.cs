@@ -1,13 +1,17 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
 /// <summary>Submits single attempts of proposals and reads to a node, and waits for their outcomes. Thread-safe.</summary>
-internal sealed class ClientRequests
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and its token is used after the stop.")]
+internal sealed class ClientRequests : IRequestChannel
 {
+    private readonly LocalNodeView node;
     private readonly IRequestThreads threads;
     private readonly RetryPauses retryPauses;
+    private readonly CancellationTokenSource closed = new();
 
     /// <param name="node">The node.</param>
     /// <param name="queue">The queue that <paramref name="threads"/> flush.</param>
@@ -18,6 +22,7 @@ internal sealed class ClientRequests
     public ClientRequests(
         LocalNodeView node, RequestQueue queue, IRequestThreads threads, RequestIdGenerator ids, TimeSpan? timeout, TimeSpan maxPause)
     {
+        this.node = node;
         this.threads = threads;
         Queue = queue;
         Ids = ids;
@@ -36,39 +41,57 @@ internal sealed class ClientRequests
 
     public RequestTimeouts Timeouts { get; }
 
+    public CancellationToken Closed => closed.Token;
+
+    /// <summary>Submits one attempt of a command of a caller in this process. The command gets the outcome.</summary>
+    public void Propose<TResult>(ClientCommand<TResult> command, IdempotencyKey? key)
+    {
+        command.BeginWait(Pending);
+        Submit(command, isQueued: Queue.TryAdd(command, key, Pending));
+    }
+
+    /// <summary>Submits one attempt to append an entry, and waits for its outcome.</summary>
+    public Task<RequestOutcome<T>> Propose<T>(Payload payload, long deadline, CancellationToken cancellationToken)
+    {
+        var attempt = new AwaitedRequest<T>(new Proposal(payload).Request) { Deadline = deadline, CancellationToken = cancellationToken };
+        attempt.BeginWait(Pending);
+        var isPending = Pending.TryAdd(attempt);
+        if (isPending) Queue.Add(payload);
+        Submit(attempt, isPending);
+        return attempt.Task;
+    }
+
+    /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
+    public Task<RequestOutcome<SessionId>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    {
+        var payload = new Payload.OpenSession(Ids.Next(), node.State.Settings.Limits.MaxSessions) { IsOrdered = isOrdered };
+        return Propose<SessionId>(payload, deadline, cancellationToken);
+    }
+
     /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
     public Task<RequestOutcome<T>> Read<TState, T>(Func<TState, T> read, long deadline, CancellationToken cancellationToken)
     {
-        var request = Ids.Next();
-        var pending = Pending.AddRead(request, read, deadline);
-        Queue.AddRead(request);
-        threads.OnRequestQueued();
-        return WaitForOutcome(pending, cancellationToken);
+        var attempt = new PendingRead<TState, T>(Ids.Next(), read) { Deadline = deadline, CancellationToken = cancellationToken };
+        attempt.BeginWait(Pending);
+        var isPending = Pending.TryAdd(attempt);
+        if (isPending) Queue.AddRead(attempt.Request);
+        Submit(attempt, isPending);
+        return attempt.Task;
     }
 
-    /// <summary>Proposes a log entry, and waits for the outcome.</summary>
-    public Task<RequestOutcome<T>> Propose<T>(PendingRequest<T> pending, Payload payload, CancellationToken cancellationToken)
-    {
-        Queue.Add(payload);
-        threads.OnRequestQueued();
-        return WaitForOutcome(pending, cancellationToken);
-    }
+    public long CreateDeadline() => Timeouts.CreateDeadline();
 
-    /// <summary>Proposes a command in an open session. The attempt gets the outcome itself.</summary>
-    public void Propose<TResult>(FirstAttempt<TResult> attempt, ReadOnlyMemory<byte> command)
-    {
-        Queue.Add(attempt, command);
-        threads.OnRequestQueued();
-    }
+    public bool HasPassed(long deadline) => Timeouts.HasPassed(deadline);
+
+    public RequestOutcome CreateTimeout() => Timeouts.CreateOutcome();
+
+    public void ThrowIfClosed(CancellationToken cancellationToken) => node.ThrowIfStopped(cancellationToken);
 
     /// <summary>Waits for a heartbeat interval. Returns earlier if the node finds a leader, or stops.</summary>
-    /// <exception cref="RaftRequestException">The deadline of the request has passed.</exception>
-    public async Task WaitBeforeRetry(long deadline, CancellationToken cancellationToken)
-    {
-        Timeouts.ThrowIfPassed(deadline);
-        await retryPauses.Wait(cancellationToken).ContinueInline();
-        Timeouts.ThrowIfPassed(deadline);
-    }
+    public Task Pause(int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
+        ? throw new RaftRequestException(new RequestOutcome.Rejected(
+            RejectionCause.NotAMember, $"{state.Self} is no longer a member of the cluster ({state.Configuration})"))
+        : retryPauses.Wait(cancellationToken);
 
     /// <inheritdoc cref="RetryPauses.OnStep"/>
     public void OnStep(NodeState state) => retryPauses.OnStep(state);
@@ -78,20 +101,27 @@ internal sealed class ClientRequests
     {
         Pending.Close();
         retryPauses.Close();
+        threads.RunContinuation(new Cancellation(closed));
     }
 
-    private Task<RequestOutcome<T>> WaitForOutcome<T>(PendingRequest<T> pending, CancellationToken cancellationToken) =>
-        cancellationToken.CanBeCanceled ? WaitOrForget(pending, cancellationToken) : pending.Task;
-
-    private async Task<RequestOutcome<T>> WaitOrForget<T>(PendingRequest<T> pending, CancellationToken cancellationToken)
+    /// <summary>Lets the node process an attempt.</summary>
+    /// <param name="attempt">The attempt.</param>
+    /// <param name="isQueued">False if an earlier attempt of the same request is still pending, as with remote clients and streams.</param>
+    private void Submit<T>(PendingRequest<T> attempt, bool isQueued)
     {
-        try
+        if (!isQueued)
         {
-            return await pending.Task.WaitAsync(cancellationToken).ContinueInline();
+            attempt.EndWait(new RequestOutcome<T>.Unknown());
+            return;
         }
-        finally
-        {
-            if (!pending.Task.IsCompleted) Pending.Forget(pending);     // a completed request has already been removed
-        }
+
+        threads.OnRequestQueued();
+        attempt.CancelIfRequested();
+    }
+
+    /// <summary>Runs the callbacks of a token where clients continue, and not within a step.</summary>
+    private sealed class Cancellation(CancellationTokenSource source) : IThreadPoolWorkItem
+    {
+        public void Execute() => source.Cancel();
     }
 }

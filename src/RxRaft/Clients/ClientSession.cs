@@ -3,7 +3,7 @@ using SequenceSet = System.Collections.Generic.HashSet<ulong>;
 
 namespace RxRaft;
 
-/// <summary>This node's side of its session: numbers the commands, and tracks which of them are completed.</summary>
+/// <summary>The client's side of a session: numbers the commands, and tracks which of them are completed.</summary>
 /// <remarks>§6.3. Thread-safe.</remarks>
 internal sealed class ClientSession(SessionId id)
 {
@@ -14,8 +14,14 @@ internal sealed class ClientSession(SessionId id)
 
     public SessionId Id => id;
 
-    /// <summary>Returns the id for a new command.</summary>
-    public RequestId CreateRequestId() => new(id, Interlocked.Increment(ref lastSequence));
+    /// <summary>The cluster in which a remote client has opened the session. A restored cluster has another identity.</summary>
+    public ulong ClusterIdentity { get; init; }
+
+    /// <summary>Whether the cluster has dropped the session. A thread that sees this late only makes a useless attempt.</summary>
+    public bool HasExpired { get; set; }
+
+    /// <summary>Returns the number for a new command.</summary>
+    public ulong CreateSequence() => Interlocked.Increment(ref lastSequence);
 
     /// <summary>Marks a command as completed: it was answered, or no caller waits for it any more.</summary>
     public void MarkCompleted(ulong sequence)

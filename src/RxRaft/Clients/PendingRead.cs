@@ -8,22 +8,28 @@ internal interface IPendingRead<in TState>
 }
 
 /// <inheritdoc cref="IPendingRead{TState}"/>
-internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> read, long deadline, PendingRequests requests)
-    : PendingRequest<T>(request, deadline, requests), IPendingRead<TState>
+internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> read) : AwaitedRequest<T>(request), IPendingRead<TState>
 {
+    private Exception? failure;
+
     public void Read(TState state)
     {
-        T result;
+        T result = default!;
         try
         {
             result = read(state);
         }
-        catch (Exception failure)
+        catch (Exception exception)
         {
-            Fail(failure);      // an exception of the caller's own function goes to the caller
-            return;
+            failure = exception;        // an exception of the caller's own function goes to the caller
         }
 
-        Answer(new RequestOutcome<T>.Applied(result));
+        Answer(new CommandOutcome<T>(result, Other: null));
+    }
+
+    public override void OnOutcome(CommandOutcome<T> outcome)
+    {
+        if (failure is null) base.OnOutcome(outcome);
+        else OnFailure(failure);
     }
 }

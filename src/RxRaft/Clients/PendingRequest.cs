@@ -1,5 +1,4 @@
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -16,39 +15,62 @@ internal interface IPendingRequest
     void Answer(RequestOutcome outcome);
 }
 
-/// <summary>A pending request whose task completes with its outcome.</summary>
+/// <summary>A proposal or read that waits for the outcome of one attempt at a time.</summary>
 /// <remarks>
 /// The thread that answers only queues it. The client's code runs where <see cref="PendingRequests.RunContinuation"/> executes it.
 /// </remarks>
-internal class PendingRequest<T>(RequestId request, long deadline, PendingRequests requests)
-    : TaskCompletionSource<RequestOutcome<T>>, IPendingRequest, IThreadPoolWorkItem
+internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
 {
-    private object? outcomeOrException;
+    private PendingRequests? requests;
+    private CancellationTokenRegistration cancellation;
+    private CommandOutcome<T> outcome;
 
-    public RequestId Request => request;
+    public RequestId Request { get; protected set; }
 
-    public long Deadline => Volatile.Read(ref deadline);
+    public long Deadline { get; set; } = RequestTimeouts.Never;
 
-    /// <summary>Brings the deadline forward, for another caller that waits for this request. One thread at a time.</summary>
-    public void LimitDeadline(long latest) => Volatile.Write(ref deadline, Math.Min(deadline, latest));
+    /// <summary>Ends the wait, unless the attempt has its answer. The request may still be executed.</summary>
+    public CancellationToken CancellationToken { get; set; }
+
+    /// <summary>Call it before the attempt is added to the pending requests, and <see cref="CancelIfRequested"/> afterwards.</summary>
+    public void BeginWait(PendingRequests table)
+    {
+        requests = table;
+        if (CancellationToken.CanBeCanceled)
+            cancellation = CancellationToken.UnsafeRegister(static request => ((PendingRequest<T>)request!).CancelIfRequested(), this);
+    }
+
+    /// <summary>Continues with the outcome of the attempt, on this thread.</summary>
+    public void EndWait(CommandOutcome<T> attemptOutcome)
+    {
+        cancellation.Unregister();
+        OnOutcome(attemptOutcome);
+    }
+
+    public void CancelIfRequested()
+    {
+        var token = CancellationToken;
+        if (token.IsCancellationRequested && requests!.Forget(this)) OnFailure(new OperationCanceledException(token));
+    }
 
     public void Answer(RequestOutcome outcome) => Answer(RequestOutcome<T>.From(outcome));
 
-    public void Answer(RequestOutcome<T> outcome) => SetOutcome(outcome);
+    /// <summary>Called once for an attempt, by the thread that removed it from the pending requests.</summary>
+    public void Answer(CommandOutcome<T> outcome)
+    {
+        this.outcome = outcome;
+        requests!.RunContinuation(this);
+    }
 
     void IThreadPoolWorkItem.Execute()
     {
-        requests.DecrementCount();
-        if (outcomeOrException is Exception failure) SetException(failure);
-        else SetResult((RequestOutcome<T>)outcomeOrException!);
+        requests!.DecrementCount();
+        EndWait(outcome);
     }
 
-    protected void Fail(Exception failure) => SetOutcome(failure);
+    /// <summary>Ends an attempt with its outcome. Runs the client's code, and never throws.</summary>
+    public abstract void OnOutcome(CommandOutcome<T> outcome);
 
-    /// <summary>Called once, by the thread that removed the request from the pending ones.</summary>
-    private void SetOutcome(object value)
-    {
-        outcomeOrException = value;
-        requests.RunContinuation(this);
-    }
+    /// <summary>Ends an attempt that has no outcome, such as a cancelled one. Runs the client's code, and never throws.</summary>
+    public abstract void OnFailure(Exception failure);
 }

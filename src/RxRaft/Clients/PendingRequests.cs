@@ -24,21 +24,13 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <summary>The number of clients that wait for an answer, or have got one but have not continued yet.</summary>
     public long Count => waitingClients.Value;
 
-    /// <summary>Adds a request that waits for any outcome.</summary>
-    /// <exception cref="InvalidOperationException">A request with the same id is pending.</exception>
-    public PendingRequest<T> Add<T>(RequestId request, long deadline = RequestTimeouts.Never) =>
-        Add(new PendingRequest<T>(request, deadline, this));
-
-    /// <summary>Adds a read of the state machine's state.</summary>
-    public PendingRequest<T> AddRead<TState, T>(RequestId request, Func<TState, T> read, long deadline = RequestTimeouts.Never) =>
-        Add(new PendingRead<TState, T>(request, read, deadline, this));
-
     /// <summary>Adds a request of an operator.</summary>
-    public PendingOperatorRequest AddOperatorRequest(RequestId request) => Add(new PendingOperatorRequest(request, this));
-
-    /// <inheritdoc cref="Add{T}(RequestId, long)"/>
-    public TPending Add<TPending>(TPending pending) where TPending : IPendingRequest =>
-        TryAdd(pending) ? pending : throw new InvalidOperationException($"Request {pending.Request} is already pending");
+    /// <exception cref="InvalidOperationException">A request with the same id is pending.</exception>
+    public PendingOperatorRequest AddOperatorRequest(RequestId request)
+    {
+        var pending = new PendingOperatorRequest(request, this);
+        return TryAdd(pending) ? pending : throw new InvalidOperationException($"Request {request} is already pending");
+    }
 
     /// <summary>Adds a request, unless one with the same id is pending: a remote client may repeat a request at any time.</summary>
     public bool TryAdd(IPendingRequest pending)
@@ -64,11 +56,13 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     }
 
     /// <summary>Removes one attempt of a request, but not a later one with the same id, which a remote client may have sent.</summary>
-    public void Forget(IPendingRequest attempt)
+    /// <returns>False if it was no longer pending. Then it has an answer.</returns>
+    public bool Forget(IPendingRequest attempt)
     {
         bool isRemoved;
         lock (gate) isRemoved = table.GetValueOrDefault(attempt.Request) == attempt && table.Remove(attempt.Request);
         if (isRemoved) DecrementCount();
+        return isRemoved;
     }
 
     /// <summary>Called when a client continues with its answer, or gives up.</summary>
@@ -81,19 +75,7 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <remarks>
     /// Ignores a pending request with another result type: the outcome is for a request from before a restart that had the same id.
     /// </remarks>
-    public void Answer<T>(RequestId request, RequestOutcome<T> outcome) =>
-        Remove<PendingRequest<T>>(request)?.Answer(outcome);
-
-    /// <inheritdoc cref="Answer{T}(RequestId, RequestOutcome{T})"/>
-    public void AnswerCommand<T>(RequestId request, CommandOutcome<T> outcome)
-    {
-        IPendingRequest? pending;
-        lock (gate)
-            if (table.Remove(request, out pending) && pending is not (FirstAttempt<T> or PendingRequest<T>)) table.Add(request, pending);
-
-        if (pending is FirstAttempt<T> attempt) attempt.Answer(outcome);
-        else (pending as PendingRequest<T>)?.Answer(outcome.ToOutcome());
-    }
+    public void Answer<T>(RequestId request, CommandOutcome<T> outcome) => Remove<PendingRequest<T>>(request)?.Answer(outcome);
 
     /// <summary>Answers the requests whose deadline is at or before a tick.</summary>
     public void AnswerOverdue(long tick, Func<RequestOutcome> createOutcome)
@@ -118,7 +100,14 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <summary>Removes and returns a request if it is pending and of the given type. Only one caller gets it.</summary>
     private TPending? Remove<TPending>(RequestId request) where TPending : class
     {
-        lock (gate) return table.TryGetValue(request, out var found) && found is TPending pending && table.Remove(request) ? pending : null;
+        lock (gate)
+        {
+            if (!table.Remove(request, out var found)) return null;
+            if (found is TPending pending) return pending;
+
+            table.Add(request, found);
+            return null;
+        }
     }
 
     private List<RequestId> FindOverdue(long tick)

@@ -8,24 +8,20 @@ namespace RxRaft;
 /// <summary>A command that is ready to be proposed. It is serialized once, so that every attempt has the same bytes.</summary>
 /// <param name="Bytes">The serialized command.</param>
 /// <param name="FeatureLevel">The level that must be active before the command may enter the log.</param>
-/// <param name="Key">Null if the caller gave none.</param>
-internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel, IdempotencyKey? Key)
+internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel)
 {
     private const int MaxSpareBufferBytes = 64 << 10;
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? spareBuffer;
 
-    /// <summary>The tick of <see cref="RequestTimeouts"/> at which all attempts end.</summary>
-    public long Deadline { get; init; }
-
-    /// <summary>After this time no attempt may start: the cluster may have forgotten the key of a request at another node.</summary>
-    public MonotonicTime? RetryEnd { get; init; }
+    /// <summary>Null if the caller gave none.</summary>
+    public CommandKey? Key { get; init; }
 
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, IdempotencyKey? key, RequestQueue queue)
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue)
     {
         (var buffer, spareBuffer) = (spareBuffer ?? new(), null);       // the serializer may itself propose a command
         stateMachine.CommandSerializer.Serialize(command, buffer);
@@ -36,7 +32,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         stateMachine.CommandSerializer.Deserialize(bytes);
         var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command));
         return level <= stateMachine.MaxFeatureLevel
-            ? new(bytes, level, key)
+            ? new(bytes, level)
             : throw new InvalidOperationException(
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }
@@ -51,3 +47,8 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
             ? FeatureLevels.DescribeInactive(state, FeatureLevel)
             : null;
 }
+
+/// <summary>The idempotency key of a command, as its caller gave it.</summary>
+/// <param name="Text">Not empty.</param>
+/// <param name="RetryEnd">After this time a node starts no attempt: the cluster may have forgotten a request at another node.</param>
+internal sealed record CommandKey(string Text, MonotonicTime RetryEnd = default);

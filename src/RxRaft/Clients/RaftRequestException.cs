@@ -14,12 +14,15 @@ public sealed class RaftRequestException : Exception
     /// </summary>
     public RequestOutcome Outcome { get; }
 
+    /// <summary>The node that has rejected an attempt may not have seen an earlier one, whose outcome is unknown.</summary>
+    internal static RaftRequestException ForRejectedRetry(RequestOutcome.Rejected rejected) =>
+        new(new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {rejected.Reason}");
+
     private static string CreateMessage(RequestOutcome outcome) => outcome switch
     {
         RequestOutcome.Rejected(_, var reason) => $"Rejected: {reason}",
         RequestOutcome.Unknown { TimeoutCause: { } cause } => $"The request timed out, and its outcome is unknown: {cause}",
-        RequestOutcome.Unknown => "It is unknown whether the command was applied: "
-            + "the cluster has dropped the node's session, or removed the node",
+        RequestOutcome.Unknown => "It is unknown whether the request was executed",
         RequestOutcome.Done or RequestOutcome.NotLeader or RequestOutcome.Busy => outcome.ToString(),
         _ => throw Unreachable.Case(outcome),
     };

@@ -43,16 +43,23 @@ internal sealed class RequestQueue
         return large;
     }
 
-    /// <summary>Numbers a new command, registers it as pending, and adds it. All in one lock, so that the numbers are in order.</summary>
-    /// <param name="attempt">Its first attempt.</param>
-    /// <param name="bytes">The result of <see cref="Store"/>.</param>
-    public void Add<TResult>(FirstAttempt<TResult> attempt, ReadOnlyMemory<byte> bytes)
+    /// <summary>Numbers a new command, registers it as pending, and adds it. In one lock, to keep the numbers in order.</summary>
+    /// <param name="command">A command with a session, and with bytes from <see cref="Store"/>.</param>
+    /// <param name="key">Null if the command has none.</param>
+    /// <param name="pending">Gets the command.</param>
+    /// <returns>False if an earlier attempt is still pending. Then nothing was added.</returns>
+    public bool TryAdd<TResult>(ClientCommand<TResult> command, IdempotencyKey? key, PendingRequests pending)
     {
+        // Another thread may continue with the command as soon as it is pending.
+        var (session, bytes) = (command.Session!, command.Prepared.Bytes);
         lock (gate)
         {
-            var request = attempt.Session.CreateRequestId();
-            if (!TryPack(request, bytes)) proposals.Add(new(new Payload.Command(request, attempt.Session.FirstUnanswered, bytes)));
-            attempt.Register(request.Sequence, bytes);
+            var request = command.GetOrCreateRequest();
+            if (!pending.TryAdd(command)) return false;
+
+            var isPacked = TryPack(key is null ? request : null, bytes);
+            if (!isPacked) proposals.Add(new(new Payload.Command(request, session.FirstUnanswered, bytes) { Key = key }));
+            return true;
         }
     }
 

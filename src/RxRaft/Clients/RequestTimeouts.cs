@@ -37,12 +37,6 @@ internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests request
 
     public bool HasPassed(long deadline) => Volatile.Read(ref tick) >= deadline;
 
-    /// <exception cref="RaftRequestException">The deadline has passed.</exception>
-    public void ThrowIfPassed(long deadline)
-    {
-        if (HasPassed(deadline)) throw new RaftRequestException(CreateOutcome());
-    }
-
     /// <summary>Creates the outcome of a request that times out now.</summary>
     public RequestOutcome CreateOutcome() => new RequestOutcome.Unknown { TimeoutCause = describeCause() };
 

@@ -32,8 +32,8 @@ public static class NodeBackups
 
     private static async Task<Backup> CreateAsync(RaftNode node, ClusterId cluster, bool allowStale, CancellationToken cancellationToken)
     {
-        var deadline = node.Runtime.Clients.Timeouts.CreateDeadline();
-        if (!allowStale) await ReadAsync(node, deadline, cancellationToken).ConfigureAwait(false);
+        var deadline = node.Runtime.Clients.CreateDeadline();
+        if (!allowStale) await ReadAsync(node, cancellationToken).ConfigureAwait(false);
 
         var state = node.State;
         var log   = allowStale ? state.Log : state.Log.TruncateAfter(state.CommitIndex);
@@ -54,23 +54,12 @@ public static class NodeBackups
             }
 
             pinned?.Dispose();              // the write that names the node's snapshot is not durable yet
-            await node.Runtime.Clients.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
+            await node.Runtime.Clients.WaitBeforeRetry(deadline, failures: 1, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static async Task ReadAsync(RaftNode node, long deadline, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            node.Runtime.View.ThrowIfStopped(cancellationToken);
-            var outcome = await node.TryReadAsync(cancellationToken, deadline).ConfigureAwait(false);
-            if (outcome is RequestOutcome<bool>.Applied) return;
-            if (outcome is RequestOutcome<bool>.Rejected rejected) throw new RaftRequestException(rejected.WithoutResultType());
-            if (node.State.HasLeft) throw CreateRejection(RejectionCause.NotAMember, $"{node.Id} is no longer a member of the cluster");
-
-            await node.Runtime.Clients.WaitBeforeRetry(deadline, cancellationToken).ConfigureAwait(false);
-        }
-    }
+    private static Task<bool> ReadAsync(RaftNode node, CancellationToken cancellationToken) =>
+        node.Runtime.Clients.Repeat(deadline => node.TryReadAsync(cancellationToken, deadline), cancellationToken);
 
     private static async Task<PinnedSnapshot?> PinAsync(RaftNode node, CancellationToken cancellationToken)
     {

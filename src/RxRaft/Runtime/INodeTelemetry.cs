@@ -23,3 +23,17 @@ internal interface INodeTelemetry
     /// <summary>Runs and measures a proposal that is attempted once.</summary>
     Task<RequestOutcome<TResult>> MeasureProposalAttempt<TResult>(Func<Task<RequestOutcome<TResult>>> propose);
 }
+
+/// <summary>Measures requests, also at a node without telemetry.</summary>
+internal static class NodeTelemetryExtensions
+{
+    /// <summary>Runs one attempt of a proposal, of this process or of a remote client, and records it in the metrics.</summary>
+    public static Task<RequestOutcome<TResult>> MeasureAttempt<TResult>(
+        this INodeTelemetry? telemetry, Func<Task<RequestOutcome<TResult>>> attempt)
+    {
+        var sample = telemetry?.ProposalLatency?.Start();
+        var outcome = telemetry is { MeasuresProposals: true } ? telemetry.MeasureProposalAttempt(attempt) : attempt();
+        sample?.StopAfter(outcome);
+        return outcome;
+    }
+}

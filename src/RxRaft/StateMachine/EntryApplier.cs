@@ -142,10 +142,10 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         switch (entry.Payload)
         {
             case Payload.Command first when !outcome.IsNone:
-                requests.AnswerCommand(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), outcome);
+                requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), outcome);
                 break;
             case Payload.OpenSession openSession:
-                requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(new SessionId(entry.Index.Value)));
+                requests.Answer(openSession.Request, new CommandOutcome<SessionId>(new(entry.Index.Value), Other: null));
                 break;
         }
     }

@@ -64,6 +64,13 @@ internal static class ApplyCost
         foreach (var entries in batches) state = Apply(state, entries);
     };
 
+    private static void AddRequest(PendingRequests requests, RequestId id)
+    {
+        var request = new AwaitedRequest<byte>(id);
+        request.BeginWait(requests);
+        requests.TryAdd(request);
+    }
+
     /// <summary>Applies the entries as a node does: with subscribers for new states.</summary>
     /// <param name="batches">The entries to apply.</param>
     /// <param name="hasPendingRequests">Whether clients of this node wait for the results.</param>
@@ -79,7 +86,7 @@ internal static class ApplyCost
         if (hasPendingRequests)
             foreach (var entries in batches)
                 foreach (var entry in entries)
-                    if (entry.Payload is Payload.Command command) requests.Add<byte>(command.Request);
+                    if (entry.Payload is Payload.Command command) AddRequest(requests, command.Request);
 
         return () => { foreach (var entries in batches) work.OnNext(new StateMachineWorkItem.Apply(entries)); };
     };

@@ -71,6 +71,56 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
+    public async Task Stream_of_commands_keeps_its_order_while_leaders_stop()
+    {
+        await using var cluster = new ServingCluster(3).StartAll();
+        var (client, resultCount, isOver) = (cluster.Connect(), 0, false);
+        var commands = Enumerable.Range(1, int.MaxValue).TakeWhile(_ => !Volatile.Read(ref isOver))
+            .Select(number => new Put("x", $"{number}"));
+        var stream = commands.ToAsyncEnumerable().ProposeTo(client)
+            .AllAsync(previous => previous.IfNone("0") == $"{Interlocked.Increment(ref resultCount) - 1}").AsTask();
+
+        for (var round = 0; round < 2; round++)
+        {
+            var (leader, before) = (await cluster.WaitForLeader(), resultCount);
+            await WaitUntil(() => resultCount > before + 100 || stream.IsCompleted);
+            await cluster.Stop(leader);
+            cluster.Start(leader);
+        }
+
+        Volatile.Write(ref isOver, true);
+        Assert.True(await stream.WaitAsync(MaxWait));
+        Assert.Equal($"{resultCount}", await client.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Stream_of_commands_applies_none_after_one_that_is_rejected()
+    {
+        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { Limits = new() { MaxCommandBytes = 50 } } };
+        await cluster.StartAll().WaitForLeader();
+        var client = cluster.Connect();
+        Append[] commands = [new("x", "a"), new("x", new('b', 100)), new("x", "c")];
+
+        var failure = await Assert.ThrowsAsync<CommandStreamException>(() => commands.ToObservable().ProposeTo(client).ToTask());
+
+        Assert.Equal(1, failure.AppliedCount);
+        Assert.Equal("a", await client.ProposeAsync(new Append("x", "d")));
+    }
+
+    [Fact]
+    public async Task Stream_of_commands_fails_when_its_client_is_disposed()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var client = cluster.Connect();
+        var stream = Observable.Never<KeyValueCommand>().ProposeTo(client).ToTask();
+
+        await client.DisposeAsync();
+
+        var failure = await Assert.ThrowsAsync<CommandStreamException>(() => stream.WaitAsync(MaxWait));
+        Assert.IsType<ObjectDisposedException>(failure.InnerException);
+    }
+
+    [Fact]
     public async Task Command_that_is_repeated_after_a_restart_is_applied_once()
     {
         await using var cluster = new ServingCluster(1).StartAll();
@@ -127,21 +177,6 @@ public sealed class RemoteClientTests
         using var faulty = cluster.Connect().States.Subscribe(_ => throw new FormatException("remote"));
 
         await WaitUntil(() => errors.Contains("RemoteClient.States threw an exception and was unsubscribed: System.FormatException"));
-    }
-
-    [Fact]
-    public async Task Cancelled_attempt_does_not_remove_a_later_attempt_of_the_same_command()
-    {
-        await using var cluster = new ServingCluster(1).StartAll();
-        var (requests, request) = (cluster[S1].Runtime.Clients, new RequestId(new(7), 1));
-        PendingRequest<int> CreateAttempt() => new(request, RequestTimeouts.Never, requests.Pending);
-        Assert.True(requests.Pending.TryAdd(CreateAttempt()));
-
-        // An attempt that has been answered is no longer pending, but its task completes a moment later.
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => requests.Propose(CreateAttempt(), new Payload.OpenSession(requests.Ids.Next(), 1), new(canceled: true)));
-
-        Assert.False(requests.Pending.TryAdd(CreateAttempt()));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class PendingRequestsTests
     {
         var (first, second) = (requests.Add<int>(First), requests.Add<int>(Second));
 
-        requests.Answer(First, new RequestOutcome<int>.Applied(5));
+        requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
 
         Assert.Equal(new RequestOutcome<int>.Applied(5), GetResult(first.Task));
         Assert.False(second.Task.IsCompleted);
@@ -39,7 +39,7 @@ public sealed class PendingRequestsTests
     {
         var pending = requests.Add<int>(First);
 
-        requests.Answer(First, new RequestOutcome<int>.Applied(5));
+        requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
         requests.Answer(First, new RequestOutcome.Unknown());
 
         Assert.Equal(new RequestOutcome<int>.Applied(5), GetResult(pending.Task));
@@ -49,7 +49,7 @@ public sealed class PendingRequestsTests
     public void Answer_without_a_pending_request_is_dropped_and_not_kept_for_a_later_one()
     {
         requests.Answer(First, new RequestOutcome.Unknown());
-        requests.Answer(First, new RequestOutcome<int>.Applied(5));
+        requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
         requests.CompleteRead(First, "state");
 
         Assert.False(requests.Add<int>(First).Task.IsCompleted);
@@ -60,11 +60,11 @@ public sealed class PendingRequestsTests
     {
         var pending = requests.Add<int>(First);
 
-        requests.Answer(First, new RequestOutcome<SessionId>.Applied(new SessionId(9)));
+        requests.Answer<SessionId>(First, new RequestOutcome<SessionId>.Applied(new SessionId(9)));
         requests.CompleteRead(First, "state");
         Assert.False(pending.Task.IsCompleted);
 
-        requests.Answer(First, new RequestOutcome<int>.Applied(5));
+        requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
         Assert.Equal(new RequestOutcome<int>.Applied(5), GetResult(pending.Task));
     }
 
@@ -87,10 +87,24 @@ public sealed class PendingRequestsTests
         var pending = requests.Add<int>(First);
 
         requests.Forget(First);
-        requests.Answer(First, new RequestOutcome<int>.Applied(5));
+        requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
         requests.Close();
 
         Assert.False(pending.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Cancelled_attempt_does_not_remove_a_later_attempt_of_the_same_command()
+    {
+        using var cancellation = new CancellationTokenSource();
+        var delayed = new PendingRequests(_ => { });
+        delayed.AddAttempt(new AwaitedRequest<int>(First) { CancellationToken = cancellation.Token });
+        delayed.Answer(First, new RequestOutcome.Unknown());        // no longer pending, but its caller continues only later
+        var later = delayed.Add<int>(First);
+
+        cancellation.Cancel();
+
+        Assert.True(delayed.Forget(later));
     }
 
     [Fact]

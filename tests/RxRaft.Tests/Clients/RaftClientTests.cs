@@ -240,7 +240,7 @@ public sealed class RaftClientTests
         var failure = cluster.GetException<RaftRequestException>(result);
 
         Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
-        Assert.Contains("dropped the node's session", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("dropped the session", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

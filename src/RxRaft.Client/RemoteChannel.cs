@@ -1,0 +1,41 @@
+using Google.Protobuf;
+using RxRaft.Client.Wire;
+
+namespace RxRaft.Client;
+
+/// <summary>Carries the attempts of a remote client's commands to the best node.</summary>
+internal sealed class RemoteChannel<TCommand, TResult>(RequestSender sender, ISerializer<TCommand> commands, ISerializer<TResult> results)
+    : ICommandChannel<TCommand, TResult>
+{
+    private readonly Func<Reply, TResult> decodeResult = reply => results.Deserialize(reply.Value.Value_.Memory);
+
+    public IRequestChannel Requests => sender;
+
+    /// <remarks>As many as a node reads from one connection. More would only make the other requests of this client wait.</remarks>
+    public int WindowSize => 1_024;
+
+    /// <remarks>The node that receives the command checks its feature level.</remarks>
+    public PreparedCommand Prepare(TCommand command, string? idempotencyKey) =>
+        new(commands.ToByteString(command).Memory, FeatureLevel: 1) { Key = idempotencyKey is null ? null : new(idempotencyKey) };
+
+    public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken) =>
+        sender.SendAsync(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, deadline, cancellationToken);
+
+    public void Send(ClientCommand<TResult> command)
+    {
+        var session = command.Session!;
+        var message = new Command
+        {
+            Session = new() { ClusterIdentity = session.ClusterIdentity, Id = session.Id.Value },
+            Sequence = command.GetOrCreateRequest().Sequence,
+            FirstUnanswered = session.FirstUnanswered,
+            Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
+            IdempotencyKey = command.Prepared.Key?.Text ?? "",
+        };
+        var attempt = sender.SendAsync(new() { Command = message }, decodeResult, command.Deadline, command.CancellationToken);
+        command.ContinueAfter(attempt, outcome => command.OnOutcome(outcome));
+    }
+
+    private static ClientSession DecodeSession(Reply reply) =>
+        new(new(reply.Session.Id)) { ClusterIdentity = reply.Session.ClusterIdentity };
+}

@@ -1,0 +1,17 @@
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>A single attempt whose caller awaits its outcome.</summary>
+internal class AwaitedRequest<T> : PendingRequest<T>
+{
+    private readonly TaskCompletionSource<RequestOutcome<T>> completion = new();
+
+    public AwaitedRequest(RequestId request) => Request = request;
+
+    public Task<RequestOutcome<T>> Task => completion.Task;
+
+    public override void OnOutcome(CommandOutcome<T> outcome) => completion.SetResult(outcome.ToOutcome());
+
+    public override void OnFailure(Exception failure) => completion.SetFailure(failure);
+}

@@ -1,0 +1,37 @@
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Turns the outcomes of attempts into what callers get.</summary>
+internal static class CommandOutcomes
+{
+    /// <summary>Returns the result of a final outcome.</summary>
+    /// <exception cref="CommandFailedException">The state machine threw an exception.</exception>
+    /// <exception cref="RaftRequestException">The request was rejected, or its session has expired.</exception>
+    public static T GetResult<T>(this CommandOutcome<T> outcome) => outcome.Other switch
+    {
+        null => outcome.Result,
+        RequestOutcome<T>.Applied(var result) => result,
+        _ => throw outcome.ToException(),
+    };
+
+    /// <summary>Creates the exception for a final outcome without a result.</summary>
+    public static Exception ToException<T>(this CommandOutcome<T> outcome) => outcome.Other switch
+    {
+        RequestOutcome<T>.Failed failed => new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
+        RequestOutcome<T>.Rejected rejected => new RaftRequestException(rejected.WithoutResultType()),
+        RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
+            RejectionCause.SessionExpired,
+            $"the cluster has dropped the session {session}, because it keeps only the {nameof(Limits.MaxSessions)} that were used last, "
+            + "or was restored")),
+        _ => throw Unreachable.Case(outcome),
+    };
+
+    /// <summary>Ends a task as an async method would: as cancelled, or with the exception.</summary>
+    public static void SetFailure<T>(this TaskCompletionSource<T> completion, Exception failure)
+    {
+        if (failure is OperationCanceledException { CancellationToken.IsCancellationRequested: true } cancelled)
+            completion.SetCanceled(cancelled.CancellationToken);
+        else completion.SetException(failure);
+    }
+}

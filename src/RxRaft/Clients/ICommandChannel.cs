@@ -1,0 +1,30 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Carries single attempts of a client to the cluster: through the node in this process, or over the network.</summary>
+/// <remarks>Thread-safe. It never retries: <see cref="RaftClient{TCommand, TResult}"/> does.</remarks>
+internal interface ICommandChannel<in TCommand, TResult>
+{
+    /// <summary>Limits the time of the attempts, and pauses between them.</summary>
+    IRequestChannel Requests { get; }
+
+    /// <summary>The number of commands that a stream may have on their way.</summary>
+    int WindowSize { get; }
+
+    /// <summary>Serializes a command.</summary>
+    /// <param name="command">The caller's command.</param>
+    /// <param name="idempotencyKey">Null if the caller gave none.</param>
+    PreparedCommand Prepare(TCommand command, string? idempotencyKey);
+
+    /// <summary>Makes one attempt to open a session.</summary>
+    /// <param name="isOrdered">See <see cref="Payload.OpenSession.IsOrdered"/>.</param>
+    /// <param name="deadline">The attempt ends then, with an unknown outcome.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken);
+
+    /// <summary>Makes one attempt of a command that has a session. It ends at the command's deadline, with an unknown outcome.</summary>
+    /// <remarks>Unless this throws, the command gets one call of <c>OnOutcome</c> or <c>OnFailure</c>: now, or on any thread.</remarks>
+    void Send(ClientCommand<TResult> command);
+}

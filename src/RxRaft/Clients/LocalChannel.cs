@@ -1,0 +1,52 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Carries the attempts of callers in this process to their node.</summary>
+internal sealed class LocalChannel<TState, TCommand, TResult>(
+    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine)
+    : ICommandChannel<TCommand, TResult>
+{
+    public IRequestChannel Requests => requests;
+
+    /// <remarks>An eighth of the default of <see cref="Limits.MaxPendingProposals"/>, so that a stream leaves room for others.</remarks>
+    public int WindowSize => 2_048;
+
+    public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
+    {
+        var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
+        return idempotencyKey is null
+            ? prepared
+            : prepared with { Key = new(idempotencyKey, RetryEnd: node.Now + node.State.Settings.IdempotencyKeyLifetime / 2) };
+    }
+
+    public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    {
+        var outcome = await requests.OpenSession(isOrdered, deadline, cancellationToken).ContinueInline();
+        return outcome.Map(id => new ClientSession(id));
+    }
+
+    public void Send(ClientCommand<TResult> command)
+    {
+        if (command.Prepared.FindMissingLevel(node.State) is null) Submit(command);
+        else CheckLevelAndSubmit(command);
+    }
+
+    private void Submit(ClientCommand<TResult> command)
+    {
+        var key = command.Prepared.Key;
+        if (key is not null && node.Now > key.RetryEnd) throw new RaftRequestException(requests.CreateTimeout());
+
+        requests.Propose(command, key is null ? null : PreparedCommand.CreateKey(key.Text, node.State.Settings));
+    }
+
+    /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
+    private void CheckLevelAndSubmit(ClientCommand<TResult> command) =>
+        command.ContinueAfter(requests.Read(static (TState _) => true, command.Deadline, command.CancellationToken), read =>
+        {
+            if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read, requests);
+            else if (command.Prepared.FindMissingLevel(node.State) is not { } reason) Submit(command);
+            else command.OnOutcome(new RequestOutcome<TResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
+        });
+}

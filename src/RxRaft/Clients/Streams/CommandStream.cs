@@ -1,0 +1,162 @@
+using System.Collections.Generic;
+using System.Runtime.CompilerServices;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>One run of <c>ProposeTo</c>: proposes the commands of a source without waiting for each, and enumerates the results.</summary>
+/// <remarks>
+/// The stream has an ordered session to itself (<see cref="Payload.OpenSession.IsOrdered"/>). So the order is kept where commands are
+/// applied, whatever happens here or in the network, and no other caller waits for a gap of this stream.
+/// </remarks>
+internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResult>
+{
+    private readonly CommandStreams<TCommand, TResult> streams;
+    private readonly IRequestChannel requests;
+    private readonly CancellationToken cancellationToken;
+    private readonly Signal changed = new();
+    private readonly CommandSource<TCommand> source;
+    private readonly CommandWindow<TCommand, TResult> window;
+    private readonly CancellationTokenRegistration onCancelled, onClosed;
+    private ClientSession? session;
+    private Exception? invalidCommand;      // why the command after the window cannot be proposed
+    private long appliedCount;
+    private long deadline;                  // of the next result
+    private bool isDisposed;
+
+    /// <param name="streams">What the streams of a node or remote client share.</param>
+    /// <param name="commands">The user's commands.</param>
+    /// <param name="cancellationToken">Ends the stream.</param>
+    public CommandStream(
+        CommandStreams<TCommand, TResult> streams, IAsyncEnumerable<TCommand> commands, CancellationToken cancellationToken)
+    {
+        (this.streams, this.cancellationToken) = (streams, cancellationToken);
+        requests = streams.Channel.Requests;
+        source = new(commands, changed, cancellationToken);
+        window = new(streams.Channel, streams.Measure);
+        onCancelled = cancellationToken.UnsafeRegister(_ => changed.Raise(), state: null);
+        onClosed = requests.Closed.UnsafeRegister(_ => changed.Raise(), state: null);
+    }
+
+    public TResult Current { get; private set; } = default!;
+
+    private bool HasMoreCommands => !source.HasEnded && invalidCommand is null;
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]      // no task, so that the caller stays in virtual time
+    public async ValueTask<bool> MoveNextAsync()
+    {
+        if (isDisposed) return false;
+
+        try
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            deadline = requests.CreateDeadline();
+            var failures = 0;
+            while (HasMoreCommands || !window.IsEmpty)
+            {
+                if (window.TryGetOutcome(out var outcome))
+                {
+                    if (outcome.IsApplied) return Deliver(outcome.GetResult());
+
+                    window.GoBack();
+                    await PrepareRetry(outcome, failures++).ContinueInline();
+                    continue;
+                }
+
+                requests.ThrowIfClosed(cancellationToken);
+                if (window.CanSend) window.Send(session ??= await GetSession().ContinueInline(), deadline);
+                else if (!TryReadCommand()) await changed.Wait().ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
+        {
+            throw CreateException(failure);
+        }
+
+        if (invalidCommand is not null) throw CreateException(invalidCommand);
+        source.ThrowIfFailed();
+        return false;
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        if (isDisposed) return default;
+
+        isDisposed = true;
+        onCancelled.Unregister();
+        onClosed.Unregister();
+        window.Dispose();
+
+        // A session for every short stream would cost a round trip, and push the sessions of other clients out of the cluster's table.
+        if (window.IsEmpty && session is not null) streams.IdleSessions.Push(session);
+        return source.DisposeAsync();
+    }
+
+    private bool Deliver(TResult result)
+    {
+        Current = result;
+        window.RemoveOldest();
+        appliedCount++;
+        return true;
+    }
+
+    /// <returns>False if nothing has changed, because the window is full or the source has no command at the moment.</returns>
+    private bool TryReadCommand()
+    {
+        if (!window.HasRoom || !HasMoreCommands) return false;
+        if (!source.TryRead(out var command)) return source.HasEnded;
+
+        Add(command);
+        return true;
+    }
+
+    private void Add(TCommand command)
+    {
+        if (window.IsEmpty) deadline = requests.CreateDeadline();       // the wait for the source does not count
+        try
+        {
+            if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
+            window.Add(new(changed) { Prepared = streams.Channel.Prepare(command, idempotencyKey: null) });
+        }
+        catch (Exception failure)
+        {
+            invalidCommand = failure;
+        }
+    }
+
+    private Task<ClientSession> GetSession() => streams.IdleSessions.TryPop(out var idle)
+        ? Task.FromResult(idle)
+        : requests.Repeat(end => streams.Channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
+
+    /// <summary>Waits until the oldest command can be sent again, or throws if its outcome is final.</summary>
+    /// <param name="outcome">Its outcome, which is not that it was applied.</param>
+    /// <param name="earlierFailures">The number of its earlier attempts since the last result.</param>
+    private Task PrepareRetry(CommandOutcome<TResult> outcome, int earlierFailures)
+    {
+        if (outcome.Other is RequestOutcome<TResult>.SessionExpired && appliedCount == 0 && window.CountUncertain() == 0)
+        {
+            // The session has expired while it was idle, before it had anything to do with this stream.
+            window.LeaveSession();
+            session = null;
+            streams.IdleSessions.Clear();       // the others were idle for longer
+        }
+        else if (!outcome.IsRetryable)
+        {
+            throw outcome.ToException();
+        }
+
+        // The first attempt may only have come too early. Now the commands before it are applied, so a pause would not help.
+        requests.ThrowIfPassed(deadline);
+        return earlierFailures == 0 ? Task.CompletedTask : requests.WaitBeforeRetry(deadline, earlierFailures, cancellationToken);
+    }
+
+    private CommandStreamException CreateException(Exception cause)
+    {
+        // After a command that has failed, the session applies no other.
+        var uncertainCount = cause is CommandFailedException ? 0 : window.CountUncertain();
+        if (uncertainCount > 0 && cause is RaftRequestException { Outcome: RequestOutcome.Rejected rejected })
+            cause = RaftRequestException.ForRejectedRetry(rejected);
+        return new(appliedCount, uncertainCount, cause);
+    }
+}

@@ -1,0 +1,31 @@
+namespace RxRaft;
+
+/// <summary>A stream of commands has ended before all were applied. The inner exception says why.</summary>
+/// <remarks>
+/// The applied commands are always the first ones of the stream, without a gap: at least <see cref="AppliedCount"/>, and at most
+/// <see cref="UncertainCount"/> more. No later command was applied, and none ever will be.
+/// </remarks>
+public sealed class CommandStreamException : Exception
+{
+    /// <summary>Creates the exception for a stream that has ended at the command after the applied ones.</summary>
+    /// <exception cref="ArgumentNullException">The cause is null.</exception>
+    public CommandStreamException(long appliedCount, int uncertainCount, Exception cause)
+        : base(CreateMessage(appliedCount, uncertainCount, cause), cause) =>
+        (AppliedCount, UncertainCount) = (appliedCount, uncertainCount);
+
+    /// <summary>The number of commands that were certainly applied. The stream has delivered the result of each.</summary>
+    public long AppliedCount { get; }
+
+    /// <summary>
+    /// The number of commands after those that may have been applied, or may still be. If it is 0, a new stream can safely begin with
+    /// the command after the applied ones.
+    /// </summary>
+    public int UncertainCount { get; }
+
+    private static string CreateMessage(long appliedCount, int uncertainCount, Exception cause)
+    {
+        ArgumentNullException.ThrowIfNull(cause);
+        var rest = uncertainCount == 0 ? "no later one" : TextFormat.Invariant($"perhaps up to {uncertainCount} more");
+        return TextFormat.Invariant($"The first {appliedCount} commands of the stream were applied, and {rest}. {cause.Message}");
+    }
+}
