@@ -15,6 +15,9 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// <summary>The property that the results of all clients can be explained by one order of their commands.</summary>
     public const string Linearizability = "Linearizability";
 
+    /// <summary>The applied commands of a stream (<c>ProposeTo</c>) are not its first ones, in their order, each once.</summary>
+    public const string CommandOrder = "Command Order";
+
     /// <summary>The property that states survive their serializer, and have the same digest on all nodes.</summary>
     public const string StateIntegrity = "State Integrity";
 

@@ -17,6 +17,9 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// <summary>The probability that the state serializer loses data in a snapshot, from 0 to 1. In most plans it is 0.</summary>
     public double SerializerLossProbability { get; init; }
 
+    /// <summary>Whether one more client sends streams of commands, whose order is checked.</summary>
+    public bool HasStreams { get; init; }
+
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
         + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
@@ -44,7 +47,11 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             CustomizeSettings = ChooseSettingsCustomization(seed),
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
-        return AddDeployments(new(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount))
+        var plan = new SwarmPlan(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount)
+        {
+            HasStreams = new SeededRandom(seed ^ 0x57E4A).NextBool(0.25),
+        };
+        return AddDeployments(plan)
             .ChooseCatchUpLimits(seed)
             .ChooseStateChecks(seed);
     }
@@ -72,6 +79,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + (Options.Origin is ClusterOrigin.Blank ? ", blank storage" : "")
             + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
             + (settings.StateCheckInterval == ProtocolSettings.Paper.StateCheckInterval ? "" : ", frequent state checks")
+            + (HasStreams ? ", streams of commands" : "")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(

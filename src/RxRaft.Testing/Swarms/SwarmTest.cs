@@ -11,8 +11,8 @@ namespace RxRaft.Testing;
 /// <param name="definition">The state machine and the commands of its clients.</param>
 /// <remarks>
 /// Each run first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
-/// (liveness). Finally the results of all clients must be linearizable. A run uses one thread and is independent of others, so
-/// several can run in parallel.
+/// (liveness). Finally the results of all clients must be linearizable, and streams of commands must have kept their order. A run uses
+/// one thread and is independent of others, so several can run in parallel.
 /// </remarks>
 public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
 {
@@ -41,8 +41,9 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     /// <summary>Executes the run of a seed with a changed plan.</summary>
     internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
     {
+        var orderCheck = plan.HasStreams ? new CommandOrderCheck<TState, TCommand, TResult>(definition.StateMachine) : null;
         var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
-            definition.StateMachine, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
+            orderCheck ?? definition.StateMachine, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
         var checksDeterminism = definition.ChecksDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
             plan.Options with { Step = AlgorithmFactory(), ChecksDeterminism = checksDeterminism }, stateMachine, new HistoricalScheduler(),
@@ -51,7 +52,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
         onCreated?.Invoke(cluster.Cluster);
-        var failure = RunPlan(plan, cluster, new SeededRandom(seed).Fork());
+        var failure = RunPlan(plan, cluster, orderCheck, new SeededRandom(seed).Fork());
         return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure | alarmCheck.Failure | leaseCheck.Failure);
     }
 
@@ -122,18 +123,21 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     }
 
     private Option<SimulationFailure> RunPlan(
-        SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, SeededRandom random)
+        SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, CommandOrderCheck<TState, TCommand, TResult>? orderCheck,
+        SeededRandom random)
     {
         try
         {
             cluster.Cluster.Start();
             var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Faults);
-            var workload = new Workload<TState, TCommand, TResult>(cluster, definition, random).StartClients(plan.ClientCount);
+            var workload = new Workload<TState, TCommand, TResult>(cluster, definition, random);
+            if (orderCheck is not null) workload.StartStreams(orderCheck);
+            workload.StartClients(plan.ClientCount);
             faultInjector.Inject(plan.FaultCount);
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
-            return CheckClientHistory(workload);
+            return orderCheck?.FindFailure() is { IsSome: true } disorder ? disorder : CheckClientHistory(workload);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

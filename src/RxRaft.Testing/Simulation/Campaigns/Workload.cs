@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -16,6 +17,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
     StateMachineCluster<TState, TCommand, TResult> cluster, WorkloadDefinition<TState, TCommand, TResult> definition, SeededRandom random)
 {
     private readonly List<Task> clientTasks = [];
+    private CommandOrderCheck<TState, TCommand, TResult>? orderCheck;
     private int clientCount;
     private int commandCount;
     private bool isStopping;
@@ -35,6 +37,15 @@ internal sealed class Workload<TState, TCommand, TResult>(
     {
         for (var i = 0; i < count; i++) clientTasks.Add(RunClient(++clientCount));
         return this;
+    }
+
+    /// <summary>Starts a client that sends short streams of commands with <c>ProposeTo</c>, until <see cref="StopClients"/>.</summary>
+    /// <param name="check">The state machine of the cluster. It learns of all commands and streams from now on.</param>
+    public void StartStreams(CommandOrderCheck<TState, TCommand, TResult> check)
+    {
+        orderCheck = check;
+        foreach (var command in definition.FinalCommands) check.AddCommand(command);
+        clientTasks.Add(RunStreams());
     }
 
     /// <summary>Stops all clients, and runs the cluster until their last requests have completed or timed out.</summary>
@@ -108,9 +119,63 @@ internal sealed class Workload<TState, TCommand, TResult>(
         }
     }
 
+    private async Task RunStreams()
+    {
+        while (!isStopping)
+        {
+            if (cluster.Cluster.RunningNodes.Count > 0) await SendStream(cluster.ChooseRunningNode(random)).ContinueInline();
+            await cluster.Delay(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(200))).ContinueInline();
+        }
+    }
+
+    /// <summary>In the history, each command of a stream has a client of its own, because they are pending together.</summary>
+    private async Task SendStream(NodeId target)
+    {
+        TCommand[] commands = [.. Enumerable.Range(0, 2 + random.NextInt(3)).Select(_ => GenerateCommand())];
+        var firstClient = clientCount + 1;
+        foreach (var command in commands) History = History.AddInvocation(++clientCount, command, cluster.Cluster.Now);
+
+        var (certain, possible, ended) = (0, commands.Length, new TaskCompletionSource());
+        using (cluster.Cluster.Schedule(RequestTimeout, () => ended.TrySetResult()))
+        using (Emit(commands).ProposeTo(cluster[target]).Subscribe(OnResult, OnError, () => ended.TrySetResult()))
+            await ended.Task.ContinueInline();
+
+        for (var number = certain; number < commands.Length; number++)
+            History = number < possible
+                ? History.AddUnknownOutcome(firstClient + number, cluster.Cluster.Now)
+                : History.AddRejection(firstClient + number, cluster.Cluster.Now);
+        orderCheck!.AddStream(commands, certain, possible);
+
+        void OnResult(TResult result) => History = History.AddReturn(firstClient + certain++, result, cluster.Cluster.Now);
+
+        void OnError(Exception failure)
+        {
+            if (failure is not CommandStreamException { InnerException: RaftRequestException or ObjectDisposedException } end)
+            {
+                ended.TrySetException(failure);
+                return;
+            }
+
+            possible = (int)end.AppliedCount + end.UncertainCount;
+            ended.TrySetResult();
+        }
+    }
+
+    /// <summary>With short pauses, so that the commands travel in several messages, which can be lost or overtake each other.</summary>
+    private IObservable<TCommand> Emit(TCommand[] commands) => commands
+        .Select(command => Observable.Create<TCommand>(observer =>
+            cluster.Cluster.Schedule(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(2)), () =>
+            {
+                observer.OnNext(command);
+                observer.OnCompleted();
+            })))
+        .Concat();
+
     private TCommand GenerateCommand()
     {
         var state = cluster.LatestStates.Values.Select(latest => Some(latest.State)).FirstOrDefault();
-        return definition.GenerateCommand(random, ++commandCount, state.IfNone(definition.StateMachine.InitialState));
+        var command = definition.GenerateCommand(random, ++commandCount, state.IfNone(definition.StateMachine.InitialState));
+        orderCheck?.AddCommand(command);
+        return command;
     }
 }
