@@ -18,6 +18,7 @@ internal static class Program
             new Cli.Command("wire", "The cost of encoding and sending messages.").Runs(_ => TransportCost.Run()),
             InProcessCommitCost.CreateCommand(),
             JournalCost.CreateCommand(),
+            StreamThroughput.CreateCommand(),
             StoreThroughput.CreateCommand(),
             FailoverTime.CreateCommand(),
             IdleCost.CreateCommand(),

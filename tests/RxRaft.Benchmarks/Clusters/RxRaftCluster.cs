@@ -5,6 +5,7 @@ using System.Net;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading.Tasks;
+using RxRaft.Client;
 
 namespace RxRaft.Benchmarks;
 
@@ -68,6 +69,18 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
         }
 
         return cluster;
+    }
+
+    public RaftNode<long, ReadOnlyMemory<byte>, long> Leader => leader!;
+
+    public RaftNode<long, ReadOnlyMemory<byte>, long> Follower => nodes.First(node => node != leader);
+
+    /// <summary>Lets the nodes serve remote clients, and connects one.</summary>
+    public RemoteClient<long, ReadOnlyMemory<byte>, long> ConnectClient()
+    {
+        foreach (var (node, transport) in Enumerable.Zip(nodes, transports)) node.ServeClients(transport);
+        return RemoteClient.Connect(
+            new() { Cluster = ClusterId, Addresses = [$"{transports[0].LocalEndPoint}"] }, new CountingStateMachine());
     }
 
     public Task CommitAsync(byte[] command) => leader!.ProposeAsync(command);
