@@ -4,6 +4,7 @@ using static RxRaft.Hosting.MovableHosts;
 namespace RxRaft.Hosting;
 
 /// <summary>The recipes of src/operations for adding, moving and replacing nodes, over TCP. Old nodes keep their first Peers.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class AddressRecipeTests : IDisposable
 {
     private static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3), S4 = new(4);

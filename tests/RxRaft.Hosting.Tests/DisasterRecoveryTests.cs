@@ -56,6 +56,7 @@ public sealed class DisasterRecoveryTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Survivor_of_two_lost_disks_explains_the_loss_and_is_recovered()
     {
         using var hosts = await StartWithOneWrite();
@@ -94,6 +95,7 @@ public sealed class DisasterRecoveryTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Restore_at_every_node_raises_an_alarm_at_every_node()
     {
         using var old = await StartWithOneWrite();

@@ -41,6 +41,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Host_does_not_use_its_whole_timeout_for_a_known_stall()
     {
         await using var hosts = await StartHost();

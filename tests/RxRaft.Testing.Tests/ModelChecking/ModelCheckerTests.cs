@@ -34,6 +34,7 @@ public sealed class ModelCheckerTests
         AssertExhaustive(13_630, 19, new() { Bounds = TwoTerms with { InFlight = 4 }, ModelPreVoteMessages = false });
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Two_terms_with_a_crash_have_no_violation() =>
         AssertExhaustive(589_354, 22, new() { Bounds = TwoTerms with { Crashes = 1 }, ModelPreVoteMessages = false });
 
@@ -116,6 +117,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Two_terms_with_a_wiped_disk_have_no_violation() => AssertExhaustive(57_422, 23, new()
     {
         Bounds = TwoTerms with { Wipes = 1, Proposals = 0, InFlight = 2 },
@@ -174,6 +176,7 @@ public sealed class ModelCheckerTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(5)]
+    [Trait(Category.Name, Category.Slow)]
     public void Number_of_workers_does_not_change_the_result(int workers)
     {
         var result = ModelChecker.Run(new CheckOptions

@@ -7,6 +7,7 @@ namespace RxRaft.Tests;
 public sealed class NodeStateCodecTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Every_state_of_a_run_with_random_faults_is_read_as_it_was_written()
     {
         var states = new List<NodeState>();

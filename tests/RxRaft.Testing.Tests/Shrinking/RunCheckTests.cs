@@ -28,6 +28,7 @@ public sealed class RunCheckTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Parts_of_a_correct_run_pass_the_checks()
     {
         for (var seed = 1UL; seed <= 12; seed++)

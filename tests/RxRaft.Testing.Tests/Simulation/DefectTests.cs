@@ -5,6 +5,7 @@ using Microsoft.Reactive.Testing;
 namespace RxRaft.Tests;
 
 /// <summary>Random faults detect each defect of the MIT Raft lab. The same runs pass with the correct algorithm.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class DefectTests
 {
     [Fact]

@@ -13,6 +13,7 @@ public sealed class DeploymentFaultsTests
     public static TheoryData<string> MistakeNames => [.. Mistakes.Keys];
 
     [Theory, MemberData(nameof(MistakeNames))]
+    [Trait(Category.Name, Category.Slow)]
     public void Mistake_violates_safety_only_without_its_guard(string mistake)
     {
         var faults = Mistakes[mistake];

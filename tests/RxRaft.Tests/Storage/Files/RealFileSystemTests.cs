@@ -40,6 +40,7 @@ public sealed class RealFileSystemTests
 
     /// <summary>A new child process has copies of all open files of its parent until it runs its program.</summary>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Released_lock_is_free_at_once_even_while_child_processes_start()
     {
         if (OperatingSystem.IsWindows()) return;

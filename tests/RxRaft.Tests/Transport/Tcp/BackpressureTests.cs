@@ -45,6 +45,7 @@ public sealed class BackpressureTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Peer_that_has_to_wait_is_not_rejected_as_too_slow()
     {
         var frameTimeout = TimeSpan.FromSeconds(2);             // enough for a frame, even if the computer is busy
@@ -61,6 +62,7 @@ public sealed class BackpressureTests : IDisposable
 
     /// <summary>The sender's operating system closes a connection if nothing is read from it for this time.</summary>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_stays_open_while_the_peer_has_to_wait()
     {
         var timeout = TimeSpan.FromSeconds(2);

@@ -73,6 +73,7 @@ public sealed class CertificateMonitorTests : IDisposable
     [InlineData("other node", "does not name S1.* CN=S2 .issuer CN=ours")]
     [InlineData("expired", "CN=S1 .* has expired")]
     [InlineData("foreign", "issuer CN=theirs.* must include its issuer")]
+    [Trait(Category.Name, Category.Slow)]
     public void Unusable_files_are_reported_once_and_ignored_until_they_are_corrected(string defect, string message)
     {
         Save(defect switch
