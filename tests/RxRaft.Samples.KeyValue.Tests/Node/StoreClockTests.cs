@@ -18,16 +18,14 @@ public sealed class StoreClockTests
     }
 
     [Fact]
-    public void Key_expires_earlier_or_later_by_the_difference_between_node_clocks()
+    public void Key_expires_with_the_first_batch_after_its_deadline_which_the_clock_asks_for()
     {
-        var set = Set(new Lifetime.For(10));
-        var expiresEarly = Store.Empty.Apply(time: 900).Apply(time: 980, set);      // proposed at 1000 by the leader's clock
-        var expiresLate  = Store.Empty.Apply(time: 5000).Apply(time: 1000, set);    // another node was 4 seconds ahead
+        var store = Store.Empty.Apply(time: 980, Set(new Lifetime.For(10)));
 
-        Assert.True(StoreClock.NeedsUpdate(expiresEarly, now: 1000));
-        Assert.True(expiresEarly.Apply(time: 1000).Find(K).IsNone);
-        Assert.False(StoreClock.NeedsUpdate(expiresLate, now: 5000));
-        Assert.True(expiresLate.Apply(time: 5000).Find(K).IsSome);
+        Assert.False(StoreClock.NeedsUpdate(store, now: 985));
+        Assert.True(store.Apply(time: 985).Find(K).IsSome);
+        Assert.True(StoreClock.NeedsUpdate(store, now: 1000));
+        Assert.True(store.Apply(time: 1000).Find(K).IsNone);
     }
 
     private static Change Set(Lifetime lifetime) =>
