@@ -1,0 +1,39 @@
+using System.Reactive.Linq;
+using RxRaft;
+
+namespace Examples;
+
+public sealed class LeaderObservableExample
+{
+    [Fact]
+    public async Task Leader_sweeps_with_its_term_as_fencing_token()
+    {
+        var store = new Store();
+
+        // example
+        var cluster = ClusterConfiguration.Of(1, 2, 3);
+        var network = new InMemoryNetwork(cluster);     // three nodes in one process, to try it out
+        var nodes = cluster.Members.Select(id => RaftNode.Start(new()
+        {
+            Id = id,
+            InitialConfiguration = cluster,
+            Transport = network.Connect(id),
+            Storage = new InMemoryStorage(),
+        })).ToList();
+
+        foreach (var node in nodes)                     // ticks on one node at a time
+            node.WhileLeader(term => Observable.Interval(TimeSpan.FromSeconds(1)).Select(_ => term))
+                .Subscribe(term => store.Sweep(fencingToken: term.Value), error => Console.WriteLine(error));
+        // end
+
+        Assert.True(await store.FirstToken.Task.WaitAsync(TimeSpan.FromSeconds(60)) >= 1);
+        foreach (var node in nodes) await node.DisposeAsync();
+    }
+
+    private sealed class Store
+    {
+        public TaskCompletionSource<ulong> FirstToken { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Sweep(ulong fencingToken) => FirstToken.TrySetResult(fencingToken);
+    }
+}
