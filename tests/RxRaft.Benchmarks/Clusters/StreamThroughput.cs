@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -53,7 +54,7 @@ internal static class StreamThroughput
                 isRunning => RunCallersAsync(() => call(CancellationToken.None), isRunning),
                 isRunning => RunCallersAsync(() => call(neverCancelled.Token), isRunning),
                 isRunning => pull(GenerateCommands(isRunning).ToAsyncEnumerable()).LongCountAsync().AsTask(),
-                async isRunning => await push(GenerateCommands(isRunning).ToObservable()).LongCount(),
+                async isRunning => await push(PushCommands(isRunning)).LongCount(),
             ];
             var samples = new List<double[]>();
             for (var round = -warmUpRounds; round < rounds; round++)
@@ -90,6 +91,15 @@ internal static class StreamThroughput
         }));
         return counts.Sum();
     }
+
+    /// <remarks>Not <c>ToObservable()</c>, which schedules each value, and so adds work of its own.</remarks>
+    private static IObservable<ReadOnlyMemory<byte>> PushCommands(Func<bool> isRunning) =>
+        Observable.Create<ReadOnlyMemory<byte>>(observer =>
+        {
+            while (isRunning()) observer.OnNext(Command);
+            observer.OnCompleted();
+            return Disposable.Empty;
+        });
 
     private static IEnumerable<ReadOnlyMemory<byte>> GenerateCommands(Func<bool> isRunning)
     {
