@@ -23,7 +23,7 @@ public static class RemoteClient
     ///     IObservable{TCommand}, RaftNode{TState, TCommand, TResult}, int)"/>
     /// <param name="commands">The commands, in their order.</param>
     /// <param name="client">Proposes them. Results are delivered on the thread pool.</param>
-    /// <param name="bufferSize">The number of commands that may wait for their turn, above 0.</param>
+    /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     public static IObservable<TResult> ProposeTo<TState, TCommand, TResult>(
         this IObservable<TCommand> commands, RemoteClient<TState, TCommand, TResult> client,
         int bufferSize = CommandStreamExtensions.DefaultBufferSize)
@@ -95,7 +95,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The command was applied, but its result does not fit into a frame.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed. The command may have been applied.</exception>
     /// <remarks>
-    /// §6.3. A command is applied after all commands whose calls had returned a result before its own call began. Calls that overlap are
+    /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are
     /// applied in any order, even if one thread makes them. For commands in a given order, use <c>commands.ProposeTo(client)</c>.
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>

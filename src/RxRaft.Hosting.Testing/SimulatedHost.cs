@@ -28,7 +28,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         process = new(node.Id, executor, node.Clock, () => node.IsPaused);
         log = new(cluster, process, failOnExceptions);
 
-        // Loggers are created here. That of the console has a thread, which does no harm.
+        // Loggers are created here. The console logger has a thread, which does no harm.
         host = executor.RunAsTest(() => Build(register));
     }
 
@@ -109,7 +109,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         options.StopHostOnFailure = false;      // it would set the exit code of the test runner; a halt ends the process anyway
     }
 
-    /// <summary>The host would measure them in real time.</summary>
+    /// <summary>Turns off the host's own timeouts, because it would measure them in real time.</summary>
     private void ReplaceTimeouts(HostOptions options)
     {
         shutdownTimeout = options.ShutdownTimeout;

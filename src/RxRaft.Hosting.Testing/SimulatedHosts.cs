@@ -9,7 +9,7 @@ internal sealed class SimulatedHosts(SimulatedCluster cluster, Action<NodeId, IS
     private readonly CooperativeExecutor executor =
         new((property, detail, cause) => new PropertyViolationException(property, detail, cluster.Now, cluster.Seed, cause));
 
-    /// <summary>Also the dead ones, so that no finalizer runs their code during the test.</summary>
+    /// <summary>All hosts, including the dead ones, so that no finalizer runs their code during the test.</summary>
     private readonly List<SimulatedHost> hosts = [];
 
     public INodeHost Create(SimulatedNode node)

@@ -10,8 +10,8 @@ public static class SimulatedServices
 {
     /// <summary>Returns these options with a .NET host around every node. Its services start, pause, stop and die with the node.</summary>
     /// <param name="options">
-    /// The cluster begins blank, as a first deployment does. Unless they are changed, its settings become those of a real node,
-    /// <see cref="ProtocolSettings.Default"/>. The <see cref="RaftOptions"/> of the registration are applied on top of them.
+    /// The options of the cluster. Its nodes begin blank, as in a first deployment. Unless you have changed the settings, they become those
+    /// of a real node, <see cref="ProtocolSettings.Default"/>. The <see cref="RaftOptions"/> of the registration override them.
     /// </param>
     /// <param name="register">
     /// Adds the services of a node, as in production. It must call <c>AddRaft</c>. Called for every start, with a new collection. The
@@ -24,7 +24,7 @@ public static class SimulatedServices
     /// </param>
     /// <remarks>
     /// A failure is a <see cref="PropertyViolationException"/> from the call that advances time. A real timer or a thread that a service
-    /// starts is one, too. Work on the thread pool is not: it runs at the same virtual instant, in the order in which it was queued.
+    /// starts is a failure, too. Work on the thread pool is not: it runs at the same virtual instant, in the order in which it was queued.
     /// Dispose the cluster: until then, it listens to the thread pool of the whole process.
     /// </remarks>
     public static SimulatedClusterOptions WithServices(

@@ -13,7 +13,7 @@ public static class CommandStreamExtensions
     /// </summary>
     /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="node">Any node. Results are delivered where code after <c>await node.ProposeAsync</c> runs.</param>
-    /// <param name="bufferSize">The number of commands that may wait for their turn, above 0.</param>
+    /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
     /// It fails with a <see cref="CommandStreamException"/>, which says which commands were applied, if the state machine throws for a
@@ -24,8 +24,8 @@ public static class CommandStreamExtensions
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="bufferSize"/> is not above 0.</exception>
     /// <remarks>
     /// <para>
-    /// However the stream ends, also by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
-    /// (1,024 at a remote client) or 4 MiB are on their way at a time. When the buffer is full too, <paramref name="commands"/> is blocked
+    /// No matter how the stream ends, even by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
+    /// (1,024 at a remote client) or 4 MiB are in flight at a time. When the buffer is full too, <paramref name="commands"/> is blocked
     /// in <c>OnNext</c> until there is room. Where it cannot wait (in virtual time, in a browser, within the observer of the results, or
     /// after a minute without room) the stream fails after the commands that it has accepted.
     /// </para>
@@ -54,8 +54,9 @@ public static class CommandStreamExtensions
     /// </returns>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     /// <remarks>
-    /// However the stream ends, the applied commands are its first ones, without a gap. It reads at most 2,048 commands or 4 MiB ahead of
-    /// the results, and only while the next result is awaited. A source that blocks its thread delays the results.
+    /// No matter how the stream ends, the applied commands are its first ones, without a gap. It reads at most 2,048 commands (1,024 at a
+    /// remote client) or 4 MiB ahead of the results, and only while the next result is awaited. A source that blocks its thread delays the
+    /// results.
     /// </remarks>
     public static IAsyncEnumerable<TResult> ProposeTo<TState, TCommand, TResult>(
         this IAsyncEnumerable<TCommand> commands, RaftNode<TState, TCommand, TResult> node)

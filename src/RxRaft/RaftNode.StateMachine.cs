@@ -40,8 +40,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// </para>
     /// <para>
     /// Observers run outside the node, so a client may get its result before an observer gets that state; a new observer never begins with
-    /// an older one. In real time, states that follow each other quickly arrive in groups, about every 5 ms. An observer that needs more
-    /// than 100 ms for a group skips to the latest state. So wait for a condition that stays true, not for one particular state.
+    /// an older one. In real time, states that follow each other quickly arrive in batches, about every 5 ms. An observer that needs more
+    /// than 100 ms for a batch skips to the latest state. So wait for a condition that stays true, not for one particular state.
     /// </para>
     /// </remarks>
     public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(statesForUsers);
@@ -77,7 +77,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// it is proposed; if the serializer throws, the caller gets the exception, and nothing was proposed.
     /// </para>
     /// <para>
-    /// Order: a command is applied after all commands whose calls had returned a result before its own call began, at any node. Calls
+    /// Order: if one call has returned a result before another begins, at any node, then its command is applied first. Calls
     /// that overlap are applied in any order, even if one thread makes them: a retry lets later ones overtake. For commands in a given
     /// order without a round trip for each, use <c>commands.ProposeTo(node)</c> of <see cref="CommandStreamExtensions"/>.
     /// </para>

@@ -254,8 +254,8 @@ public class RaftNode : IAsyncDisposable
     /// </returns>
     /// <exception cref="ArgumentNullException">The work is null.</exception>
     /// <remarks>
-    /// §6.4.1. The work starts and ends as that of <see cref="RunWhileLeaderAsync"/>. Each value is checked against the lease and the
-    /// clock, so forwarding stops before another node can get the lease. The node waits for no code of a user: a call of the observer that
+    /// §6.4.1. The work starts and ends like that of <see cref="RunWhileLeaderAsync"/>. Each value is checked against the lease and the
+    /// clock, so forwarding stops before another node can get the lease. The node never waits for your code: a call of the observer that
     /// has passed the check continues, and the subscription to the work is disposed a moment later, on another thread. The next run starts
     /// when that disposal has returned.
     /// </remarks>

@@ -4,7 +4,7 @@ using System.Collections.Generic;
 namespace RxRaft.Protocol;
 
 /// <summary>An immutable list that is compared by its items, so that a record with an <see cref="IReadOnlyList{T}"/> is, too.</summary>
-/// <remarks>The everyday API returns these instead of LanguageExt's collections, whose <c>Select</c> differs from that of LINQ.</remarks>
+/// <remarks>The public API returns these instead of LanguageExt's collections, whose <c>Select</c> differs from that of LINQ.</remarks>
 internal sealed class ValueList<T>(T[] items) : IReadOnlyList<T>
 {
     public static readonly ValueList<T> Empty = new([]);

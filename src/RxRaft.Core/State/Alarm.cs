@@ -29,7 +29,7 @@ public enum AlarmKind
     /// </summary>
     ApplyStopped = 6,
 
-    /// <summary>The state machine, or an observer of its states, does not return.</summary>
+    /// <summary>The state machine, or the function of a read, does not return.</summary>
     StateMachineStalled = 7,
 
     /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>

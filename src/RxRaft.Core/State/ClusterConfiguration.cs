@@ -62,7 +62,7 @@ public abstract record ClusterConfiguration
         OfNodes(toSeq(voters.ToArray()).Map(id => new NodeId(id)));
 
     /// <summary>Creates a configuration with these voters and learners.</summary>
-    /// <param name="voters">At least one, or no node starts with this configuration.</param>
+    /// <param name="voters">At least one; otherwise a node rejects this configuration at its start.</param>
     /// <param name="learners">Members that receive the log but do not vote; by default none. No node may be both.</param>
     /// <exception cref="ArgumentException">An id occurs twice among the voters.</exception>
     public static ClusterConfiguration OfNodes(IEnumerable<NodeId> voters, IEnumerable<NodeId>? learners = null)
@@ -88,7 +88,7 @@ public abstract record ClusterConfiguration
     /// <summary>The members that do not vote, ordered by id (§4.2.1).</summary>
     public IReadOnlyList<NodeId> Learners => MemberSet.Filter(member => !IsVoter(member)).ToValueList();
 
-    /// <summary>The groups of voters in each of which a quorum needs a majority: one, or the old and the new voters (§4.3).</summary>
+    /// <summary>One group of voters, or the old and the new ones during a change (§4.3). A quorum is a majority of each.</summary>
     public IReadOnlyList<IReadOnlyList<NodeId>> VoterGroups => new ValueList<IReadOnlyList<NodeId>>(this switch
     {
         Simple simple => [simple.Voters.ToValueList()],

@@ -78,7 +78,7 @@ public abstract record Payload
     {
         /// <summary>
         /// Whether the session applies its commands only in the order of their sequence numbers, without a gap, and none after one that
-        /// has failed. A command that comes too early has the outcome unknown, and leaves no trace.
+        /// has failed. A command that comes too early has the outcome <c>Unknown</c>, and nothing about it is stored.
         /// </summary>
         public bool IsOrdered { get; init; }
     }

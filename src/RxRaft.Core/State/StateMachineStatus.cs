@@ -25,7 +25,7 @@ public sealed record StalledWork(LogIndex Index, string Description);
 [Experimental("RXRAFT001")]
 public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load);
 
-/// <summary>The load of a state machine, including its observers and reads.</summary>
+/// <summary>The load of a state machine, including its reads.</summary>
 /// <remarks>The numbers are part of the formats of messages and journals, and must not change.</remarks>
 [Experimental("RXRAFT001")]
 public enum StateMachineLoad

@@ -136,7 +136,7 @@ public static class ReplicatedState
             if (sequence < session.FirstUnanswered) return CommandOutcome<TResult>.None;    // the client has already received the answer
             if (session.Find(sequence) is { } previous) return previous;
 
-            // Not final, because the network may have delivered another copy of this attempt that comes in its turn.
+            // Not final, because the network may have delivered another copy of this attempt, which arrives in the right order.
             if (session.IsEarly(sequence)) return new RequestOutcome<TResult>.Unknown();
         }
 

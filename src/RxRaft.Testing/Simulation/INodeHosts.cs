@@ -14,7 +14,7 @@ internal interface INodeHosts : IDisposable
 }
 
 /// <summary>An application's process. It calls <see cref="SimulatedNode.StartNode"/> and <see cref="SimulatedNode.OnExited"/>.</summary>
-/// <remarks>Its disposal kills it: none of its code runs.</remarks>
+/// <remarks>Disposing it kills it: none of its code runs afterwards.</remarks>
 internal interface INodeHost : IDisposable
 {
     /// <summary>Returns a scheduler whose actions are part of this process, and die with it.</summary>

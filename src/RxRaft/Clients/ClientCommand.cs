@@ -26,7 +26,7 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
 
     public void BeginAttempt() => attemptsWithEffect++;
 
-    /// <summary>Takes note of the outcome of an attempt. An attempt for which this is not called may have had an effect.</summary>
+    /// <summary>Records the outcome of an attempt. An attempt for which this is not called may have had an effect.</summary>
     public void EndAttempt(CommandOutcome<TResult> outcome)
     {
         if (outcome.Other is RequestOutcome<TResult>.SessionExpired) Session!.HasExpired = true;
@@ -40,7 +40,7 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
         (Session, Request, attemptsWithEffect) = (null, default, 0);
     }
 
-    /// <summary>Ends an attempt that was never sent, because a request that had to succeed before it has not.</summary>
+    /// <summary>Ends an attempt that was never sent, because a request that it depends on did not succeed.</summary>
     /// <param name="outcome">The outcome of that request.</param>
     /// <param name="requests">Says whether the command has timed out.</param>
     public void EndUnsent<T>(RequestOutcome<T> outcome, IRequestChannel requests) => OnOutcome(
@@ -48,7 +48,7 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
             ? new RequestOutcome<TResult>.NotLeader(None)
             : outcome.Map<TResult>(_ => throw Unreachable.Case(outcome)));
 
-    /// <summary>Runs the next action of an attempt when a task has completed. If either fails, the attempt ends with that.</summary>
+    /// <summary>Runs the next action of an attempt when a task has completed. If either fails, so does the attempt.</summary>
     public void ContinueAfter<T>(Task<T> task, Action<T> next) => _ = RunAfter(task, next);
 
     private async Task RunAfter<T>(Task<T> task, Action<T> next)

@@ -10,7 +10,7 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <summary>Limits the time of the attempts, and pauses between them.</summary>
     IRequestChannel Requests { get; }
 
-    /// <summary>The number of commands that a stream may have on their way.</summary>
+    /// <summary>The number of commands that a stream may have in flight.</summary>
     int WindowSize { get; }
 
     /// <summary>Serializes a command.</summary>

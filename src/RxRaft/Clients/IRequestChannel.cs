@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>The time limits and the end of a channel, for all kinds of requests. Thread-safe.</summary>
+/// <summary>The deadlines, retry pauses and closing of a channel, for all kinds of requests. Thread-safe.</summary>
 internal interface IRequestChannel
 {
     /// <summary>Cancelled when the node has stopped, or the remote client was disposed. Callbacks may run the code of clients.</summary>

@@ -50,5 +50,5 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
 
 /// <summary>The idempotency key of a command, as its caller gave it.</summary>
 /// <param name="Text">Not empty.</param>
-/// <param name="RetryEnd">After this time a node starts no attempt: the cluster may have forgotten a request at another node.</param>
+/// <param name="RetryEnd">No attempt starts after this time: the cluster may have dropped the key of an earlier request by then.</param>
 internal sealed record CommandKey(string Text, MonotonicTime RetryEnd = default);

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// §6.3: every attempt of a command has the same number in the client's session, so the cluster applies only one.
 /// <para>
 /// All calls take one path: <see cref="Attempt"/>, the channel, <see cref="Call.OnOutcome"/>, and after a pause the same again.
-/// It is not a loop in an async method, because the state machine of that method cost a third of the throughput of 1,024 callers.
+/// It is not a loop in an async method, because with 1,024 callers the overhead of that method cost a third of the throughput.
 /// </para>
 /// </remarks>
 internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)

@@ -14,7 +14,7 @@ public sealed class RaftRequestException : Exception
     /// </summary>
     public RequestOutcome Outcome { get; }
 
-    /// <summary>The node that has rejected an attempt may not have seen an earlier one, whose outcome is unknown.</summary>
+    /// <summary>Creates the exception for a rejected retry. Its outcome is unknown, because an earlier attempt may be applied.</summary>
     internal static RaftRequestException ForRejectedRetry(RequestOutcome.Rejected rejected) =>
         new(new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {rejected.Reason}");
 

@@ -89,7 +89,7 @@ internal sealed class LeaderWorkForwarder<T>(
         }
     }
 
-    /// <remarks>In virtual time, an observer that stops the node causes its own end, on its own thread.</remarks>
+    /// <remarks>In virtual time, an observer that stops the node ends its own stream within <c>OnNext</c>. The end then waits.</remarks>
     private void DeliverEnd(Action end)
     {
         lock (gate)

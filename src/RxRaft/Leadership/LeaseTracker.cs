@@ -11,8 +11,8 @@ namespace RxRaft;
 /// <param name="timers">
 /// Runs the timer for the end of the lease. It must not be the scheduler of the node's steps, which may be busy for a while.
 /// </param>
-/// <param name="observers">Runs what the listeners have left to do for users.</param>
-/// <param name="onChanged">Gets each new lease, and null at its end. For it alone no timer runs: see <see cref="Watch"/>.</param>
+/// <param name="observers">Runs the code of users that the listeners have scheduled.</param>
+/// <param name="onChanged">Gets each new lease, and null at its end. It does not keep the timer running: see <see cref="Watch"/>.</param>
 internal sealed class LeaseTracker(Func<MonotonicTime> now, IScheduler timers, ObserverScheduler observers, Action<Lease?> onChanged)
 {
     /// <summary>
@@ -55,7 +55,7 @@ internal sealed class LeaseTracker(Func<MonotonicTime> now, IScheduler timers, O
             if (now() < end) return true;
         }
 
-        // Only here, because leaving the scope may run other observers, and a "yes" would be old after that.
+        // The scope begins only here: leaving it may run other observers, and a result of true could be out of date after that.
         using var scope = observers.EnterNode();
         lock (gate) EndIfExpired();
         return false;

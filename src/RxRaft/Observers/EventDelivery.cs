@@ -6,7 +6,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Delivers streams whose values are events: a later one does not make an earlier one needless.</summary>
+/// <summary>Delivers streams whose values are events: a later one does not replace an earlier one.</summary>
 internal static class EventDelivery
 {
     /// <summary>Moves each observer to the <see cref="ObserverThreads"/>. It misses events only if its queue is full.</summary>

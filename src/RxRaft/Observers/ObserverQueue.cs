@@ -6,18 +6,18 @@ namespace RxRaft;
 
 /// <summary>The values that wait for one observer. It gets them in order, one at a time, and then the end. Thread-safe.</summary>
 /// <remarks>
-/// The observer takes all waiting values as one round. Adding a value never waits for the observer, and wakes a thread only if no round
+/// The observer takes all waiting values as one batch. Adding a value never waits for the observer, and wakes a thread only if no delivery
 /// runs or is planned. Rx's <c>ObserveOn</c> has no bound, wakes a thread for each value, and lets an error overtake values.
 /// </remarks>
 internal sealed class ObserverQueue<T> : IDisposable
 {
-    /// <summary>More than a node applies between two rounds at full speed.</summary>
+    /// <summary>More than a node applies between two batches at full speed.</summary>
     public const int Capacity = 65_536;
 
-    /// <summary>An observer is slow if one round takes longer.</summary>
-    private const long MaxRoundMilliseconds = 100;
+    /// <summary>An observer is slow if it needs longer for one batch.</summary>
+    private const long MaxBatchMilliseconds = 100;
 
-    /// <summary>Reading the clock costs more than most observers. So a long round reads it only once for this many values.</summary>
+    /// <summary>Reading the clock costs more than most observers. So a long batch reads it only once for this many values.</summary>
     private const int ValuesPerClockReading = 16;
 
     private const long NoDeadline = long.MaxValue;
@@ -26,29 +26,29 @@ internal sealed class ObserverQueue<T> : IDisposable
     private readonly IObserver<T> observer;
     private readonly ObserverScheduler scheduler;
     private readonly DeliveryRules<T> rules;
-    private readonly Action deliverLaterRound;
+    private readonly Action deliverLaterBatch;
     private List<T> waiting = [];
-    private List<T> round = [];
-    private long roundDeadline = NoDeadline;
-    private bool isRoundPlanned = true;         // Start runs the first one
+    private List<T> batch = [];
+    private long batchDeadline = NoDeadline;
+    private bool isBatchPlanned = true;         // Start delivers the first one
     private bool hasEnded;
     private Exception? error;
     private volatile bool isDisposed;
 
     /// <param name="observer">Must not throw: see <see cref="ObserverGuard"/>.</param>
-    /// <param name="scheduler">Runs all rounds but the first.</param>
+    /// <param name="scheduler">Delivers all batches but the first.</param>
     /// <param name="rules">What may be skipped.</param>
     public ObserverQueue(IObserver<T> observer, ObserverScheduler scheduler, DeliveryRules<T> rules)
     {
         (this.observer, this.scheduler) = (observer, scheduler);
         this.rules = scheduler.IsConcurrent ? rules : new() { SkipsWhenSlow = false };
-        deliverLaterRound = () => DeliverRound(mayPause: this.rules.IsFrequent);
+        deliverLaterBatch = () => DeliverBatch(mayPause: this.rules.IsFrequent);
     }
 
-    private bool IsSlow => roundDeadline != NoDeadline && scheduler.TickCount > roundDeadline;
+    private bool IsSlow => batchDeadline != NoDeadline && scheduler.TickCount > batchDeadline;
 
     /// <summary>Delivers what was added so far on the calling thread. Later values go to the scheduler.</summary>
-    public void Start() => DeliverRound(mayPause: false);
+    public void Start() => DeliverBatch(mayPause: false);
 
     public void Add(ReadOnlySpan<T> values)
     {
@@ -59,10 +59,10 @@ internal sealed class ObserverQueue<T> : IDisposable
             if (waiting is [.., var last] && rules.IsReplaceable?.Invoke(last) == true) waiting.RemoveAt(waiting.Count - 1);
             waiting.AddRange(values);
             if (IsSlow || (waiting.Count > Capacity && scheduler.IsConcurrent)) SkipToLatest();
-            if (!TryPlanRound()) return;
+            if (!TryPlanBatch()) return;
         }
 
-        scheduler.Run(deliverLaterRound);
+        scheduler.Run(deliverLaterBatch);
     }
 
     /// <summary>Ends the stream after the waiting values: with the error, or with a completion if it is null.</summary>
@@ -74,28 +74,28 @@ internal sealed class ObserverQueue<T> : IDisposable
 
             hasEnded = true;
             this.error = error;
-            if (!TryPlanRound()) return;
+            if (!TryPlanBatch()) return;
         }
 
-        scheduler.Run(deliverLaterRound);
+        scheduler.Run(deliverLaterBatch);
     }
 
     public void Dispose() => isDisposed = true;
 
-    private bool TryPlanRound()
+    private bool TryPlanBatch()
     {
-        if (isRoundPlanned) return false;
+        if (isBatchPlanned) return false;
 
-        isRoundPlanned = true;
+        isBatchPlanned = true;
         return true;
     }
 
-    private void DeliverRound(bool mayPause)
+    private void DeliverBatch(bool mayPause)
     {
         lock (gate)
         {
-            (round, waiting) = (waiting, round);
-            if (rules.SkipsWhenSlow) roundDeadline = scheduler.TickCount + MaxRoundMilliseconds;
+            (batch, waiting) = (waiting, batch);
+            if (rules.SkipsWhenSlow) batchDeadline = scheduler.TickCount + MaxBatchMilliseconds;
         }
 
         var deliveredCount = DeliverValues();
@@ -104,22 +104,22 @@ internal sealed class ObserverQueue<T> : IDisposable
         bool isAtEnd, pauses;
         lock (gate)
         {
-            EndRound(deliveredCount);
+            EndBatch(deliveredCount);
             isAtEnd = hasEnded && waiting.Count == 0;
             pauses = mayPause && deliveredCount > 0;
-            isRoundPlanned = hasEnded || pauses || waiting.Count > 0;
-            if (!isRoundPlanned) return;
+            isBatchPlanned = hasEnded || pauses || waiting.Count > 0;
+            if (!isBatchPlanned) return;
         }
 
         if (isAtEnd) DeliverEnd();
-        else if (pauses) scheduler.RunAfterPause(deliverLaterRound);
-        else scheduler.Run(deliverLaterRound);
+        else if (pauses) scheduler.RunAfterPause(deliverLaterBatch);
+        else scheduler.Run(deliverLaterBatch);
     }
 
-    /// <returns>How many values of the round the observer got before it became slow.</returns>
+    /// <returns>How many values of the batch the observer got before it became slow.</returns>
     private int DeliverValues()
     {
-        var values = CollectionsMarshal.AsSpan(round);
+        var values = CollectionsMarshal.AsSpan(batch);
         var count = 0;
         while (count < values.Length && !isDisposed)
         {
@@ -130,12 +130,12 @@ internal sealed class ObserverQueue<T> : IDisposable
         return count;
     }
 
-    private void EndRound(int deliveredCount)
+    private void EndBatch(int deliveredCount)
     {
-        waiting.InsertRange(0, CollectionsMarshal.AsSpan(round)[deliveredCount..]);
+        waiting.InsertRange(0, CollectionsMarshal.AsSpan(batch)[deliveredCount..]);
         if (IsSlow) SkipToLatest();
-        round.Clear();
-        roundDeadline = NoDeadline;
+        batch.Clear();
+        batchDeadline = NoDeadline;
     }
 
     private void SkipToLatest()

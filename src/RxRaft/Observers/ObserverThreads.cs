@@ -7,8 +7,8 @@ namespace RxRaft;
 /// <summary>The threads that run the observers of users, for the whole process. They start when needed, and end when idle.</summary>
 /// <remarks>
 /// Code after <c>await observable</c> runs within an observer, and may block for ever. So before a thread runs an action, it makes sure
-/// that another thread is on its way to the remaining ones. The thread pool cannot do this: it adds threads slowly, and if it is blocked,
-/// that is a common cause for the loss of a lease.
+/// that another thread is on its way to the remaining ones. The thread pool cannot do this: it adds threads slowly, and a blocked
+/// pool is a common cause of a lost lease.
 /// </remarks>
 internal sealed class ObserverThreads : ObserverScheduler
 {

@@ -9,10 +9,10 @@ internal readonly record struct NodeMoment(NodeState State, Lease? Lease, NodeCh
 /// <summary>What has changed at a node.</summary>
 internal enum NodeChange
 {
-    /// <summary>At most indexes, as in almost every step.</summary>
+    /// <summary>Only indexes, or nothing, as in almost every step.</summary>
     Progress,
 
-    /// <summary>The role, term, leader, members or alarms, or the node has gained its lease.</summary>
+    /// <summary>The role, term, leader, members or alarms have changed, or the node has gained its lease.</summary>
     Standing,
 
     /// <summary>The node has lost its lease.</summary>

@@ -48,14 +48,14 @@ internal sealed class NodeObservers
     /// <summary>The states after these steps, within the step. Completes also when the node halts.</summary>
     public IObservable<NodeState> States => Transitions.Select(transition => transition.State).Catch(Observable.Empty<NodeState>());
 
-    /// <summary>Returns a state as users see it now: a stopped node has no leader, and is none.</summary>
+    /// <summary>Returns a state as users see it now: a stopped node is a follower without a leader.</summary>
     public NodeState ShowToUsers(NodeState state) => hasStopped ? state with { Role = new Role.Follower(None) } : state;
 
     /// <summary>Observes a value that may change in every step.</summary>
     public IObservable<T> ObserveSteps<T>(Func<NodeState, T> select, [CallerMemberName] string name = "") =>
         Guard(steps.Select(moment => select(moment.State)).DistinctUntilChanged(), name);
 
-    /// <summary>Observes a value that depends only on the role, term, leader, members and alarms.</summary>
+    /// <summary>Observes a value that depends only on the node's standing: its role, term, leader, members and alarms.</summary>
     public IObservable<T> ObserveStanding<T>(Func<NodeState, T> select, [CallerMemberName] string name = "") =>
         Guard(standings.Select(moment => select(moment.State)).DistinctUntilChanged(), name);
 
@@ -112,7 +112,7 @@ internal sealed class NodeObservers
         else transitions.OnError(reason);
     }
 
-    /// <remarks>Runs in every step, so it compares references where it can. A wrong "no" only wakes a thread.</remarks>
+    /// <remarks>Runs in every step, so it compares references where it can. A wrong result of false only wakes a thread.</remarks>
     private static bool HasSameStanding(NodeState before, NodeState after) =>
         before.CurrentTerm == after.CurrentTerm
         && before.Role.GetType() == after.Role.GetType()

@@ -3,7 +3,7 @@ using System.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>Checks the promises of <c>ProposeTo</c> against the calls of the state machine that it wraps.</summary>
+/// <summary>Checks the guarantees of <c>ProposeTo</c> against the calls of the state machine that it wraps.</summary>
 /// <remarks>It recognizes a command by its bytes. So it skips commands that a workload has generated more than once.</remarks>
 internal sealed class CommandOrderCheck<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
     : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
@@ -19,10 +19,10 @@ internal sealed class CommandOrderCheck<TState, TCommand, TResult>(IStateMachine
         return result;
     }
 
-    /// <summary>Takes note of a command of any client.</summary>
+    /// <summary>Records a command of any client.</summary>
     public void AddCommand(TCommand command) => proposed.Add(command);
 
-    /// <summary>Takes note of a stream that has ended.</summary>
+    /// <summary>Records a stream that has ended.</summary>
     /// <param name="commands">Its commands, in their order.</param>
     /// <param name="certain">The number of results that it has delivered.</param>
     /// <param name="possible">The highest number of commands that it says may have been applied.</param>

@@ -17,7 +17,7 @@ internal sealed class CommandSource<TCommand> : IAsyncDisposable
     private ExceptionDispatchInfo? failure;
 
     /// <param name="commands">The user's commands.</param>
-    /// <param name="changed">Raised when <see cref="TryRead"/> has found no command, and is now worth another call.</param>
+    /// <param name="changed">Raised when <see cref="TryRead"/> found no command, and should now be called again.</param>
     /// <param name="cancellationToken">Passed on to the commands.</param>
     public CommandSource(IAsyncEnumerable<TCommand> commands, Signal changed, CancellationToken cancellationToken)
     {

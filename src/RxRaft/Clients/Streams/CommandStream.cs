@@ -130,13 +130,13 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         : requests.Repeat(end => streams.Channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
 
     /// <summary>Waits until the oldest command can be sent again, or throws if its outcome is final.</summary>
-    /// <param name="outcome">Its outcome, which is not that it was applied.</param>
+    /// <param name="outcome">Its outcome; never <c>Applied</c>.</param>
     /// <param name="earlierFailures">The number of its earlier attempts since the last result.</param>
     private Task PrepareRetry(CommandOutcome<TResult> outcome, int earlierFailures)
     {
         if (outcome.Other is RequestOutcome<TResult>.SessionExpired && appliedCount == 0 && window.CountUncertain() == 0)
         {
-            // The session has expired while it was idle, before it had anything to do with this stream.
+            // The session has expired while it was idle, before it applied any command of this stream.
             window.LeaveSession();
             session = null;
             streams.IdleSessions.Clear();       // the others were idle for longer

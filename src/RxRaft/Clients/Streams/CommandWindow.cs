@@ -6,7 +6,7 @@ namespace RxRaft;
 
 /// <summary>The commands of a stream that have no result yet, in their order, and their attempts. One thread at a time.</summary>
 /// <remarks>
-/// A sliding window with go-back-N, as in TCP. The session drops every command behind a gap, so a retry of the oldest command repeats all
+/// A sliding window with go-back-N, as in TCP. The session drops every command after a gap, so a retry of the oldest command repeats all
 /// later ones. It does so with a slow start, because otherwise a busy leader would get the whole window again for each free place.
 /// </remarks>
 /// <param name="channel">Makes the attempts.</param>
@@ -38,7 +38,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
 
     /// <summary>Starts an attempt of the first command that has none.</summary>
     /// <param name="session">An ordered session.</param>
-    /// <param name="oldestDeadline">That of the oldest command. The time of the others counts only when they are the oldest.</param>
+    /// <param name="oldestDeadline">The deadline of the oldest command. A later command can time out only once it is the oldest.</param>
     public void Send(ClientSession session, long oldestDeadline)
     {
         var command = unsent.Dequeue();
@@ -53,7 +53,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
     }
 
     /// <summary>Gets the oldest command's outcome, if it has one. Then call <see cref="RemoveOldest"/> or <see cref="GoBack"/>.</summary>
-    /// <exception cref="Exception">That with which its attempt has ended.</exception>
+    /// <exception cref="Exception">The exception with which its attempt has ended.</exception>
     public bool TryGetOutcome(out CommandOutcome<TResult> outcome)
     {
         var hasEnded = sent.TryPeek(out var oldest) && oldest.HasEnded;
@@ -70,7 +70,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
         limit = Math.Min(limit + 1, channel.WindowSize);
     }
 
-    /// <summary>Gives up all attempts, because that of the oldest command did not succeed. The commands wait to be sent again.</summary>
+    /// <summary>Gives up all attempts, because the oldest command's attempt did not succeed. The commands wait to be sent again.</summary>
     public void GoBack()
     {
         unsent = new(sent.Select(command => command.CreateRetry()).Concat(unsent));
@@ -80,7 +80,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
         attempts = new();
     }
 
-    /// <summary>Counts the commands that may have been applied. A command cannot be, unless all before it are.</summary>
+    /// <summary>Counts the commands that may have been applied. A command is applied only if all before it are.</summary>
     public int CountUncertain() => sent.Concat(unsent).TakeWhile(command => command.MayBeApplied).Count();
 
     /// <summary>Lets the commands get numbers in another session. Call it only after <see cref="GoBack"/>, if none is uncertain.</summary>

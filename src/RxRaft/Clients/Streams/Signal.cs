@@ -22,7 +22,7 @@ internal sealed class Signal : IValueTaskSource
         if (Interlocked.Exchange(ref state, Raised) == Awaited) completion.SetResult(default);
     }
 
-    /// <summary>Waits for the signal. Afterwards look at all that it can mean: several signals may have become one.</summary>
+    /// <summary>Waits for the signal. Afterwards check every condition that raises it: several signals may have become one.</summary>
     public ValueTask Wait()
     {
         completion.Reset();

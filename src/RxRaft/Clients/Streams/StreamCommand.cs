@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>A command of a stream, for one attempt. Any thread may end that; the stream reads the outcomes in order.</summary>
+/// <summary>A command of a stream, for one attempt. Any thread may end the attempt; the stream reads the outcomes in order.</summary>
 internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
 {
     private readonly Signal changed;
@@ -27,7 +27,7 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
         return outcome;
     }
 
-    /// <summary>Returns the command for its next attempt. That knows the outcome of this attempt, if there is one yet.</summary>
+    /// <summary>Returns the command for its next attempt. It includes the outcome of this attempt, if that is known.</summary>
     public StreamCommand<TResult> CreateRetry()
     {
         var retry = new StreamCommand<TResult>(this);

@@ -44,7 +44,7 @@ internal sealed class SetCodec<T> : ListCodec<T>
     protected override object? CreateList(T[] items) => toSet(items);
 }
 
-/// <summary>Writes a list of the everyday API. Like a set, it is shown as one value.</summary>
+/// <summary>Writes an <c>IReadOnlyList</c>. Like a set, it is shown as one value.</summary>
 internal sealed class ValueListCodec<T> : ListCodec<T>
 {
     public override IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) => null;

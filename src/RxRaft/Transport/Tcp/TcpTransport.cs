@@ -201,7 +201,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <summary>
     /// Closes all connections. Completes when the threads of the transport have ended, except the calling thread. An observer
-    /// of <see cref="Received"/> may block until then. Observers of the other streams must not block, but may await it.
+    /// of <see cref="Received"/> or <see cref="Events"/> may block until then. Other observers must not block, but may await it.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
