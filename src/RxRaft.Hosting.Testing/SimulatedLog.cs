@@ -17,12 +17,13 @@ internal sealed class SimulatedLog(SimulatedCluster cluster, VirtualProcess proc
 
     public void Dispose() { }
 
-    private void Write(LogLevel level, string category, string message, Exception? exception)
+    private void Write(LogLevel level, string category, string message, Exception? exception, EventId eventId = default)
     {
         if (process.HasEnded || !process.Executor.Admit(process)) return;
 
         var isOfHost = category == LogMessages.HostingCategory || category.StartsWith(HostCategory, StringComparison.Ordinal);
-        if (isOfHost && level >= LogLevel.Error && exception is not null) Fail($"{message}. {exception.Message}", exception);
+        var isFailure = level >= LogLevel.Error || eventId.Name == nameof(LogMessages.ObserverFailed);
+        if (isOfHost && isFailure && exception is not null) Fail($"{message}. {exception.Message}", exception);
         cluster.PublishEvent(new SimulationEvent.Logged(cluster.Now, process.Node, $"{level}", category, message, exception));
     }
 
@@ -43,8 +44,7 @@ internal sealed class SimulatedLog(SimulatedCluster cluster, VirtualProcess proc
             // The cluster publishes the reasons of a node with its steps.
             var fields = state as IEnumerable<KeyValuePair<string, object?>> ?? [];
             var reason = fields.Select(field => field.Value).OfType<Reason>().FirstOrDefault();
-            if (reason is null) log.Write(logLevel, category, formatter(state, exception), exception);
-            if (reason is Reason.ObserverFailed) log.Fail($"{reason}", exception: null);
+            if (reason is null) log.Write(logLevel, category, formatter(state, exception), exception, eventId);
         }
     }
 }

@@ -68,9 +68,9 @@ public sealed class PublicApiTests
     [InlineData(".ci")]
     public void Ordinary_use_does_not_suppress_the_diagnostic(string folder)
     {
-        // The one shows the core, and the other compiles it.
-        var files = Repository.Files("*", folder).Where(file => file.Path.Split('/')[^1] is not ("CoreExample.cs" or "closed-check"))
-            .ToList();
+        // Two examples show the core, and the script compiles it.
+        var files = Repository.Files("*", folder)
+            .Where(file => file.Path.Split('/')[^1] is not ("CoreExample.cs" or "ScanExample.cs" or "closed-check")).ToList();
 
         Assert.NotEmpty(files);
         Findings.None(files.Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));

@@ -92,6 +92,16 @@ public sealed class CommandStreamTests : IDisposable
     }
 
     [Fact]
+    public void Published_commands_can_be_paired_with_their_results()
+    {
+        Start();
+
+        Run(Numbers(50).Publish(shared => shared.Zip(shared.ProposeTo(Leader), (command, result) => command == $"{result}" ? result : 0)));
+
+        AssertAppliedInOrder(50);
+    }
+
+    [Fact]
     public void No_command_is_applied_after_one_that_throws()
     {
         Start();
@@ -234,15 +244,15 @@ public sealed class CommandStreamTests : IDisposable
     public void Observer_that_throws_ends_its_stream_and_is_reported()
     {
         Start();
-        using var errors = new StandardError();
-        var commands = new Subject<string>();
+        var (commands, reasons) = (new Subject<string>(), new List<Reason>());
+        using var steps = Leader.Transitions.Subscribe(step => reasons.AddRange(step.Reasons));
         using var stream = commands.ProposeTo(Leader).Subscribe(_ => throw new FormatException());
 
         commands.OnNext("1");
         cluster.RunFor(30 * Millisecond);
 
         Assert.False(commands.HasObservers);
-        Assert.True(errors.Contains("an observer of ProposeTo threw an exception"));
+        Assert.Contains("ProposeTo", $"{Assert.Single(reasons.OfType<Reason.ObserverFailed>())}", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -90,14 +90,16 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
     private void WaitForRoom()
     {
         isSourceWaiting = true;
-        if (canBlock()) Monitor.Wait(gate, MaxWait);
+        var isBlocking = canBlock();
+        if (isBlocking) Monitor.Wait(gate, MaxWait);
         isSourceWaiting = false;
         if (commands.Count < capacity || hasEnded) return;
 
         // The stream gets this error when the commands before it have their results.
         hasEnded = true;
-        error = new CommandStreamException(acceptedCount, uncertainCount: 0, new InvalidOperationException(TextFormat.Invariant(
-            $"{capacity} commands are waiting, and their observable cannot wait for room: raise bufferSize, or use an IAsyncEnumerable")));
+        var cause = isBlocking ? "there was no room for a minute" : "their observable cannot wait for room on this thread";
+        error = new CommandStreamException(acceptedCount, uncertainCount: 0, new InvalidOperationException(
+            TextFormat.Invariant($"{capacity} commands are waiting, and {cause}: raise bufferSize, or use an IAsyncEnumerable")));
     }
 
     private void End(Exception? failure)
