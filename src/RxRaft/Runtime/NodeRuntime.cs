@@ -1,6 +1,8 @@
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
+using System.Runtime.CompilerServices;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
@@ -14,6 +16,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
     private readonly Subject<Input> operatorInputs = new();         // likewise
+    private StrongBox<Exception?>? stopReason;                      // null while the node runs
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
@@ -140,6 +143,10 @@ internal sealed class NodeRuntime : IDisposable
     /// <param name="reason">Why the node halts, for all observers; null if the node stops on request.</param>
     private void StopImmediately(Exception? reason)
     {
+        // The first reason counts: code that awaits the halt may dispose the node before the halting thread has ended the streams.
+        Interlocked.CompareExchange(ref stopReason, new(reason), null);
+        reason = stopReason.Value;
+
         using var scope = Threads.Observers.EnterNode();
         pipeline.Dispose();
         Options.Journal?.StopRecording();
