@@ -22,14 +22,15 @@ public static class RemoteClient
     /// <inheritdoc cref="CommandStreamExtensions.ProposeTo{TState, TCommand, TResult}(
     ///     IObservable{TCommand}, RaftNode{TState, TCommand, TResult}, int)"/>
     /// <param name="commands">The commands, in their order.</param>
-    /// <param name="client">Proposes them. Results are delivered on the thread pool.</param>
+    /// <param name="client">Proposes them. Results arrive on the thread pool, or within the source's <c>OnNext</c>.</param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     public static IObservable<TResult> ProposeTo<TState, TCommand, TResult>(
         this IObservable<TCommand> commands, RemoteClient<TState, TCommand, TResult> client,
         int bufferSize = CommandStreamExtensions.DefaultBufferSize)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.Streams.Propose(commands, bufferSize, canBlock: true).Guard(nameof(ProposeTo));
+        return client.Streams.Propose(
+            commands, bufferSize, canBlock: true, failure => ObserverGuard.WriteToStandardError(nameof(ProposeTo), failure));
     }
 
     /// <inheritdoc cref="CommandStreamExtensions.ProposeTo{TState, TCommand, TResult}(

@@ -20,6 +20,8 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
 
     public CancellationToken Closed => disposed.Token;
 
+    public void RunContinuation(IThreadPoolWorkItem continuation) => ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
+
     public long CreateDeadline() =>
         options.RequestTimeout is { } timeout ? Environment.TickCount64 + (long)timeout.TotalMilliseconds + 1 : RequestTimeouts.Never;
 
@@ -34,13 +36,14 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
     }
 
     /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>
-    public async Task Pause(int failures, CancellationToken cancellationToken)
+    public async Task Pause(long deadline, int failures, CancellationToken cancellationToken)
     {
         // The attempt may have failed because of the very change that has led to this route. Then the pause is short.
         var route = pool.Route;
         var delay = ReconnectDelay.Calculate(failures, MinPause, MaxPause, Random.Shared.NextDouble());
         using var wake = CancellationTokenSource.CreateLinkedTokenSource(route.Replaced, disposed.Token, cancellationToken);
-        await Task.Delay(route.Age < delay ? route.Age : delay, wake.Token)
+        var milliseconds = Math.Min(Math.Min(route.Age.TotalMilliseconds, delay.TotalMilliseconds), deadline - Environment.TickCount64);
+        await Task.Delay((int)Math.Max(1, milliseconds), wake.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
     }
 
@@ -97,7 +100,7 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
                 }
             }
 
-            await Pause(failures, stop.Token).ConfigureAwait(false);
+            await Pause(RequestTimeouts.Never, failures, stop.Token).ConfigureAwait(false);
         }
     }
 

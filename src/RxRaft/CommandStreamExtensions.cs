@@ -12,7 +12,7 @@ public static class CommandStreamExtensions
     /// changes of the leader. Commands of other callers may be applied between them.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
-    /// <param name="node">Any node. Results are delivered where code after <c>await node.ProposeAsync</c> runs.</param>
+    /// <param name="node">Any node. Results arrive where code after <c>await node.ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
@@ -26,8 +26,9 @@ public static class CommandStreamExtensions
     /// <para>
     /// No matter how the stream ends, even by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
     /// (1,024 at a remote client) or 4 MiB are in flight at a time. When the buffer is full too, <paramref name="commands"/> is blocked
-    /// in <c>OnNext</c> until there is room. Where it cannot wait (in virtual time, in a browser, within the observer of the results, or
-    /// after a minute without room) the stream fails after the commands that it has accepted.
+    /// in <c>OnNext</c> until there is room. Where it cannot wait, the stream fails after the commands that it has accepted: in virtual
+    /// time, in a browser, with <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>, within the observer of the results, and after
+    /// a minute without a result.
     /// </para>
     /// <para>
     /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. The session expires
@@ -38,7 +39,11 @@ public static class CommandStreamExtensions
         this IObservable<TCommand> commands, RaftNode<TState, TCommand, TResult> node, int bufferSize = DefaultBufferSize)
     {
         ArgumentNullException.ThrowIfNull(node);
-        return node.Runtime.Observers.Guard(node.Streams.Propose(commands, bufferSize, canBlock: node.Runtime.Threads is ThreadPolicy));
+
+        // With synchronous continuations the source may run on the thread that applies commands, which would wait for itself.
+        var canBlock = node.Runtime.Threads is ThreadPolicy { AllowSynchronousContinuations: false };
+        return node.Streams.Propose(
+            commands, bufferSize, canBlock, failure => node.Runtime.Observers.ReportFailure(nameof(ProposeTo), failure));
     }
 
     /// <summary>

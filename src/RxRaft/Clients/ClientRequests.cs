@@ -79,6 +79,8 @@ internal sealed class ClientRequests : IRequestChannel
         return attempt.Task;
     }
 
+    public void RunContinuation(IThreadPoolWorkItem continuation) => threads.RunContinuation(continuation);
+
     public long CreateDeadline() => Timeouts.CreateDeadline();
 
     public bool HasPassed(long deadline) => Timeouts.HasPassed(deadline);
@@ -88,7 +90,7 @@ internal sealed class ClientRequests : IRequestChannel
     public void ThrowIfClosed(CancellationToken cancellationToken) => node.ThrowIfStopped(cancellationToken);
 
     /// <summary>Waits for a heartbeat interval. Returns earlier if the node finds a leader, or stops.</summary>
-    public Task Pause(int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
+    public Task Pause(long deadline, int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
         ? throw new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.NotAMember, $"{state.Self} is no longer a member of the cluster ({state.Configuration})"))
         : retryPauses.Wait(cancellationToken);
@@ -101,7 +103,7 @@ internal sealed class ClientRequests : IRequestChannel
     {
         Pending.Close();
         retryPauses.Close();
-        threads.RunContinuation(new Cancellation(closed));
+        closed.Cancel();
     }
 
     /// <summary>Lets the node process an attempt.</summary>
@@ -117,11 +119,5 @@ internal sealed class ClientRequests : IRequestChannel
 
         threads.OnRequestQueued();
         attempt.CancelIfRequested();
-    }
-
-    /// <summary>Runs the callbacks of a token where clients continue, and not within a step.</summary>
-    private sealed class Cancellation(CancellationTokenSource source) : IThreadPoolWorkItem
-    {
-        public void Execute() => source.Cancel();
     }
 }

@@ -6,8 +6,11 @@ namespace RxRaft;
 /// <summary>The deadlines, retry pauses and closing of a channel, for all kinds of requests. Thread-safe.</summary>
 internal interface IRequestChannel
 {
-    /// <summary>Cancelled when the node has stopped, or the remote client was disposed. Callbacks may run the code of clients.</summary>
+    /// <summary>Cancelled when the node has stopped, or the remote client was disposed. Callbacks may run within a step.</summary>
     CancellationToken Closed { get; }
+
+    /// <summary>Runs the code of a client where it delays neither the node nor other clients.</summary>
+    void RunContinuation(IThreadPoolWorkItem continuation);
 
     /// <summary>Returns the deadline of a request that begins now. Deadlines can be compared, but their unit is the channel's.</summary>
     long CreateDeadline();
@@ -22,10 +25,11 @@ internal interface IRequestChannel
     void ThrowIfClosed(CancellationToken cancellationToken);
 
     /// <summary>Waits until another attempt is worthwhile.</summary>
+    /// <param name="deadline">That of the request.</param>
     /// <param name="failures">The number of attempts of this request that have failed, at least 1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">No attempt can succeed any more, because the node was removed from the cluster.</exception>
-    Task Pause(int failures, CancellationToken cancellationToken);
+    Task Pause(long deadline, int failures, CancellationToken cancellationToken);
 }
 
 /// <summary>The retries that are the same for all channels.</summary>
@@ -55,7 +59,7 @@ internal static class RequestChannelExtensions
     public static async Task WaitBeforeRetry(this IRequestChannel channel, long deadline, int failures, CancellationToken cancellationToken)
     {
         channel.ThrowIfPassed(deadline);
-        await channel.Pause(failures, cancellationToken).ContinueInline();
+        await channel.Pause(deadline, failures, cancellationToken).ContinueInline();
         channel.ThrowIfPassed(deadline);
     }
 

@@ -43,7 +43,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     /// <summary>Continues with the outcome of the attempt, on this thread.</summary>
     public void EndWait(CommandOutcome<T> attemptOutcome)
     {
-        cancellation.Unregister();
+        IgnoreCancellation();
         OnOutcome(attemptOutcome);
     }
 
@@ -56,11 +56,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     public void Answer(RequestOutcome outcome) => Answer(RequestOutcome<T>.From(outcome));
 
     /// <summary>Called once for an attempt, by the thread that removed it from the pending requests.</summary>
-    public void Answer(CommandOutcome<T> outcome)
-    {
-        this.outcome = outcome;
-        requests!.RunContinuation(this);
-    }
+    public void Answer(CommandOutcome<T> outcome) => OnAnswered(outcome, requests!);
 
     void IThreadPoolWorkItem.Execute()
     {
@@ -73,4 +69,14 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
 
     /// <summary>Ends an attempt that has no outcome, such as a cancelled one. Runs the client's code, and never throws.</summary>
     public abstract void OnFailure(Exception failure);
+
+    /// <summary>Queues the client's code. Runs within a step or on the thread that applies commands.</summary>
+    protected virtual void OnAnswered(CommandOutcome<T> answer, PendingRequests table)
+    {
+        outcome = answer;
+        table.RunContinuation(this);
+    }
+
+    /// <summary>Stops watching the token, because the attempt has its outcome.</summary>
+    protected void IgnoreCancellation() => cancellation.Unregister();
 }

@@ -66,7 +66,7 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     }
 
     /// <summary>Called when a client continues with its answer, or gives up.</summary>
-    public void DecrementCount() => waitingClients.Add(-1);
+    public void DecrementCount(int answers = 1) => waitingClients.Add(-answers);
 
     /// <summary>Answers a request with an outcome from the node.</summary>
     public void Answer(RequestId request, RequestOutcome outcome) => Remove<IPendingRequest>(request)?.Answer(outcome);

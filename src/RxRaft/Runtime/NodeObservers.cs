@@ -78,6 +78,9 @@ internal sealed class NodeObservers
     public IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
         source.Guard(failure => reportFailure(name, failure));
 
+    /// <summary>Reports the exception of an observer that was unsubscribed.</summary>
+    public void ReportFailure(string name, Exception failure) => reportFailure(name, failure);
+
     /// <summary>Publishes the state after a step to users, and ends leader work if the lease is lost. Runs no observer.</summary>
     public void OnState(NodeState state)
     {

@@ -31,6 +31,44 @@ public sealed class BlockingObserverTests : IDisposable
     }
 
     [Fact]
+    public async Task Slow_observer_of_results_delays_no_other_caller()
+    {
+        await using var node = await StartLeader();
+        var (resultCount, isOver) = (0, false);
+        var stream = Observable.Repeat(1, 2_000).ProposeTo(node)
+            .Do(_ => Thread.Sleep(Volatile.Read(ref isOver) ? 0 : 2)).Do(_ => Interlocked.Increment(ref resultCount)).ToTask();
+        await node.AppliedStates.FirstAsync(applied => applied.State == 2_000).ToTask().WaitAsync(MaxWait);
+
+        await node.ProposeAsync(1).WaitAsync(MaxWait);
+
+        Assert.InRange(Volatile.Read(ref resultCount), 0, 1_999);
+        Volatile.Write(ref isOver, true);
+        await stream.WaitAsync(MaxWait);
+    }
+
+    [Fact]
+    public async Task Observer_of_results_that_throws_ends_a_source_that_is_still_within_Subscribe()
+    {
+        await using var node = await StartLeader();
+
+        await Task.Run(() => Observable.Repeat(1, 100_000).ProposeTo(node, bufferSize: 100).Subscribe(_ => throw new FormatException()));
+
+        Assert.InRange(await node.ReadAsync(sum => sum), 1, 10_000);
+    }
+
+    [Fact]
+    public async Task Halt_fails_the_streams_even_if_the_node_is_disposed_meanwhile()
+    {
+        await using var node = await StartLeader();
+        var role = node.Role.LastAsync().ToTask();
+        using var disposal = node.Runtime.Clients.Closed.Register(node.StopImmediately);        // in the middle of the halt
+
+        _ = node.ProposeAsync(Sum.Halt);
+
+        await Assert.ThrowsAsync<InvariantViolationException>(() => role.WaitAsync(MaxWait));
+    }
+
+    [Fact]
     public async Task Blocked_observer_of_states_delays_no_client_or_observer_and_then_gets_the_latest_state()
     {
         await using var node = await StartLeader();

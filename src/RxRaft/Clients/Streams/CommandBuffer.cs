@@ -11,8 +11,8 @@ namespace RxRaft;
 internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
     : IObserver<TCommand>, IAsyncEnumerable<TCommand>, IAsyncEnumerator<TCommand>
 {
-    /// <summary>Ends a deadlock between the source and the observer of the results, such as one through a lock of the user.</summary>
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
+    /// <summary>Ends a deadlock between the source and the observer of the results, if no result is delivered for this long.</summary>
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The reader takes this many commands at a time, so that it seldom competes with the source for the lock.</summary>
     private const int BatchSize = 256;
@@ -24,7 +24,8 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
     private Exception? error;
     private long acceptedCount;
     private bool hasEnded;
-    private bool isSourceWaiting;
+    private int waitingSourceCount;
+    private volatile bool hasDeliveredResult;           // since the source began to wait
 
     public TCommand Current { get; private set; } = default!;
 
@@ -33,7 +34,7 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
         TaskCompletionSource<bool>? read;
         lock (gate)
         {
-            if (commands.Count == capacity && !hasEnded) WaitForRoom();
+            while (commands.Count >= capacity && !hasEnded) WaitForRoom();
             if (hasEnded) return;
 
             acceptedCount++;
@@ -43,6 +44,12 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
         }
 
         read?.SetResult(true);
+    }
+
+    /// <summary>Notes that the stream makes progress, even if a slow observer keeps it from reading commands.</summary>
+    public void OnResultDelivered()
+    {
+        if (!hasDeliveredResult) hasDeliveredResult = true;
     }
 
     public void OnError(Exception error) => End(error);
@@ -64,7 +71,7 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
             while (batch.Count < BatchSize && commands.TryDequeue(out var command)) batch.Enqueue(command);
 
             // Only when much room is free, because waking a thread costs more than many commands.
-            if (isSourceWaiting && commands.Count <= capacity / 2) Monitor.PulseAll(gate);
+            if (waitingSourceCount > 0 && commands.Count <= capacity / 2) Monitor.PulseAll(gate);
             if (TryReadFromBatch()) return new(true);
             if (hasEnded) return error is null ? new(false) : ValueTask.FromException<bool>(error);
 
@@ -89,18 +96,25 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
 
     private void WaitForRoom()
     {
-        isSourceWaiting = true;
-        var isBlocking = canBlock();
-        if (isBlocking) Monitor.Wait(gate, MaxWait);
-        isSourceWaiting = false;
-        if (commands.Count < capacity || hasEnded) return;
+        if (!canBlock())
+        {
+            EndWithOverflow("their observable cannot wait for room on this thread: raise bufferSize, or use an IAsyncEnumerable");
+            return;
+        }
 
-        // The stream gets this error when the commands before it have their results.
-        hasEnded = true;
-        var cause = isBlocking ? "there was no room for a minute" : "their observable cannot wait for room on this thread";
-        error = new CommandStreamException(acceptedCount, uncertainCount: 0, new InvalidOperationException(
-            TextFormat.Invariant($"{capacity} commands are waiting, and {cause}: raise bufferSize, or use an IAsyncEnumerable")));
+        waitingSourceCount++;
+        hasDeliveredResult = false;
+        var wasWoken = Monitor.Wait(gate, MaxWait);
+        waitingSourceCount--;
+        if (wasWoken || hasDeliveredResult || hasEnded) return;
+
+        EndWithOverflow("no result was delivered for a minute. If the observer of the results emits commands, as through Merge, it has "
+            + "waited for the lock of the blocked source: raise bufferSize, or use an IAsyncEnumerable");
     }
+
+    /// <summary>The stream gets the error when the commands that were accepted have their results.</summary>
+    private void EndWithOverflow(string cause) => End(new CommandStreamException(
+        acceptedCount, uncertainCount: 0, new InvalidOperationException(TextFormat.Invariant($"{capacity} commands wait, and {cause}"))));
 
     private void End(Exception? failure)
     {

@@ -16,6 +16,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private readonly IRequestChannel requests;
     private readonly CancellationToken cancellationToken;
     private readonly Signal changed = new();
+    private readonly AnswerBatch answers;
     private readonly CommandSource<TCommand> source;
     private readonly CommandWindow<TCommand, TResult> window;
     private readonly CancellationTokenRegistration onCancelled, onClosed;
@@ -33,10 +34,11 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     {
         (this.streams, this.cancellationToken) = (streams, cancellationToken);
         requests = streams.Channel.Requests;
+        answers = new(changed);
         source = new(commands, changed, cancellationToken);
         window = new(streams.Channel, streams.Measure);
         onCancelled = cancellationToken.UnsafeRegister(_ => changed.Raise(), state: null);
-        onClosed = requests.Closed.UnsafeRegister(_ => changed.Raise(), state: null);
+        onClosed = requests.Closed.UnsafeRegister(_ => requests.RunContinuation(changed), state: null);
     }
 
     public TResult Current { get; private set; } = default!;
@@ -117,7 +119,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         try
         {
             if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
-            window.Add(new(changed) { Prepared = streams.Channel.Prepare(command, idempotencyKey: null) });
+            window.Add(new(answers) { Prepared = streams.Channel.Prepare(command, idempotencyKey: null) });
         }
         catch (Exception failure)
         {

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <c>SemaphoreSlim</c> and channels would continue the waiter on the thread pool, out of virtual time. So would a task, if the thread has
 /// a synchronization context, as those of test runners do.
 /// </remarks>
-internal sealed class Signal : IValueTaskSource
+internal sealed class Signal : IValueTaskSource, IThreadPoolWorkItem
 {
     private const int Idle = 0, Raised = 1, Awaited = 2;
 
@@ -21,6 +21,9 @@ internal sealed class Signal : IValueTaskSource
     {
         if (Interlocked.Exchange(ref state, Raised) == Awaited) completion.SetResult(default);
     }
+
+    /// <summary>Raises the signal on the thread that runs this work item.</summary>
+    void IThreadPoolWorkItem.Execute() => Raise();
 
     /// <summary>Waits for the signal. Afterwards check every condition that raises it: several signals may have become one.</summary>
     public ValueTask Wait()

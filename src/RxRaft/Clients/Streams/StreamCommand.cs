@@ -6,16 +6,16 @@ namespace RxRaft;
 /// <summary>A command of a stream, for one attempt. Any thread may end the attempt; the stream reads the outcomes in order.</summary>
 internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
 {
-    private readonly Signal changed;
+    private readonly AnswerBatch answers;
     private TaskCompletionSource<RequestOutcome<TResult>>? observer;
     private CommandOutcome<TResult> outcome;
     private Exception? failure;
     private volatile bool hasEnded;
 
-    /// <param name="changed">Raised when the attempt has ended.</param>
-    public StreamCommand(Signal changed) => this.changed = changed;
+    /// <param name="answers">Continues the stream when the attempt has ended.</param>
+    public StreamCommand(AnswerBatch answers) => this.answers = answers;
 
-    private StreamCommand(StreamCommand<TResult> earlier) : base(earlier) => changed = earlier.changed;
+    private StreamCommand(StreamCommand<TResult> earlier) : base(earlier) => answers = earlier.answers;
 
     /// <summary>Whether the attempt has ended.</summary>
     public bool HasEnded => hasEnded;
@@ -40,15 +40,27 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
 
     public override void OnOutcome(CommandOutcome<TResult> outcome)
     {
-        observer?.SetResult(outcome.ToOutcome());
-        this.outcome = outcome;
-        hasEnded = true;
-        changed.Raise();
+        End(outcome);
+        answers.Changed.Raise();
     }
 
     public override void OnFailure(Exception failure)
     {
         this.failure = failure;
         OnOutcome(new RequestOutcome<TResult>.Unknown());
+    }
+
+    protected override void OnAnswered(CommandOutcome<TResult> answer, PendingRequests table)
+    {
+        IgnoreCancellation();
+        End(answer);
+        answers.Add(table);
+    }
+
+    private void End(CommandOutcome<TResult> attemptOutcome)
+    {
+        observer?.SetResult(attemptOutcome.ToOutcome());
+        outcome = attemptOutcome;
+        hasEnded = true;
     }
 }
