@@ -16,8 +16,8 @@ internal sealed class CooperativeExecutor : IDisposable
 
     private const int MaxItemsPerInstant = 100_000;
 
-    /// <summary>An item of the test may never reach a worker, because <c>Task.Wait</c> can take it back and run it itself.</summary>
-    private static readonly TimeSpan TestItemLimit = TimeSpan.FromSeconds(2);
+    /// <summary>An item may never reach a worker: its thread takes a task back if it cancels it, or waits for it.</summary>
+    private static readonly TimeSpan TakenBackLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Flows with all asynchronous code, and so tells which process, or the test of which cluster, it belongs to.</summary>
     private static readonly AsyncLocal<Owner?> CurrentOwner = new(OnOwnerChanged);
@@ -47,7 +47,11 @@ internal sealed class CooperativeExecutor : IDisposable
     /// <summary>The real time after which a turn counts as blocked.</summary>
     public TimeSpan BlockingLimit { get; init; } = TimeSpan.FromSeconds(20);
 
-    private static Turn? CurrentTurn => turnOfThread is { } turn && turn.Process.Executor.activeTurn == turn ? turn : null;
+    /// <remarks>
+    /// A worker's turn ends with its item, before the simulation notices. A worker that retires then queues its local items a second time.
+    /// </remarks>
+    private static Turn? CurrentTurn =>
+        turnOfThread is { Item: not { IsFinished: true } } turn && turn.Process.Executor.activeTurn == turn ? turn : null;
 
     private bool IsInTurn => CurrentTurn?.Process.Executor == this;
 
@@ -221,19 +225,32 @@ internal sealed class CooperativeExecutor : IDisposable
     private void RunItem(PoolWorkItem item)
     {
         var queuedBy = item.Process;
-        var hasArrived = PoolWaits.WaitForWorker(() => item.IsHeld || item.IsFinished, queuedBy is null ? TestItemLimit : BlockingLimit);
-        if (!hasArrived && queuedBy is not null) EndBlocked(queuedBy);
+        var hasPoolBeenEmpty = false;
+        var hasArrived = PoolWaits.WaitForWorker(HasArrived, TakenBackLimit);
+        if (!hasArrived && queuedBy is not null)
+        {
+            // If the pool has been empty, the item is either gone or in the hands of a slow worker.
+            hasArrived = PoolWaits.WaitForWorker(() => HasArrived() || (hasPoolBeenEmpty && !item.IsTaken), BlockingLimit);
+            if (!hasArrived) EndBlocked(queuedBy);
+        }
+
         if (!item.IsHeld || hasEnded)
         {
             item.Ignore();
             return;
         }
 
-        activeTurn = new(item.Process!);
+        activeTurn = new(item.Process!, item);
         item.Release();
         if (!PoolWaits.Wait(() => item.IsFinished, BlockingLimit)) EndBlocked(item.Process!);
         activeTurn = null;
         finishedItems++;
+
+        bool HasArrived()
+        {
+            hasPoolBeenEmpty = hasPoolBeenEmpty || ThreadPool.PendingWorkItemCount == 0;
+            return item.IsHeld || item.IsFinished;
+        }
     }
 
     private void EndBlocked(VirtualProcess process) =>
@@ -255,8 +272,11 @@ internal sealed class CooperativeExecutor : IDisposable
     /// <param name="Process">Null for the code of the test.</param>
     private sealed record Owner(CooperativeExecutor Executor, VirtualProcess? Process);
 
-    private sealed class Turn(VirtualProcess process)
+    private sealed class Turn(VirtualProcess process, PoolWorkItem? item = null)
     {
+        /// <summary>Null for an action of the scheduler.</summary>
+        public PoolWorkItem? Item => item;
+
         public VirtualProcess Process => process;
     }
 }

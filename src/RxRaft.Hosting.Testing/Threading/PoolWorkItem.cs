@@ -35,6 +35,8 @@ internal sealed class PoolWorkItem
     /// <summary>The process whose code it runs. For an item of the test it is null, until the item turns out to wake a process.</summary>
     public VirtualProcess? Process { get; set; }
 
+    public bool IsTaken => worker is not null;
+
     /// <summary>Whether its worker has come to <see cref="Hold"/>.</summary>
     public bool IsHeld => isHeld;
 

@@ -193,13 +193,33 @@ public sealed class VirtualTimeTests
         Assert.Contains("code of S1 was resumed although", Assert.Throws<PropertyViolationException>(test.Dispose).Message);
     }
 
+    [Fact, Trait(Category.Name, Category.Slow)]
+    public void Task_that_is_cancelled_before_a_worker_takes_it_is_no_failure()
+    {
+        using var test = new ServiceCluster(nodes: 1, background: async service =>
+        {
+            using var cancellation = new CancellationTokenSource();
+            var task = Task.Run(() => service.Note("ran"), cancellation.Token);
+            cancellation.Cancel();
+            await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            service.Note($"{task.Status}");
+        });
+
+        Assert.Equal(["Canceled"], test.Run(1).Texts);
+    }
+
     [Fact]
     public void Blocking_wait_for_the_thread_pool_fails_the_test()
     {
         using var executor = new CooperativeExecutor((_, detail, _) => new TimeoutException(detail)) { BlockingLimit = Second / 20 };
         using var process = new VirtualProcess(S1, executor, new TestScheduler(), isPaused: () => false);
+        var done = new TaskCompletionSource();
 
-        var failure = Assert.Throws<TimeoutException>(() => process.Run(() => Task.Run(() => { }).Wait()));
+        var failure = Assert.Throws<TimeoutException>(() => process.Run(() =>
+        {
+            ThreadPool.QueueUserWorkItem(_ => done.SetResult());
+            done.Task.Wait();
+        }));
 
         Assert.StartsWith("S1 blocks a thread", failure.Message);
     }
