@@ -34,16 +34,15 @@ public sealed class BlockingObserverTests : IDisposable
     public async Task Slow_observer_of_results_delays_no_other_caller()
     {
         await using var node = await StartLeader();
-        var (resultCount, isOver) = (0, false);
-        var stream = Observable.Repeat(1, 2_000).ProposeTo(node)
-            .Do(_ => Thread.Sleep(Volatile.Read(ref isOver) ? 0 : 2)).Do(_ => Interlocked.Increment(ref resultCount)).ToTask();
-        await node.AppliedStates.FirstAsync(applied => applied.State == 2_000).ToTask().WaitAsync(MaxWait);
+        using var isAnswered = new ManualResetEventSlim();
+        var stream = Task.Run(() => Enumerable.Repeat(1, 2_000).ToAsyncEnumerable().ProposeTo(node)
+            .CountAsync(_ => !isAnswered.Wait(TimeSpan.FromMilliseconds(4))).AsTask());     // slow, but never long enough for a stall
+        await node.AppliedStates.FirstAsync(applied => applied.State > 1).ToTask().WaitAsync(MaxWait);
 
         await node.ProposeAsync(1).WaitAsync(MaxWait);
+        isAnswered.Set();
 
-        Assert.InRange(Volatile.Read(ref resultCount), 0, 1_999);
-        Volatile.Write(ref isOver, true);
-        await stream.WaitAsync(MaxWait);
+        Assert.InRange(await stream.WaitAsync(MaxWait), 0, 1_900);
     }
 
     [Fact]
