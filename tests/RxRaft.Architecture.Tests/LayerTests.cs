@@ -32,6 +32,7 @@ public sealed class LayerTests
     [InlineData("class A { int n = 1.Twice(); }", "Twice")]
     [InlineData("class A { int B; int n => B; }", "")]
     [InlineData("/// <see cref=\"B\"/>\nclass A;", "")]
+    [Trait("Category", "Slow")]
     public void Upward_names_are_found(string low, string names)
     {
         SourceFile[] files =

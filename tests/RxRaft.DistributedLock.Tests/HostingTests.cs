@@ -23,6 +23,7 @@ public sealed class HostingTests : IDisposable
     public void Dispose() => directory.Delete(recursive: true);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
     {
         var voters = Enumerable.Range(1, 3).Select(id => CreateHost($"voter-{id}", voters: 3)).ToArray();

@@ -76,6 +76,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Backup_from_a_follower_starts_a_cluster_with_a_new_name()
     {
         var (follower, file) = (replicas.Followers[0], replicas.GetPath("flags.backup"));
@@ -93,6 +94,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Service_returns_after_two_of_three_disks_are_lost()
     {
         await replicas.SetFlag(3, "a");

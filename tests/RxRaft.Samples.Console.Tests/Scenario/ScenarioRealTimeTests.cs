@@ -1,6 +1,7 @@
 namespace RxRaft.Samples;
 
 [Collection("real time")]
+[Trait(Category.Name, Category.Slow)]
 public sealed class ScenarioRealTimeTests
 {
     [Fact]

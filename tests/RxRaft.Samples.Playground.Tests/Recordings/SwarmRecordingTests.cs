@@ -47,6 +47,7 @@ public sealed class SwarmRecordingTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Timeline_has_the_steps_and_faults_of_the_run()
     {
         var seen = new List<Moment>();

@@ -6,6 +6,7 @@ namespace RxRaft.Tests;
 /// The model checker detects defects of the algorithm: at least one for each property. Each test also checks that the correct
 /// algorithm passes, and that the counterexample is the shortest one.
 /// </summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class ModelCheckerDefectTests
 {
     private static readonly Bounds SmallBounds = new() { Terms = 2, Timeouts = 2, Entries = 2, Proposals = 0, InFlight = 3 };
@@ -51,13 +52,11 @@ public sealed class ModelCheckerDefectTests
 
     /// <summary>Figure 8 of the paper.</summary>
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Commit_of_an_entry_of_an_older_term_is_detected() => AssertDetected(
         Defects.CommitEntriesOfAnyTerm, "Leader Completeness",
         ConflictingLogs with { Bounds = SmallBounds with { Terms = 5, Timeouts = 3, Entries = 3, InFlight = 2 } });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Read_without_contact_to_a_quorum_is_stale() =>
         AssertDetected(ModelCheckerDefects.ReadWithoutQuorum, "Linearizable reads", CreateOptions(SmallBounds with { Reads = 1 }));
 

@@ -76,6 +76,7 @@ public sealed class CertificateRenewalTests
     [Theory]
     [InlineData("PartialChain|UntrustedRoot")]
     [InlineData("NotTimeValid")]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Connections_in_both_directions_end_when_the_peer_is_no_longer_trusted(string cause)
     {
         await using var node1 = StartNode(S1, TrustBoth(CreateTlsOptions(S1)), handshakeSeconds: 1);

@@ -175,6 +175,7 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_is_kept_while_one_TLS_record_arrives_slowly()
     {
         await using var link = await Link.Connect(useTls: true);
@@ -188,6 +189,7 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_is_kept_when_the_latency_of_the_network_rises()
     {
         await using var link = await Link.Connect();
