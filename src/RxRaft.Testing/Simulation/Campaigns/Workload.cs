@@ -123,15 +123,21 @@ internal sealed class Workload<TState, TCommand, TResult>(
     {
         while (!isStopping)
         {
-            if (cluster.Cluster.RunningNodes.Count > 0) await SendStream(cluster.ChooseRunningNode(random)).ContinueInline();
-            await cluster.Delay(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(200))).ContinueInline();
+            // Gaps arise on the way from a follower to the leader, so most streams begin at a follower.
+            var followers = cluster.Cluster.RunningNodes.Where(IsFollowerWithLeader).ToList();
+            if (followers.Count > 0 && random.NextBool(0.8)) await SendStream(followers[random.NextInt(followers.Count)]).ContinueInline();
+            else if (cluster.Cluster.Leader.Case is NodeId leader) await SendStream(leader).ContinueInline();
+            await cluster.Delay(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(20))).ContinueInline();
         }
     }
+
+    private bool IsFollowerWithLeader(NodeId node) => cluster.Cluster.GetState(node).Role is Role.Follower { LeaderId.IsSome: true };
 
     /// <summary>In the history, each command of a stream has a client of its own, because they are pending together.</summary>
     private async Task SendStream(NodeId target)
     {
-        TCommand[] commands = [.. Enumerable.Range(0, 2 + random.NextInt(3)).Select(_ => GenerateCommand())];
+        TCommand[] commands = [.. Enumerable.Range(0, 3 + random.NextInt(4)).Select(_ => GenerateCommand())
+            .Where(command => definition.QueryFor(command).IsNone)];
         var firstClient = clientCount + 1;
         foreach (var command in commands) History = History.AddInvocation(++clientCount, command, cluster.Cluster.Now);
 
@@ -164,7 +170,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
     /// <summary>With short pauses, so that the commands travel in several messages, which can be lost or overtake each other.</summary>
     private IObservable<TCommand> Emit(TCommand[] commands) => commands
         .Select(command => Observable.Create<TCommand>(observer =>
-            cluster.Cluster.Schedule(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(2)), () =>
+            cluster.Cluster.Schedule(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
             {
                 observer.OnNext(command);
                 observer.OnCompleted();
