@@ -23,6 +23,7 @@ public sealed class LayerTests
         Assert.Equal(GetSources(project).Select(file => GetFolder(file.Path)).Distinct().Order(), GetLayers(project).Order());
 
     [Theory, MemberData(nameof(Projects))]
+    [Trait("Category", "Slow")]
     public void Folders_name_only_folders_to_their_left(string project) =>
         Findings.None(FindUpwardNames(GetSources(project), GetLayers(project), GetGlobalUsings(project)));
 

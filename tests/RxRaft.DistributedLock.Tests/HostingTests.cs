@@ -49,6 +49,7 @@ public sealed class HostingTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Leader_frees_the_lock_of_a_silent_holder()
     {
         using var host = CreateHost("voter-1");

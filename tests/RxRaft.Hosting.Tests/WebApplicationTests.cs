@@ -70,6 +70,7 @@ public sealed class WebApplicationTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Node_with_a_blocked_state_machine_is_not_ready_and_its_requests_time_out()
     {
         using var work = new BlockingWork();

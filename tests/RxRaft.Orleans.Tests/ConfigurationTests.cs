@@ -51,6 +51,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Only_the_process_with_the_disk_of_a_voter_declares_silos_with_its_name_dead()
     {
         // As on another machine, while the voter does not answer: the check for a second process finds none.

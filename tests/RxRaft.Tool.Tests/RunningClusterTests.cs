@@ -42,6 +42,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Node_is_added_by_its_address_and_the_leader_is_removed_through_it()
     {
         var leader = replicas.Leader;
@@ -116,6 +117,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Blank_node_answers_a_leader_that_has_moved_from_its_address_in_Peers()
     {
         var (moved, address) = (replicas.Followers[0], replicas.GetRaftAddress(5));

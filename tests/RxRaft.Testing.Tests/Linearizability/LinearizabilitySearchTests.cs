@@ -5,7 +5,7 @@ using KeyValueHistory = RxRaft.Testing.History<RxRaft.Testing.KeyValueCommand, L
 using KeyValueOperation = RxRaft.Testing.Operation<RxRaft.Testing.KeyValueCommand, LanguageExt.Option<string>>;
 using KeyValueResult = RxRaft.Testing.LinearizabilityResult<RxRaft.Testing.KeyValueCommand, LanguageExt.Option<string>>;
 using Returned = RxRaft.Testing.OperationOutcome<LanguageExt.Option<string>>.Returned;
-using Store = LanguageExt.Map<string, string>;
+using Store = LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>;
 
 namespace RxRaft.Tests;
 
@@ -26,6 +26,7 @@ public sealed class LinearizabilitySearchTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Search_agrees_with_brute_force_on_histories_with_one_wrong_result()
     {
         var violations = 0;
@@ -40,6 +41,7 @@ public sealed class LinearizabilitySearchTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Search_agrees_with_brute_force_on_random_results()
     {
         var violations = 0;

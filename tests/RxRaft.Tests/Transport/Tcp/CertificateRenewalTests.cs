@@ -15,6 +15,7 @@ public sealed class CertificateRenewalTests
     private readonly ShiftedClock clock = new();
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Authority_is_replaced_without_a_rejected_or_refused_connection()
     {
         await using var node1 = StartNode(S1, TrustBoth(CreateTlsOptions(S1)));
@@ -58,6 +59,7 @@ public sealed class CertificateRenewalTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Old_connection_stays_in_use_while_the_peer_rejects_the_new_certificate()
     {
         await using var node1 = StartNode(S1, CreateTlsOptions(S1));
@@ -93,6 +95,7 @@ public sealed class CertificateRenewalTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_to_a_renewed_peer_is_replaced_when_its_old_certificate_expires()
     {
         await using var node1 = StartNode(S1, CreateTlsOptions(S1));

@@ -19,6 +19,7 @@ public sealed class KeepAliveTests
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Idle_connection_through_a_dead_relay_is_replaced(bool useTls, bool keepsReturnPath)
     {
         await using var link = await Link.Connect(useTls);
@@ -154,6 +155,7 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Silent_connection_is_closed_even_without_a_replacement()
     {
         await using var link = await Link.Connect(unresponsivePeerTimeout: LongerThanOverdue);
@@ -165,6 +167,7 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Idle_connection_that_works_is_kept()
     {
         await using var link = await Link.Connect();
@@ -202,6 +205,7 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_is_kept_while_the_peer_is_too_busy_to_read()
     {
         await using var link = await Link.Connect();
