@@ -16,7 +16,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
     {
         var addresses = FreePorts.GetEndPoints(1, 2, 3);
         foreach (var id in addresses.Keys) await (apps[id] = CreateNode(id, addresses)).StartAsync();
-        var node = apps[new(1)].Services.GetRequiredService<RaftNode<Map<string, string>, KeyValueCommand, Option<string>>>();
+        var node = apps[new(1)].Services.GetRequiredService<RaftNode<StringMap, KeyValueCommand, Option<string>>>();
         await node.ProposeAsync(new KeyValueCommand.Put("x", "1"));
         var leader = node.Status.Leader.Single();
         await Page.GotoAsync(apps.First(app => app.Key != leader).Value.Urls.Single() + "/raft/dashboard");

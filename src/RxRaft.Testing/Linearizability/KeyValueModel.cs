@@ -1,17 +1,17 @@
 namespace RxRaft.Testing;
 
 /// <summary>The sequential specification of a key-value store of strings.</summary>
-internal sealed class KeyValueModel : ISequentialModel<Map<string, string>, KeyValueCommand, Option<string>>
+internal sealed class KeyValueModel : ISequentialModel<StringMap, KeyValueCommand, Option<string>>
 {
     /// <summary>The only instance.</summary>
     public static readonly KeyValueModel Instance = new();
 
-    /// <summary>The empty store.</summary>
-    public Map<string, string> InitialState => Map<string, string>();
+    /// <summary>The empty store. Its keys are compared ordinally: a node refuses a state that is sorted by a culture.</summary>
+    public StringMap InitialState => StringMap.Empty;
 
     /// <summary>Applies a command.</summary>
     /// <returns>The new store, and the value before the command.</returns>
-    public (Map<string, string> State, Option<string> Result) Apply(Map<string, string> state, KeyValueCommand command)
+    public (StringMap State, Option<string> Result) Apply(StringMap state, KeyValueCommand command)
     {
         var current = state.Find(command.Key);
         var next = command switch

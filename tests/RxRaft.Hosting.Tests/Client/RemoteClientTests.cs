@@ -14,7 +14,7 @@ namespace RxRaft.Client;
 public sealed class RemoteClientTests
 {
     private static readonly NodeId S1 = new(1);
-    private static readonly RemoteQuery<Map<string, string>, string, string?> GetValue = ServingCluster.Get;
+    private static readonly RemoteQuery<StringMap, string, string?> GetValue = ServingCluster.Get;
 
     [Fact]
     public async Task Client_that_knows_only_a_follower_finds_the_leader_and_its_successor()
@@ -273,8 +273,8 @@ public sealed class RemoteClientTests
         await using var cluster = new ServingCluster(1).StartAll();
         var changes = new ConcurrentQueue<ConnectionChange>();
         var client = cluster.Connect(options => options with { OnConnectionChanged = changes.Enqueue, SilenceTimeout = MaxWait });
-        var unknown = new RemoteQuery<Map<string, string>, int, int>("count", (store, _) => store.Count);
-        var withNumber = new RemoteQuery<Map<string, string>, int, int>("get", (_, _) => 0);
+        var unknown = new RemoteQuery<StringMap, int, int>("count", (store, _) => store.Count);
+        var withNumber = new RemoteQuery<StringMap, int, int>("get", (_, _) => 0);
 
         await AssertRejected("has no query 'count'", client.ReadAsync(unknown, 0));
         await AssertRejected("has no query 'count'", client.Observe(unknown, 0).FirstAsync().ToTask());

@@ -13,9 +13,9 @@ internal sealed class ServingCluster : IAsyncDisposable
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     public static readonly ClusterId Name = new("test");
 
-    public static readonly RemoteQuery<Map<string, string>, string, string?> Get =
+    public static readonly RemoteQuery<StringMap, string, string?> Get =
         new("get", (store, key) => store.Find(key).Case as string);
-    public static readonly RemoteQuery<Map<string, string>, int, string> Repeat = new("repeat", (_, count) => new('x', count));
+    public static readonly RemoteQuery<StringMap, int, string> Repeat = new("repeat", (_, count) => new('x', count));
 
     private readonly Dictionary<NodeId, (RaftNode Node, TcpTransport Transport)> running = [];
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
@@ -79,7 +79,7 @@ internal sealed class ServingCluster : IAsyncDisposable
         return leader;
     }
 
-    public RemoteClient<Map<string, string>, KeyValueCommand, Option<string>> Connect(
+    public RemoteClient<StringMap, KeyValueCommand, Option<string>> Connect(
         Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
     {
         string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];

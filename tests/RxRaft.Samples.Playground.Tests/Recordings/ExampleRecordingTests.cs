@@ -17,7 +17,7 @@ public sealed class ExampleRecordingTests
     internal static byte[] RecordExample()
     {
         var (journal, definition) = (new ClusterJournal(), WorkloadDefinitions.KeyValue);
-        using var nodes = new StateMachineCluster<Map<string, string>, KeyValueCommand, Option<string>>(
+        using var nodes = new StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
             SimulatedClusterOptions.Create(nodes: 5, seed: 1) with
             {
                 Step = journal.WrapAlgorithm(Raft.Step),

@@ -218,11 +218,11 @@ public sealed class LinearizabilityCheckerTests
         Assert.IsType<KeyValueResult.Linearizable>(LinearizabilityChecker.Check(history, new UnpartitionedReadsModel()));
     }
 
-    private sealed class UnpartitionedReadsModel : ISequentialModel<Map<string, string>, KeyValueCommand, Option<string>>
+    private sealed class UnpartitionedReadsModel : ISequentialModel<StringMap, KeyValueCommand, Option<string>>
     {
-        public Map<string, string> InitialState => KeyValueModel.Instance.InitialState;
+        public StringMap InitialState => KeyValueModel.Instance.InitialState;
 
-        public (Map<string, string> State, Option<string> Result) Apply(Map<string, string> state, KeyValueCommand command) =>
+        public (StringMap State, Option<string> Result) Apply(StringMap state, KeyValueCommand command) =>
             KeyValueModel.Instance.Apply(state, command);
 
         public Option<string> GetPartitionKey(KeyValueCommand command) => command is Get ? None : command.Key;

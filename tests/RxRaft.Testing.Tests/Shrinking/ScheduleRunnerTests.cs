@@ -18,7 +18,7 @@ public sealed class ScheduleRunnerTests
         for (var seed = 1UL; seed <= 30; seed++)
         {
             var (recorder, recordedEvents) = (new RunRecorder(), new List<string>());
-            var result = new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+            var result = new SwarmTest<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
             {
                 AlgorithmFactory = () => recorder.WrapAlgorithm(Raft.Step),
             }.Run(seed, cluster =>
@@ -132,17 +132,17 @@ public sealed class ScheduleRunnerTests
         Assert.Equal(
             SimulationFailure.Linearizability, FindViolatedProperty(WorkloadDefinitions.KeyValue with { Model = new WrongModel() }));
 
-        Option<string> FindViolatedProperty(WorkloadDefinition<Map<string, string>, KeyValueCommand, Option<string>> definition) =>
+        Option<string> FindViolatedProperty(WorkloadDefinition<StringMap, KeyValueCommand, Option<string>> definition) =>
             new Shrinker(() => Raft.Step) { FinalCheck = RunCheck.ForLinearizability(definition) }.FindViolatedProperty(run);
     }
 
     /// <summary>Expects results that no store returns.</summary>
-    private sealed class WrongModel : ISequentialModel<Map<string, string>, KeyValueCommand, Option<string>>
+    private sealed class WrongModel : ISequentialModel<StringMap, KeyValueCommand, Option<string>>
     {
-        public Map<string, string> InitialState => [];
+        public StringMap InitialState => [];
 
-        public (Map<string, string> State, Option<string> Result) Apply(
-            Map<string, string> state, KeyValueCommand command) =>
+        public (StringMap State, Option<string> Result) Apply(
+            StringMap state, KeyValueCommand command) =>
             (state, "something else");
     }
 

@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 
 /// <summary>A simulated cluster with a replicated key-value store, and short methods for its clients.</summary>
 internal sealed class KeyValueCluster(SimulatedClusterOptions options)
-    : StateMachineCluster<Map<string, string>, KeyValueCommand, Option<string>>(
+    : StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
         options, KeyValueStateMachine.Instance, new TestScheduler())
 {
     /// <summary>Creates a cluster, starts all nodes and waits until they follow the same leader.</summary>

@@ -10,15 +10,15 @@ public sealed class RecoveryTests
     [Trait(Category.Name, Category.Slow)]
     public void Cluster_has_recovered_only_when_all_nodes_run_and_agree(bool hasCrashedNode)
     {
-        using var store = new StateMachineCluster<Map<string, string>, KeyValueCommand, Option<string>>(
+        using var store = new StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
             SimulatedClusterOptions.Create(3, 1), KeyValueStateMachine.Instance, new HistoricalScheduler());
         store.Cluster.Start();
-        var workload = new Workload<Map<string, string>, KeyValueCommand, Option<string>>(
+        var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(
             store, WorkloadDefinitions.KeyValue, new SeededRandom(1)).StartClients(2);
         store.Cluster.RunFor(TimeSpan.FromSeconds(1));
         if (hasCrashedNode) store.Cluster.Leader.IfSome(store.Cluster.Crash);
 
-        var exception = Record.Exception(() => SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>.RequireRecovery(
+        var exception = Record.Exception(() => SwarmTest<StringMap, KeyValueCommand, Option<string>>.RequireRecovery(
             TimeSpan.FromSeconds(5), store, workload));
 
         Assert.Equal(hasCrashedNode, exception is LivenessException);

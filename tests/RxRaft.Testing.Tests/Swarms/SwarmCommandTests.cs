@@ -11,6 +11,7 @@ namespace RxRaft.Tests;
 public sealed class SwarmCommandTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Swarm_without_failures_reports_the_branches_that_it_took()
     {
         var (exitCode, output) = Run(new SwarmOptions { Seeds = new(1, 20), Workers = 2 });
@@ -41,6 +42,7 @@ public sealed class SwarmCommandTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Failure_names_its_file_or_says_why_there_is_none()
     {
         var directory = Directory.CreateTempSubdirectory("rxraft-");
@@ -115,7 +117,7 @@ public sealed class SwarmCommandTests
     public void Liveness_failure_can_be_shrunk()
     {
         var seed = new SeedRange(1, 100).Seeds.First(candidate =>
-            new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+            new SwarmTest<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
             {
                 AlgorithmFactory = () => Defects.NeverDecreaseNextIndex,
             }.Run(candidate).Failure.Exists(failure => failure.Property == SimulationFailure.Liveness));

@@ -29,7 +29,7 @@ public sealed class SwarmTestTests
                 ? throw new InvalidOperationException("a client failed")
                 : WorkloadDefinitions.KeyValue.QueryFor(command),
         };
-        var failure = new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(definition).Run(1).Failure.Single();
+        var failure = new SwarmTest<StringMap, KeyValueCommand, Option<string>>(definition).Run(1).Failure.Single();
 
         Assert.Contains("a client failed", failure.Detail, StringComparison.Ordinal);
     }
@@ -61,7 +61,7 @@ public sealed class SwarmTestTests
             && plan.Options.Settings.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
         var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), ChecksDeterminism = false };
 
-        var failure = new SwarmTest<Map<string, string>, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
+        var failure = new SwarmTest<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
 
         Assert.Equal(SimulationFailure.StateIntegrity, failure.Property);
         Assert.Contains(alarm, failure.Detail, StringComparison.Ordinal);
@@ -71,22 +71,22 @@ public sealed class SwarmTestTests
         Enumerable.Range(1, 200).Select(seed => (ulong)seed).Where(seed => condition(SwarmPlan.FromSeed(seed)));
 
     /// <summary>A correct store whose comparison always finds a difference, except in the initial state.</summary>
-    private sealed class NeverEqualStateMachine : IStateMachine<Map<string, string>, KeyValueCommand, Option<string>>
+    private sealed class NeverEqualStateMachine : IStateMachine<StringMap, KeyValueCommand, Option<string>>
     {
         private int comparisons;
 
-        public Map<string, string> InitialState => [];
+        public StringMap InitialState => [];
 
-        public ISerializer<Map<string, string>> StateSerializer => KeyValueStateMachine.Instance.StateSerializer;
+        public ISerializer<StringMap> StateSerializer => KeyValueStateMachine.Instance.StateSerializer;
 
         public ISerializer<KeyValueCommand> CommandSerializer => KeyValueStateMachine.Instance.CommandSerializer;
 
         public ISerializer<Option<string>> ResultSerializer => KeyValueStateMachine.Instance.ResultSerializer;
 
-        public (Map<string, string> State, Option<string> Result) Apply(
-            Map<string, string> state, KeyValueCommand command, ApplyContext context) =>
+        public (StringMap State, Option<string> Result) Apply(
+            StringMap state, KeyValueCommand command, ApplyContext context) =>
             KeyValueStateMachine.Instance.Apply(state, command, context);
 
-        public object GetComparedValue(Map<string, string> state) => state.IsEmpty ? 0 : ++comparisons;
+        public object GetComparedValue(StringMap state) => state.IsEmpty ? 0 : ++comparisons;
     }
 }

@@ -13,7 +13,7 @@ namespace RxRaft.Verification;
 internal sealed class CrashPointCommand(
     TextWriter output, bool isTerminal, Func<Func<NodeState, Input, Transition>> algorithmFactory, CancellationToken cancellationToken)
 {
-    private readonly CrashPointTest<Map<string, string>, KeyValueCommand, Option<string>> crashPointTest =
+    private readonly CrashPointTest<StringMap, KeyValueCommand, Option<string>> crashPointTest =
         new(WorkloadDefinitions.KeyValue) { AlgorithmFactory = algorithmFactory };
 
     /// <returns>An <see cref="ExitCode"/>.</returns>

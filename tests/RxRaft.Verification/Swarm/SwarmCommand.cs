@@ -28,7 +28,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     /// <summary>Creates the algorithm of each run. Tests use variants with planted defects.</summary>
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
-    private SwarmTest<Map<string, string>, KeyValueCommand, Option<string>> SwarmTest =>
+    private SwarmTest<StringMap, KeyValueCommand, Option<string>> SwarmTest =>
         new(WorkloadDefinitions.KeyValue)
         {
             AlgorithmFactory = AlgorithmFactory,

@@ -6,16 +6,16 @@ using System.Text;
 namespace RxRaft.Testing;
 
 /// <summary>A replicated key-value store of strings: <see cref="KeyValueModel"/> with serialization.</summary>
-internal sealed class KeyValueStateMachine : IStateMachine<Map<string, string>, KeyValueCommand, Option<string>>
+internal sealed class KeyValueStateMachine : IStateMachine<StringMap, KeyValueCommand, Option<string>>
 {
     /// <summary>The only instance.</summary>
     public static readonly KeyValueStateMachine Instance = new();
 
     /// <summary>The empty store.</summary>
-    public Map<string, string> InitialState => KeyValueModel.Instance.InitialState;
+    public StringMap InitialState => KeyValueModel.Instance.InitialState;
 
     /// <summary>Writes the number of keys, then each key with its value.</summary>
-    public ISerializer<Map<string, string>> StateSerializer { get; } = new BinarySerializer<Map<string, string>>(
+    public ISerializer<StringMap> StateSerializer { get; } = new BinarySerializer<StringMap>(
         (writer, store) =>
         {
             writer.Write(store.Count);
@@ -25,7 +25,7 @@ internal sealed class KeyValueStateMachine : IStateMachine<Map<string, string>, 
                 writer.Write(value);
             }
         },
-        reader => toMap(Enumerable.Range(0, reader.ReadInt32())
+        reader => new(Enumerable.Range(0, reader.ReadInt32())
             .Select(_ => (reader.ReadString(), reader.ReadString())).ToArray()));
 
     /// <summary>Writes the kind of the command, then the same fields for every kind.</summary>
@@ -60,8 +60,8 @@ internal sealed class KeyValueStateMachine : IStateMachine<Map<string, string>, 
     public ISerializer<Option<string>> ResultSerializer { get; } = new BinarySerializer<Option<string>>(WriteOption, ReadOption);
 
     /// <summary>Applies a command as <see cref="KeyValueModel"/> does.</summary>
-    public (Map<string, string> State, Option<string> Result) Apply(
-        Map<string, string> state, KeyValueCommand command, ApplyContext context) =>
+    public (StringMap State, Option<string> Result) Apply(
+        StringMap state, KeyValueCommand command, ApplyContext context) =>
             KeyValueModel.Instance.Apply(state, command);
 
     private static void WriteOption(BinaryWriter writer, Option<string> value)

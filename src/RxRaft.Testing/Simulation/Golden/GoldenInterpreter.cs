@@ -203,8 +203,8 @@ internal sealed class GoldenInterpreter(
         _ => throw Unreachable.Case(outcome),
     };
 
-    private static RaftNode<Map<string, string>, KeyValueCommand, Option<string>> GetStore(SimulatedCluster cluster, NodeId node) =>
-        cluster.GetNode<Map<string, string>, KeyValueCommand, Option<string>>(node);
+    private static RaftNode<StringMap, KeyValueCommand, Option<string>> GetStore(SimulatedCluster cluster, NodeId node) =>
+        cluster.GetNode<StringMap, KeyValueCommand, Option<string>>(node);
 
     /// <summary>Reports the result of a client request when it completes. The script does not wait for it.</summary>
     private void ReportResult<T>(NodeId node, string request, Task<T> task, Func<T, string> describe)

@@ -71,7 +71,7 @@ public abstract class ChurnCampaign
             });
             var faultInjector = new FaultInjector(store.Cluster, random, faultKinds);
             store.StartAndAwaitLeader();
-            var workload = new Workload<Map<string, string>, KeyValueCommand, Option<string>>(store, WorkloadDefinitions.KeyValue, random)
+            var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(store, WorkloadDefinitions.KeyValue, random)
                 .StartClients(4);
 
             faultInjector.Inject(faultCount: 12);

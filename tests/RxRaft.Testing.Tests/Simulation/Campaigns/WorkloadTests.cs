@@ -7,11 +7,11 @@ public sealed class WorkloadTests
     [Fact]
     public void Workload_detects_a_command_that_was_rejected_and_applied()
     {
-        using var store = new StateMachineCluster<Map<string, string>, KeyValueCommand, Option<string>>(
+        using var store = new StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
             SimulatedClusterOptions.Create(3, 1) with { Step = RejectAppendedCommands },
             KeyValueStateMachine.Instance, new HistoricalScheduler());
         store.Cluster.Start();
-        var workload = new Workload<Map<string, string>, KeyValueCommand, Option<string>>(
+        var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(
             store, WorkloadDefinitions.KeyValue, new SeededRandom(1)).StartClients(2);
         store.Cluster.RunFor(TimeSpan.FromSeconds(3));
         workload.StopClients();

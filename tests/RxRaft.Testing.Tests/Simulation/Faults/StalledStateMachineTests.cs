@@ -196,10 +196,10 @@ public sealed class StalledStateMachineTests : IDisposable
     };
 
     private sealed class StateMachineWithLittleMemory()
-        : StateMachineWrapper<Map<string, string>, KeyValueCommand, Option<string>>(KeyValueStateMachine.Instance)
+        : StateMachineWrapper<StringMap, KeyValueCommand, Option<string>>(KeyValueStateMachine.Instance)
     {
-        public override (Map<string, string> State, Option<string> Result) Apply(
-            Map<string, string> state, KeyValueCommand command, ApplyContext context) =>
+        public override (StringMap State, Option<string> Result) Apply(
+            StringMap state, KeyValueCommand command, ApplyContext context) =>
             command is KeyValueCommand.Append ? throw new InsufficientMemoryException() : base.Apply(state, command, context);
     }
 
