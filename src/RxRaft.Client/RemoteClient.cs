@@ -93,7 +93,9 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// The command was rejected. Or it is unknown whether it was applied, because <see cref="RemoteClientOptions.RequestTimeout"/> has
     /// passed, a retry was rejected, or the cluster has dropped the session during the retries. The message says why.
     /// </exception>
-    /// <exception cref="InvalidOperationException">The command was applied, but its result does not fit into a frame.</exception>
+    /// <exception cref="ResultLostException">
+    /// The command was applied, but its result cannot be serialized, does not fit into a frame, or was not kept for a repeated request.
+    /// </exception>
     /// <exception cref="ObjectDisposedException">The client was disposed. The command may have been applied.</exception>
     /// <remarks>
     /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are

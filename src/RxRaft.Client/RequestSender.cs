@@ -131,8 +131,7 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
             Reply.KindOneofCase.Unknown => new RequestOutcome<T>.Unknown(),
             Reply.KindOneofCase.SessionExpired when request.Command is { } command =>
                 new RequestOutcome<T>.SessionExpired(new(command.Session.Id)),
-            Reply.KindOneofCase.ResultLost => throw new InvalidOperationException(
-                $"The command was applied, but its result cannot be sent: {reply.ResultLost}"),
+            Reply.KindOneofCase.ResultLost when request.Command is not null => new RequestOutcome<T>.ResultLost(reply.ResultLost),
             _ => throw new RaftRequestException(
                 new RequestOutcome.Unknown(), "The node has sent a reply that this client does not know: update RxRaft.Client"),
         };

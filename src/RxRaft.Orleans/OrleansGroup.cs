@@ -24,7 +24,7 @@ internal sealed class OrleansGroup(
         SendAsync(query.Name, () => client.ReadAsync(query, argument, cancellationToken), answer => (answer.Value, "done"));
 
     /// <summary>Applies a command at most once, and returns the new ETag; null if an ETag of the command was not the current one.</summary>
-    /// <exception cref="OrleansException">The command was rejected, or it is unknown whether it was applied.</exception>
+    /// <exception cref="OrleansException">The command was rejected, or its outcome is unknown.</exception>
     public Task<string?> WriteAsync(OrleansCommand command, CancellationToken cancellationToken) => SendAsync<bool, string?>(
         command.GetType().Name, () => client.ProposeAsync(command, cancellationToken),
         answer => answer.Value ? (OrleansStateMachine.ToETag(answer.Revision), "done") : (null, "conflict"));
@@ -72,7 +72,7 @@ internal sealed class OrleansGroup(
             (var result, outcome) = evaluate(await (guard?.CheckAsync(send) ?? send()).ConfigureAwait(false));
             return result;
         }
-        catch (RaftRequestException failure)
+        catch (Exception failure) when (failure is RaftRequestException or ResultLostException)
         {
             // The exception may travel to the caller of a grain, where Orleans can create only the types that it knows.
             throw new OrleansException($"The request '{operation}' to the Raft group has failed: {failure.Message}");

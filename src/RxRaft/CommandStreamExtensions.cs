@@ -17,8 +17,8 @@ public static class CommandStreamExtensions
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
     /// It fails with a <see cref="CommandStreamException"/>, which says which commands were applied, if the state machine throws for a
-    /// command, a command is null, cannot be serialized or is rejected, the next result does not come within the request timeout, the
-    /// stream's session expires, or the node or client stops, also by disposal.
+    /// command, a command is null, cannot be serialized or is rejected, the next result does not come within the request timeout, a
+    /// result is lost, the stream's session expires, or the node or client stops, also by disposal.
     /// </returns>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="bufferSize"/> is not above 0.</exception>

@@ -63,6 +63,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <returns>The state machine's result, when the command is committed and applied at this node.</returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
     /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
+    /// <exception cref="ResultLostException">An earlier attempt or request has applied the command, and its result is gone.</exception>
     /// <exception cref="RaftRequestException">
     /// The command was rejected: its feature level is not active, the cluster is short of disk space, or the node has stopped applying or
     /// was removed. Or it is unknown whether it was applied, because <see cref="RaftNodeOptions.RequestTimeout"/> has passed, a retry was

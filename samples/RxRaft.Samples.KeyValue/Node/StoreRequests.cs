@@ -36,6 +36,10 @@ internal static class StoreRequests
         {
             return CreateUnknownError("the session of this node has expired");
         }
+        catch (ResultLostException)
+        {
+            return CreateUnknownError("its result is lost");
+        }
         catch (ObjectDisposedException)
         {
             return CreateUnknownError("this node is stopping");

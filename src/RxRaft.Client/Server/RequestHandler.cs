@@ -133,7 +133,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
         catch (Exception failure)
         {
-            return new() { ResultLost = Describe(failure) };
+            return new() { ResultLost = $"{node.Id} cannot send it: {Describe(failure)}" };
         }
     }
 
@@ -196,6 +196,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private Reply CreateReply<T>(RequestOutcome<T> outcome, Func<T, Reply> createSuccess) => outcome switch
     {
         RequestOutcome<T>.Applied(var result) => createSuccess(result),
+        RequestOutcome<T>.ResultLost(var reason) => new() { ResultLost = reason },
         RequestOutcome<T>.Failed(var type, var message) => new() { Failed = new() { ExceptionType = type, Message = message } },
         RequestOutcome<T>.Rejected(RejectionCause.ApplyStopped, var reason) => new() { Retry = reason },
         RequestOutcome<T>.Rejected(var cause, var reason) => Rejections.CreateReply(cause, reason),

@@ -9,7 +9,10 @@ internal readonly record struct CommandOutcome<TResult>(TResult Result, RequestO
 
     public bool IsNone => Other is not null && ReferenceEquals(Other, None.Other);
 
-    public bool IsApplied => Other is null or RequestOutcome<TResult>.Applied;
+    public bool HasResult => Other is null or RequestOutcome<TResult>.Applied;
+
+    /// <summary>Whether the command was applied. A node may lose a result, so no replicated decision may depend on having it.</summary>
+    public bool IsApplied => HasResult || Other is RequestOutcome<TResult>.ResultLost;
 
     /// <summary>Whether another attempt in the same session may have another outcome.</summary>
     public bool IsRetryable =>

@@ -60,6 +60,12 @@ public abstract record RequestOutcome<TResult>
     /// <param name="Result">The result that the state machine returned.</param>
     public sealed record Applied(TResult Result) : RequestOutcome<TResult>;
 
+    /// <summary>The command is committed and has been applied exactly once, but its result is not available. Do not repeat it.</summary>
+    /// <param name="Reason">
+    /// Why, in English: the result could not be kept for a repeated request, or not be passed to a remote client. The wording may change.
+    /// </param>
+    public sealed record ResultLost(string Reason) : RequestOutcome<TResult>;
+
     /// <summary>The command is committed, but the state machine threw an exception, at every node. The state is unchanged.</summary>
     /// <param name="ExceptionType">The full name of the exception's type.</param>
     /// <param name="Message">The exception's message; at most its first 1,000 characters.</param>
@@ -108,6 +114,7 @@ public abstract record RequestOutcome<TResult>
     internal RequestOutcome<TOther> Map<TOther>(Func<TResult, TOther> convert) => this switch
     {
         Applied(var result) => new RequestOutcome<TOther>.Applied(convert(result)),
+        ResultLost(var reason) => new RequestOutcome<TOther>.ResultLost(reason),
         Failed failed => new RequestOutcome<TOther>.Failed(failed.ExceptionType, failed.Message) { Exception = failed.Exception },
         NotLeader(var leader) => new RequestOutcome<TOther>.NotLeader(leader),
         Busy(var limit) => new RequestOutcome<TOther>.Busy(limit),

@@ -11,13 +11,14 @@ internal static class MetricTagValues
         Undecided = "undecided", Transfer = "transfer";
 
     private const string NotLeader = "not_leader", Busy = "busy", Unknown = "unknown", Rejected = "rejected",
-        SessionExpired = "session_expired", Cancelled = "cancelled", Stopped = "stopped", Failed = "failed";
+        SessionExpired = "session_expired", Cancelled = "cancelled", Stopped = "stopped", Failed = "failed", ResultLost = "result_lost";
 
     /// <summary>All reasons for a pre-vote and the election that follows it.</summary>
     public static readonly string[] CampaignReasons = [LeaderTimeout, ConnectionRefused, NoLeader, Undecided];
 
     /// <summary>All outcomes of a proposal.</summary>
-    public static readonly string[] Outcomes = [Applied, NotLeader, Busy, Unknown, Rejected, SessionExpired, Cancelled, Stopped, Failed];
+    public static readonly string[] Outcomes =
+        [Applied, NotLeader, Busy, Unknown, Rejected, SessionExpired, Cancelled, Stopped, Failed, ResultLost];
 
     /// <summary>Converts a name in Pascal case: <c>NotLeader</c> to <c>not_leader</c>.</summary>
     public static string ToSnakeCase(string name) => string.Concat(name.Select((character, index) =>
@@ -33,6 +34,7 @@ internal static class MetricTagValues
         RequestOutcome<TResult>.Rejected => Rejected,
         RequestOutcome<TResult>.SessionExpired => SessionExpired,
         RequestOutcome<TResult>.Failed => Failed,
+        RequestOutcome<TResult>.ResultLost => ResultLost,
         _ => throw Unreachable.Case(outcome),
     };
 
@@ -41,6 +43,7 @@ internal static class MetricTagValues
     {
         RaftRequestException { Outcome: RequestOutcome.Rejected } => Rejected,
         RaftRequestException => Unknown,
+        ResultLostException => ResultLost,
         OperationCanceledException => Cancelled,
         ObjectDisposedException => Stopped,
         _ => Failed,

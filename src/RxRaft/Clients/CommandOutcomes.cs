@@ -7,6 +7,7 @@ internal static class CommandOutcomes
 {
     /// <summary>Returns the result of a final outcome.</summary>
     /// <exception cref="CommandFailedException">The state machine threw an exception.</exception>
+    /// <exception cref="ResultLostException">The command was applied, but its result is not available.</exception>
     /// <exception cref="RaftRequestException">The request was rejected, or its session has expired.</exception>
     public static T GetResult<T>(this CommandOutcome<T> outcome) => outcome.Other switch
     {
@@ -18,6 +19,7 @@ internal static class CommandOutcomes
     /// <summary>Creates the exception for a final outcome without a result.</summary>
     public static Exception ToException<T>(this CommandOutcome<T> outcome) => outcome.Other switch
     {
+        RequestOutcome<T>.ResultLost(var reason) => new ResultLostException(reason),
         RequestOutcome<T>.Failed failed => new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
         RequestOutcome<T>.Rejected rejected => new RaftRequestException(rejected.WithoutResultType()),
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(

@@ -118,7 +118,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
 
         public override void OnOutcome(CommandOutcome<TResult> outcome)
         {
-            if (outcome.IsApplied)
+            if (outcome.HasResult)
             {
                 LeaveSession();
                 completion.SetResult(outcome.GetResult());

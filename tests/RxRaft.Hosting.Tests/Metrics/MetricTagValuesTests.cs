@@ -18,6 +18,7 @@ public sealed class MetricTagValuesTests
             MetricTagValues.ForOutcome(new OperationCanceledException()),
             MetricTagValues.ForOutcome(new ObjectDisposedException("")),
             MetricTagValues.ForOutcome(new InvalidOperationException()),
+            MetricTagValues.ForOutcome(new RequestOutcome<int>.ResultLost("")),
         ];
 
         var row = Readme.MonitoringPage.Split('\n').Single(line => line.StartsWith("| `rxraft.proposals` ", StringComparison.Ordinal));
@@ -32,5 +33,6 @@ public sealed class MetricTagValuesTests
         Assert.Equal(
             "rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Other, "no"))));
         Assert.Equal("unknown", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Unknown())));
+        Assert.Equal("result_lost", MetricTagValues.ForOutcome(new ResultLostException("")));
     }
 }

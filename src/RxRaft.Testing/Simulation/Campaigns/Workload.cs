@@ -113,7 +113,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
             History = History.AddRejection(client, cluster.Cluster.Now);
         }
         catch (Exception failure) when (
-            failure is OperationCanceledException or ObjectDisposedException or RaftRequestException)
+            failure is OperationCanceledException or ObjectDisposedException or RaftRequestException or ResultLostException)
         {
             History = History.AddUnknownOutcome(client, cluster.Cluster.Now);
         }
@@ -156,7 +156,8 @@ internal sealed class Workload<TState, TCommand, TResult>(
 
         void OnError(Exception failure)
         {
-            if (failure is not CommandStreamException { InnerException: RaftRequestException or ObjectDisposedException } end)
+            if (failure is not CommandStreamException
+                { InnerException: RaftRequestException or ObjectDisposedException or ResultLostException } end)
             {
                 ended.TrySetException(failure);
                 return;

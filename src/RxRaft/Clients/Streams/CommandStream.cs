@@ -22,6 +22,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private readonly CancellationTokenRegistration onCancelled, onClosed;
     private ClientSession? session;
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
+    private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
     private long appliedCount;
     private long deadline;                  // of the next result
     private bool isDisposed;
@@ -43,7 +44,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
 
     public TResult Current { get; private set; } = default!;
 
-    private bool HasMoreCommands => !source.HasEnded && invalidCommand is null;
+    private bool HasMoreCommands => !source.HasEnded && invalidCommand is null && lostResult is null;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]      // no task, so that the caller stays in virtual time
     public async ValueTask<bool> MoveNextAsync()
@@ -59,7 +60,13 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             {
                 if (window.TryGetOutcome(out var outcome))
                 {
-                    if (outcome.IsApplied) return Deliver(outcome.GetResult());
+                    if (outcome.HasResult && lostResult is null) return Deliver(outcome.GetResult());
+                    if (outcome.IsApplied)
+                    {
+                        SkipResult(outcome);
+                        failures = 0;
+                        continue;
+                    }
 
                     window.GoBack();
                     await PrepareRetry(outcome, failures++).ContinueInline();
@@ -76,7 +83,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             throw CreateException(failure);
         }
 
-        if (invalidCommand is not null) throw CreateException(invalidCommand);
+        if ((lostResult ?? invalidCommand) is { } cause) throw CreateException(cause);
         source.ThrowIfFailed();
         return false;
     }
@@ -101,6 +108,15 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         window.RemoveOldest();
         appliedCount++;
         return true;
+    }
+
+    /// <summary>After a lost result the stream finishes the commands in flight, so that it can say exactly how many were applied.</summary>
+    private void SkipResult(CommandOutcome<TResult> outcome)
+    {
+        lostResult ??= outcome.ToException();
+        window.RemoveOldest();
+        appliedCount++;
+        deadline = requests.CreateDeadline();
     }
 
     /// <returns>False if nothing has changed, because the window is full or the source has no command at the moment.</returns>
@@ -132,7 +148,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         : requests.Repeat(end => streams.Channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
 
     /// <summary>Waits until the oldest command can be sent again, or throws if its outcome is final.</summary>
-    /// <param name="outcome">Its outcome; never <c>Applied</c>.</param>
+    /// <param name="outcome">Its outcome, which does not say that it was applied.</param>
     /// <param name="earlierFailures">The number of its earlier attempts since the last result.</param>
     private Task PrepareRetry(CommandOutcome<TResult> outcome, int earlierFailures)
     {
@@ -159,6 +175,6 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         var uncertainCount = cause is CommandFailedException ? 0 : window.CountUncertain();
         if (uncertainCount > 0 && cause is RaftRequestException { Outcome: RequestOutcome.Rejected rejected })
             cause = RaftRequestException.ForRejectedRetry(rejected);
-        return new(appliedCount, uncertainCount, cause);
+        return new(appliedCount, uncertainCount, lostResult ?? cause);
     }
 }

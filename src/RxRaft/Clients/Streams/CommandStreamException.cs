@@ -13,7 +13,10 @@ public sealed class CommandStreamException : Exception
         : base(CreateMessage(appliedCount, uncertainCount, cause), cause) =>
         (AppliedCount, UncertainCount) = (appliedCount, uncertainCount);
 
-    /// <summary>The number of commands that were certainly applied. The stream has delivered the result of each.</summary>
+    /// <summary>
+    /// The number of commands that were certainly applied. The stream has delivered the result of each, unless the inner exception is a
+    /// <see cref="ResultLostException"/>: then it has delivered only the results before the lost one.
+    /// </summary>
     public long AppliedCount { get; }
 
     /// <summary>
