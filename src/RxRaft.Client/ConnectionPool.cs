@@ -17,6 +17,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private readonly Lock gate = new();
     private readonly Dictionary<string, Link> links = [];
     private CancellationTokenSource replaced = new();
+    private Task reports = Task.CompletedTask;
     private volatile Route route;
     private bool isDisposed;
 
@@ -25,11 +26,15 @@ internal sealed class ConnectionPool : IAsyncDisposable
         this.options = options;
         tls = options.CreateAuthenticator();
         route = new(Connection: null, Term: 0, Leader: 0, replaced.Token);
+        Thread = new($"raft client of {options.Cluster}");
         lock (gate)
             foreach (var address in options.Addresses.Distinct()) AddLink(address, isConfigured: true);
     }
 
     public Route Route => route;
+
+    /// <summary>Runs all connections.</summary>
+    public SocketThread Thread { get; }
 
     /// <summary>Says why some nodes are not connected; empty if all are.</summary>
     public IReadOnlyList<string> DescribeProblems()
@@ -44,12 +49,13 @@ internal sealed class ConnectionPool : IAsyncDisposable
         lock (gate) (isDisposed, open) = (true, [.. links.Values]);
         await Task.WhenAll(open.Select(link => link.Stop.CancelAsync())).ConfigureAwait(false);
         await Task.WhenAll(open.Select(link => link.Completion)).ConfigureAwait(false);
+        Thread.Dispose();
     }
 
     private void AddLink(string address, bool isConfigured)
     {
         var link = links[address] = new(address, isConfigured);
-        using (ExecutionContext.SuppressFlow()) link.Completion = Task.Run(() => KeepConnectedAsync(link));
+        link.Completion = Thread.Run(() => KeepConnectedAsync(link));
     }
 
     private async Task KeepConnectedAsync(Link link)
@@ -72,18 +78,17 @@ internal sealed class ConnectionPool : IAsyncDisposable
             }
 
             var delay = ReconnectDelay.Calculate(failures, MinReconnectDelay, MaxReconnectDelay, Random.Shared.NextDouble());
-            await Task.Delay(delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Thread.Delay(delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task<NodeConnection> OpenAsync(string address, CancellationToken stop)
     {
         RenewCertificates();
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(HandshakeTimeout);
+        using var timeout = Thread.StartTimeout(HandshakeTimeout, stop);
         try
         {
-            return await NodeConnection.OpenAsync(address, options.Cluster, tls, timeout.Token).ConfigureAwait(false);
+            return await NodeConnection.OpenAsync(address, options.Cluster, tls, Thread, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
@@ -122,7 +127,9 @@ internal sealed class ConnectionPool : IAsyncDisposable
             if (best?.Status is { Members.Count: > 0 } known && !isDisposed) UpdateLearnedLinks(known);
         }
 
-        if (hasChanged) ReportChange(new(link.Address, problem));
+        // A logger may block.
+        if (hasChanged && options.OnConnectionChanged is not null)
+            reports = reports.ContinueWith(_ => ReportChange(new(link.Address, problem)), TaskScheduler.Default);
     }
 
     private void SetRoute(NodeConnection? connection, ulong term, ulong leader)
@@ -131,7 +138,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
         (var previous, replaced) = (replaced, new());
         route = new(connection, term, leader, replaced.Token);
-        _ = previous.CancelAsync();         // on the thread pool: not within the lock
+        Thread.Post(previous.Cancel);       // not within the lock
     }
 
     /// <summary>Connects to the members that no configured address reaches, and disconnects from former ones.</summary>

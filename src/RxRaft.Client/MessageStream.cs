@@ -7,8 +7,8 @@ using Google.Protobuf;
 
 namespace RxRaft.Client;
 
-/// <summary>Reads and writes the frames of client.proto. One reader and one writer may work at the same time.</summary>
-internal sealed class MessageStream(Stream stream) : IDisposable
+/// <summary>Reads and writes the frames of client.proto, on the thread of the connection. One reader, and any number of writers.</summary>
+internal sealed class MessageStream(Stream stream, SocketThread thread) : IDisposable
 {
     /// <summary>Waiting messages are written together, up to about this many bytes.</summary>
     private const int BatchBytes = 64 << 10;
@@ -16,7 +16,10 @@ internal sealed class MessageStream(Stream stream) : IDisposable
     /// <summary>Messages that are slow to create must not delay the earlier ones, or the connection would seem silent.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(5);
 
-    private readonly PipeReader reader = PipeReader.Create(stream, new(leaveOpen: true));
+    private readonly PipeReader reader = PipeReader.Create(stream, new(bufferSize: 16 << 10, leaveOpen: true));
+    private Task latestWrite = Task.CompletedTask;
+
+    public SocketThread Thread => thread;
 
     /// <summary>Called whenever bytes arrive, also within a long frame.</summary>
     public Action? OnProgress { get; set; }
@@ -48,31 +51,53 @@ internal sealed class MessageStream(Stream stream) : IDisposable
     /// <param name="queue">The items to send, in order.</param>
     /// <param name="kind">The kind of all frames.</param>
     /// <param name="createMessage">Called just before an item is written, so waiting items need little memory. Null skips the item.</param>
+    /// <param name="mayBeSlow">Whether to create the messages on another thread, so that they delay no other connection.</param>
     /// <param name="cancellationToken">Ends the writing.</param>
     public async Task WriteAllAsync<T>(
-        ChannelReader<T> queue, Proto.Kind kind, Func<T, IMessage?> createMessage, CancellationToken cancellationToken)
+        ChannelReader<T> queue, Proto.Kind kind, Func<T, IMessage?> createMessage, bool mayBeSlow, CancellationToken cancellationToken)
     {
         var buffer = new SendBuffer();
-        while (await queue.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+        while (await queue.WaitToReadAsync(cancellationToken).ContinueOn(thread))
+        {
+            if (mayBeSlow) await RunOnOtherThread(FillBuffer).WaitAsync(cancellationToken).ContinueOn(thread);
+            else FillBuffer();
+
+            while (!latestWrite.IsCompleted) await latestWrite.ContinueOn(thread);
+            if (buffer.Count > 0) latestWrite = stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
+            await latestWrite.ContinueOn(thread);
+            buffer.Clear();
+        }
+
+        void FillBuffer()
         {
             var start = Stopwatch.GetTimestamp();
             while (buffer.Count < BatchBytes && Stopwatch.GetElapsedTime(start) < MaxBatchTime && queue.TryRead(out var item))
                 if (createMessage(item) is { } message) MessageWriter.WritePlainMessage(kind, message, buffer);
-            if (buffer.Count > 0) await stream.WriteAsync(buffer.WrittenMemory, cancellationToken).ConfigureAwait(false);
-            buffer.Clear();
         }
     }
 
     /// <summary>Runs the loops of a connection until one ends, waits for the others, and throws the exception of the first.</summary>
-    public static async Task RunLoopsAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken cancellationToken)
+    public async Task RunLoopsAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] running = [.. loops.Select(loop => Task.Run(() => loop(ended.Token), CancellationToken.None))];
-        var first = await Task.WhenAny(running).ConfigureAwait(false);
-        await ended.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task[] running = [.. loops.Select(loop => loop(ended.Token))];
+        var first = await Task.WhenAny(running).ContinueOn(thread);
+        Cancel(ended);
+        var all = Task.WhenAll(running);
+        await Task.WhenAny(all).ContinueOn(thread);
+        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first.ConfigureAwait(false);
+
+        static void Cancel(CancellationTokenSource source) => source.Cancel();      // CancelAsync needs the thread pool
     }
 
     public void Dispose() => reader.Complete();
+
+    /// <summary>Unlike <c>Task.Run</c>, it works while the application blocks the thread pool.</summary>
+    private static Task RunOnOtherThread(Action action)
+    {
+        var task = new Task(action);
+        ObserverThreads.Instance.Run(() => task.RunSynchronously(TaskScheduler.Default));
+        return task;
+    }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.IO;
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Reactive.Disposables;
 using System.Threading.Channels;
 using RxRaft.Client.Wire;
@@ -9,7 +8,8 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
-internal sealed class NodeConnection(Stream stream, MessageStream messages, Proto.Welcome welcome) : IDisposable
+/// <remarks>Call its async methods on the <see cref="SocketThread"/> of the connection.</remarks>
+internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageStream messages, Proto.Welcome welcome) : IDisposable
 {
     private const int PingsPerSilenceTimeout = 4;
 
@@ -25,27 +25,25 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
     /// <summary>Connects, authenticates both sides, and waits for the node's Welcome.</summary>
     /// <exception cref="Exception">That has failed; the message says why.</exception>
     public static async Task<NodeConnection> OpenAsync(
-        string address, ClusterId cluster, TlsAuthenticator? tls, CancellationToken cancellationToken)
+        string address, ClusterId cluster, TlsAuthenticator? tls, SocketThread thread, CancellationToken cancellationToken)
     {
-        var endPoint = PeerAddress.Parse(address)!;
-        var socket = SocketExtensions.CreateFor(endPoint);
+        var socket = new OutboundSocket(PeerAddress.Parse(address)!, TransportPlatform.Default, thread);
         try
         {
-            socket.NoDelay = true;
-            await socket.ConnectAsync(endPoint, cancellationToken).ConfigureAwait(false);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
-            if (tls is not null) stream = await tls.AuthenticateAsClientAsync(stream, peer: null, cancellationToken).ConfigureAwait(false);
+            await socket.ConnectAsync(TransportPlatform.Default.Resolve, cancellationToken).ConfigureAwait(false);
+            socket.Socket.NoDelay = true;
+            var stream = await socket.CreateStreamAsync(tls, peer: null, cancellationToken).ConfigureAwait(false);
 
             var hello = Handshake.CreateHello(cluster, self: default, peer: default);
             hello.IsClient = true;
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
             await ReadPrefaceAsync(stream, tls, cancellationToken).ConfigureAwait(false);
 
-            var messages = new MessageStream(stream);
+            var messages = new MessageStream(stream, thread);
             var welcome = await messages.ReadAsync(
                 Handshake.MaxFrameBytes, (header, bytes) => Handshake.ProcessReply(header, bytes), cancellationToken).ConfigureAwait(false);
             if (stream is SslStream encrypted) tls!.RequireCertificateOf(encrypted, new(welcome.Node));
-            return new(stream, messages, welcome);
+            return new(socket, stream, messages, welcome);
         }
         catch
         {
@@ -81,10 +79,10 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
     public Task RunAsync(TimeSpan silenceTimeout, Action<Status> onStatus, CancellationToken cancellationToken)
     {
         messages.OnProgress = () => Volatile.Write(ref unansweredPings, 0);
-        return MessageStream.RunLoopsAsync(
+        return messages.RunLoopsAsync(
         [
             ended => ReadRepliesAsync(onStatus, ended),
-            ended => messages.WriteAllAsync(requests.Reader, Proto.Kind.ClientRequest, SkipIfAbandoned, ended),
+            ended => messages.WriteAllAsync(requests.Reader, Proto.Kind.ClientRequest, SkipIfAbandoned, mayBeSlow: false, ended),
             ended => PingAsync(silenceTimeout, ended),
         ], cancellationToken);
     }
@@ -92,6 +90,7 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
     public void Dispose()
     {
         messages.Dispose();
+        socket.Dispose();
         stream.Dispose();
     }
 
@@ -131,7 +130,7 @@ internal sealed class NodeConnection(Stream stream, MessageStream messages, Prot
         while (Interlocked.Increment(ref unansweredPings) <= PingsPerSilenceTimeout)
         {
             requests.Writer.TryWrite(new() { Id = Interlocked.Increment(ref lastId), Ping = new() });
-            await Task.Delay(silenceTimeout / PingsPerSilenceTimeout, ended).ConfigureAwait(false);
+            await messages.Thread.Delay(silenceTimeout / PingsPerSilenceTimeout, ended).ConfigureAwait(false);
         }
 
         throw new TimeoutException(TextFormat.Invariant($"{Node} has not answered for {silenceTimeout.TotalSeconds:0.#} s"));

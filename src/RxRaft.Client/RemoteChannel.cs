@@ -4,12 +4,17 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>Carries the attempts of a remote client's commands to the best node.</summary>
-internal sealed class RemoteChannel<TCommand, TResult>(RequestSender sender, ISerializer<TCommand> commands, ISerializer<TResult> results)
+/// <remarks>
+/// With <paramref name="isInline"/>, attempts and pauses end on the thread of the connections, where no code of a caller may continue.
+/// Otherwise they end on the thread pool.
+/// </remarks>
+internal sealed class RemoteChannel<TCommand, TResult>(
+    RequestSender sender, ISerializer<TCommand> commands, ISerializer<TResult> results, bool isInline)
     : ICommandChannel<TCommand, TResult>
 {
     private readonly Func<Reply, TResult> decodeResult = reply => results.Deserialize(reply.Value.Value_.Memory);
 
-    public IRequestChannel Requests => sender;
+    public IRequestChannel Requests { get; } = isInline ? new InlineRequests(sender) : sender;
 
     /// <remarks>As many as a node reads from one connection. More would only make the other requests of this client wait.</remarks>
     public int WindowSize => 1_024;
@@ -19,7 +24,7 @@ internal sealed class RemoteChannel<TCommand, TResult>(RequestSender sender, ISe
         new(commands.ToByteString(command).Memory, FeatureLevel: 1) { Key = idempotencyKey is null ? null : new(idempotencyKey) };
 
     public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken) =>
-        sender.SendAsync(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, deadline, cancellationToken);
+        sender.SendAsync(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, deadline, isInline, cancellationToken);
 
     public void Send(ClientCommand<TResult> command)
     {
@@ -32,7 +37,7 @@ internal sealed class RemoteChannel<TCommand, TResult>(RequestSender sender, ISe
             Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
             IdempotencyKey = command.Prepared.Key?.Text ?? "",
         };
-        var attempt = sender.SendAsync(new() { Command = message }, decodeResult, command.Deadline, command.CancellationToken);
+        var attempt = sender.SendAsync(new() { Command = message }, decodeResult, command.Deadline, isInline, command.CancellationToken);
         command.ContinueAfter(attempt, outcome => command.OnOutcome(outcome));
     }
 

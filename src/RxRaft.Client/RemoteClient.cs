@@ -59,9 +59,9 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
-        var channel = new RemoteChannel<TCommand, TResult>(sender, stateMachine.CommandSerializer, stateMachine.ResultSerializer);
-        client = new(channel);
-        Streams = new(channel);
+        var (commands, results) = (stateMachine.CommandSerializer, stateMachine.ResultSerializer);
+        client = new(new RemoteChannel<TCommand, TResult>(sender, commands, results, isInline: true));
+        Streams = new(new RemoteChannel<TCommand, TResult>(sender, commands, results, isInline: false));
     }
 
     /// <summary>Runs <c>ProposeTo</c> for this client.</summary>
@@ -74,7 +74,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <remarks>
     /// The identity is a number other than 0. It changes only if the cluster is founded anew, recovered or restored, and may then have
     /// lost data. An exception ends the request or observation, and reaches its caller. Called on any thread, also on several at once.
-    /// Set it before the first request.
+    /// It must not block. Set it before the first request.
     /// </remarks>
     public Action<ulong>? CheckClusterIdentity
     {
@@ -100,6 +100,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <remarks>
     /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are
     /// applied in any order, even if one thread makes them. For commands in a given order, use <c>commands.ProposeTo(client)</c>.
+    /// The task completes without the thread pool, also after retries and reconnections. Code after the <c>await</c> runs on the pool,
+    /// or in its own context.
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
         Propose(command, idempotencyKey: null, cancellationToken);
@@ -167,11 +169,18 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return client.Propose(command, idempotencyKey, cancellationToken);
+
+        // The caller must not continue on the thread of the connections.
+        var result = new TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        client.Propose(command, idempotencyKey, cancellationToken).ContinueWith(
+            static (call, state) => ((TaskCompletionSource<TResult>)state!).SetFromTask(call), result,
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return result.Task;
     }
 
     private Task<(LogIndex Index, T Result)> ReadAsync<T>(Wire.Request read, ISerializer<T> serializer, CancellationToken token) =>
-        sender.Repeat(deadline => sender.SendAsync(read, reply => Decode(reply.Value, serializer), deadline, token), token);
+        sender.Repeat(
+            deadline => sender.SendAsync(read, reply => Decode(reply.Value, serializer), deadline, isInline: false, token), token);
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>

@@ -28,7 +28,7 @@ public sealed record RemoteClientOptions
     /// <summary>A connection on which nothing arrives for this time is replaced. 100 ms to 1 min. Default: 2 s.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Called on any thread when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
+    /// <summary>Called on the thread pool when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
     public Action<ConnectionChange>? OnConnectionChanged { get; init; }
 
     /// <summary>Returns a sentence for each option that is wrong.</summary>

@@ -27,8 +27,8 @@ public sealed class RemoteQuery<TState, TArgument, TResult> : RemoteQuery
     /// <summary>Defines a query.</summary>
     /// <param name="name">Not empty, and unique among the queries of a node.</param>
     /// <param name="read">
-    /// Computes the result. If it throws, the request is rejected. Runs at a node, on the thread pool. It delays the other replies to the
-    /// same client, so it must take much less than <see cref="RemoteClientOptions.SilenceTimeout"/>.
+    /// Computes the result. If it throws, the request is rejected. Runs at a node, on a thread of RxRaft. It delays the other queries
+    /// of the same client.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public RemoteQuery(string name, Func<TState, TArgument, TResult> read) : base(name)

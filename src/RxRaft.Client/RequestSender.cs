@@ -35,35 +35,43 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RemoteClient));
     }
 
-    /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>
+    /// <summary>Waits a little longer after each failure, but not when there is a better node. Continues on the thread pool.</summary>
     public async Task Pause(long deadline, int failures, CancellationToken cancellationToken)
+    {
+        await PauseInline(deadline, failures, cancellationToken).ConfigureAwait(false);
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    }
+
+    /// <summary>Like <see cref="Pause"/>, but continues on the thread of the connections.</summary>
+    public async Task PauseInline(long deadline, int failures, CancellationToken cancellationToken)
     {
         // The attempt may have failed because of the very change that has led to this route. Then the pause is short.
         var route = pool.Route;
         var delay = ReconnectDelay.Calculate(failures, MinPause, MaxPause, Random.Shared.NextDouble());
         using var wake = CancellationTokenSource.CreateLinkedTokenSource(route.Replaced, disposed.Token, cancellationToken);
         var milliseconds = Math.Min(Math.Min(route.Age.TotalMilliseconds, delay.TotalMilliseconds), deadline - Environment.TickCount64);
-        await Task.Delay((int)Math.Max(1, milliseconds), wake.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await pool.Thread.Delay(TimeSpan.FromMilliseconds(Math.Max(1, milliseconds)), wake.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Makes one attempt of a request. It ends when the route changes, and at the deadline.</summary>
     /// <param name="request">It is copied.</param>
     /// <param name="decode">Converts a reply with a value or a session.</param>
     /// <param name="deadline">From <see cref="CreateDeadline"/>.</param>
+    /// <param name="isInline">Whether to continue on the thread of the connections, and not on the thread pool.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public async Task<RequestOutcome<T>> SendAsync<T>(
-        Request request, Func<Reply, T> decode, long deadline, CancellationToken cancellationToken)
+        Request request, Func<Reply, T> decode, long deadline, bool isInline, CancellationToken cancellationToken)
     {
         var route = pool.Route;
         if (route.Connection is not { } connection) return new RequestOutcome<T>.NotLeader(Leader: default);
 
-        var answer = new TaskCompletionSource<Reply?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answer = new TaskCompletionSource<Reply?>(isInline ? default : TaskCreationOptions.RunContinuationsAsynchronously);
         using var replaced = route.Replaced.UnsafeRegister(GiveUp, answer);         // also when the client is disposed
         using var cancelled = cancellationToken.UnsafeRegister(GiveUp, answer);
         using var timer = deadline == RequestTimeouts.Never
             ? null
-            : new Timer(GiveUp, answer, Math.Max(0, deadline - Environment.TickCount64), Timeout.Infinite);
+            : pool.Thread.Schedule(TimeSpan.FromMilliseconds(deadline - Environment.TickCount64), () => GiveUp(answer));
         using var sent = connection.Send(request, reply => answer.TrySetResult(reply));
         if (await answer.Task.ConfigureAwait(false) is { } reply) return ToOutcome(request, reply, decode);
 

@@ -1,6 +1,6 @@
 namespace RxRaft.Client;
 
-/// <summary>Completes a task at the next change, on the thread pool. Allocates nothing while no task waits. Thread-safe.</summary>
+/// <summary>Completes a task at the next change, on another thread. Allocates nothing while no task waits. Thread-safe.</summary>
 internal sealed class ChangeSignal
 {
     private TaskCompletionSource? next;
@@ -10,10 +10,13 @@ internal sealed class ChangeSignal
     {
         get
         {
-            var created = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var created = new TaskCompletionSource();
             return (Interlocked.CompareExchange(ref next, created, null) ?? created).Task;
         }
     }
 
-    public void Raise() => Interlocked.Exchange(ref next, null)?.SetResult();
+    public void Raise()
+    {
+        if (Interlocked.Exchange(ref next, null) is { } waiting) ObserverThreads.Instance.Run(waiting.SetResult);
+    }
 }

@@ -8,7 +8,8 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>The connection of one remote client, at a node. It limits the memory and the time that the client can use.</summary>
-internal sealed class ClientConnection(MessageStream stream, IRequestHandler handler, ClientAdmission limits) : IDisposable
+/// <remarks>It runs on a <see cref="SocketThread"/>, which other clients may share. Only queries run elsewhere.</remarks>
+internal sealed class ClientConnection(MessageStream stream, IRequestHandler handler, ClientAdmission limits)
 {
     /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is written.</summary>
     private const int Permits = 1_024, BytesPerPermit = 16 << 10;
@@ -18,39 +19,48 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
     /// <summary>Half of the shortest <see cref="RemoteClientOptions.SilenceTimeout"/>.</summary>
     private static readonly TimeSpan BusyStatusInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly SemaphoreSlim permits = new(Permits);
-    private readonly Channel<Func<Reply?>> replies = Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
-    private readonly ConcurrentDictionary<ulong, (CancellationTokenSource Cancelled, long Bytes)> observations = new();
-    private readonly TaskCompletionSource failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>An item for each permit in use. A waiter of a <see cref="SemaphoreSlim"/> would continue on the thread pool.</summary>
+    private readonly Channel<bool> permits = Channel.CreateBounded<bool>(Permits);
 
-    /// <summary>Serves a client until its connection or the node ends.</summary>
-    public static async Task ServeAsync(Stream stream, IRequestHandler handler, ClientAdmission limits)
+    private readonly Channel<Func<Reply?>> replies = Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
+    private readonly Channel<Func<Reply?>> queryReplies = Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
+    private readonly ConcurrentDictionary<ulong, (CancellationTokenSource Cancelled, long Bytes)> observations = new();
+    private readonly TaskCompletionSource failed = new();
+    private long lastFrameAt = Stopwatch.GetTimestamp();
+
+    /// <summary>Serves a client until its connection or the node ends. Call it on the thread.</summary>
+    public static async Task ServeAsync(Stream stream, SocketThread thread, IRequestHandler handler, ClientAdmission limits)
     {
-        using var messages = new MessageStream(stream);
-        using var connection = new ClientConnection(messages, handler, limits);
-        await connection.RunAsync().ConfigureAwait(false);
+        using var messages = new MessageStream(stream, thread);
+        await new ClientConnection(messages, handler, limits).RunAsync().ConfigureAwait(false);
     }
 
-    public void Dispose() => permits.Dispose();
-
-    private Task RunAsync() => MessageStream.RunLoopsAsync(
+    private Task RunAsync() => stream.RunLoopsAsync(
     [
         ReadRequestsAsync,
+        WatchSilenceAsync,
         SendStatusChangesAsync,
-        ended => stream.WriteAllAsync(replies.Reader, Proto.Kind.ClientReply, create => create(), ended),
+        ended => stream.WriteAllAsync(replies.Reader, Proto.Kind.ClientReply, create => create(), mayBeSlow: false, ended),
+        ended => stream.WriteAllAsync(queryReplies.Reader, Proto.Kind.ClientReply, create => create(), mayBeSlow: true, ended),
         handler.Completion.WaitAsync,
         failed.Task.WaitAsync,
     ], CancellationToken.None);
 
+    private async Task WatchSilenceAsync(CancellationToken ended)
+    {
+        while (limits.FrameTimeout - Stopwatch.GetElapsedTime(lastFrameAt) is { Ticks: > 0 } remaining)
+            await stream.Thread.Delay(remaining, ended).ConfigureAwait(false);
+        throw new TimeoutException($"No frame was read for {limits.FrameTimeout}");
+    }
+
     private async Task ReadRequestsAsync(CancellationToken ended)
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(ended);
         while (true)
         {
-            silence.CancelAfter(limits.FrameTimeout);
+            lastFrameAt = Stopwatch.GetTimestamp();
             var (request, bytes) = await stream.ReadAsync(limits.MaxFrameBytes, static (header, message) =>
                 (header.Kind == Proto.Kind.ClientRequest ? Handshake.Parse(Request.Parser, message) : null, header.FrameLength),
-                silence.Token).ConfigureAwait(false);
+                ended).ConfigureAwait(false);
             if (request is null) continue;
             if (request.Cancel is not null)
             {
@@ -59,7 +69,7 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
             }
 
             var cost = Math.Min(Permits, 1 + bytes / BytesPerPermit);
-            for (var i = 0; i < cost; i++) await AcquirePermitAsync(silence.Token).ConfigureAwait(false);
+            for (var i = 0; i < cost; i++) await AcquirePermitAsync(ended).ConfigureAwait(false);
             _ = AnswerAsync(request, cost, ended);
         }
     }
@@ -67,8 +77,18 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
     /// <summary>Sends statuses while it waits, because neither pings nor the end of the connection are read meanwhile.</summary>
     private async Task AcquirePermitAsync(CancellationToken cancellationToken)
     {
-        while (!await permits.WaitAsync(BusyStatusInterval, cancellationToken).ConfigureAwait(false))
-            await SendAsync(id: 0, handler.GetStatus, cancellationToken).ConfigureAwait(false);
+        while (!permits.Writer.TryWrite(true))
+        {
+            using var busy = stream.Thread.StartTimeout(BusyStatusInterval, cancellationToken);
+            try
+            {
+                await permits.Writer.WaitToWriteAsync(busy.Token).ContinueOn(stream.Thread);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                await SendAsync(replies, id: 0, handler.GetStatus, cancellationToken).ContinueOn(stream.Thread);
+            }
+        }
     }
 
     private async Task SendStatusChangesAsync(CancellationToken ended)
@@ -76,8 +96,8 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         while (true)
         {
             var change = handler.NextStatus;
-            await SendAsync(id: 0, handler.GetStatus, ended).ConfigureAwait(false);
-            await change.WaitAsync(ended).ConfigureAwait(false);
+            await SendAsync(replies, id: 0, handler.GetStatus, ended).ContinueOn(stream.Thread);
+            await change.WaitAsync(ended).ContinueOn(stream.Thread);
         }
     }
 
@@ -86,7 +106,7 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         try
         {
             if (request.Observe is not null) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
-            else Post(request.Id, await handler.ExecuteAsync(request, ended).ConfigureAwait(false), cost);
+            else Post(request, await handler.ExecuteAsync(request, ended).ConfigureAwait(false), cost);
         }
         catch (OperationCanceledException)
         {
@@ -105,7 +125,7 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         if (observations.Count >= MaxObservations || bytes + observations.Sum(other => other.Value.Bytes) > MaxObservationMebibytes << 20
             || !observations.TryAdd(request.Id, (cancelled, bytes)))
         {
-            Post(request.Id, () => new()
+            Post(request, () => new()
             {
                 Rejected = new()
                 {
@@ -136,13 +156,13 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         while (true)
         {
             var (change, start) = (handler.NextState, Stopwatch.GetTimestamp());
-            await SendAsync(id, CreateReplyIfChanged, cancelled).ConfigureAwait(false);
+            await SendAsync(queryReplies, id, CreateReplyIfChanged, cancelled).ContinueOn(stream.Thread);
             if (hasEnded) return;
 
             // Under load, an observation uses at most a fifth of the time for which it had to wait for the connection.
             var pause = (int)Math.Clamp(4 * Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1, 500);
-            await Task.Delay(pause, cancelled).ConfigureAwait(false);
-            await change.WaitAsync(cancelled).ConfigureAwait(false);        // unlike WhenAll, it leaves nothing behind when cancelled
+            await stream.Thread.Delay(TimeSpan.FromMilliseconds(pause), cancelled).ConfigureAwait(false);
+            await change.WaitAsync(cancelled).ContinueOn(stream.Thread);    // unlike WhenAll, it leaves nothing behind when cancelled
         }
 
         Reply? CreateReplyIfChanged()
@@ -157,10 +177,10 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
     }
 
     /// <summary>Completes when the reply has been created, so that its sender never has two in the queue.</summary>
-    private Task SendAsync(ulong id, Func<Reply?> createReply, CancellationToken cancellationToken)
+    private static Task SendAsync(Channel<Func<Reply?>> queue, ulong id, Func<Reply?> createReply, CancellationToken cancellationToken)
     {
-        var created = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        replies.Writer.TryWrite(() =>
+        var created = new TaskCompletionSource();
+        queue.Writer.TryWrite(() =>
         {
             var reply = WithId(id, createReply());
             created.SetResult();
@@ -169,12 +189,15 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         return created.Task.WaitAsync(cancellationToken);
     }
 
-    private void Post(ulong id, DeferredReply createReply, int cost) =>
-        replies.Writer.TryWrite(() => Release(cost, WithId(id, createReply())));
+    private void Post(Request request, DeferredReply createReply, int cost)
+    {
+        var (queue, id) = (request.Read is null && request.ReadStale is null ? replies : queryReplies, request.Id);
+        queue.Writer.TryWrite(() => Release(cost, WithId(id, createReply())));
+    }
 
     private Reply? Release(int cost, Reply? reply)
     {
-        permits.Release(cost);
+        for (var i = 0; i < cost; i++) permits.Reader.TryRead(out _);
         return reply;
     }
 

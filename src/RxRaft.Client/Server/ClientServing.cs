@@ -27,7 +27,7 @@ public static class ClientServing
         }
 
         var handler = new RequestHandler<TState, TCommand, TResult>(node, transport, byName);
-        transport.Clients.Handler = stream =>
-            node.Completion.IsCompleted ? Task.CompletedTask : ClientConnection.ServeAsync(stream, handler, transport.Clients);
+        transport.Clients.Handler = (stream, thread) =>
+            node.Completion.IsCompleted ? Task.CompletedTask : ClientConnection.ServeAsync(stream, thread, handler, transport.Clients);
     }
 }

@@ -103,7 +103,9 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         var address = options.Voters.Values.First(voter => voter.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase)).Address;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(ProbeTimeout);
-        var probe = NodeConnection.OpenAsync(address, resolved.Client.Cluster, resolved.Client.CreateAuthenticator(), timeout.Token);
+        using var thread = new SocketThread($"raft probe of {address}");
+        var tls = resolved.Client.CreateAuthenticator();
+        var probe = thread.Run(() => NodeConnection.OpenAsync(address, resolved.Client.Cluster, tls, thread, timeout.Token));
         await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!probe.IsCompletedSuccessfully)
         {

@@ -19,7 +19,8 @@ public sealed class ClientConnectionTests : IDisposable
 
     private readonly FakeHandler node = new();
     private readonly ConcurrentQueue<Reply> replies = new();
-    private readonly NetworkStream clientSide, nodeSide;
+    private readonly SocketThread thread = new("test");
+    private readonly PolledStream clientSide, nodeSide;
     private readonly NodeConnection client;
     private int statusCount;
 
@@ -29,15 +30,17 @@ public sealed class ClientConnectionTests : IDisposable
         listener.Start();
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         socket.Connect(listener.LocalEndpoint);
-        (clientSide, nodeSide) = (new(socket, ownsSocket: true), new(listener.AcceptSocket(), ownsSocket: true));
-        client = new(clientSide, new(clientSide), new() { MaxFrameBytes = 4 << 20 });
+        (clientSide, nodeSide) = (new(socket), new(listener.AcceptSocket()));
+        clientSide.Attach(thread);
+        nodeSide.Attach(thread);
+        client = new(socket, clientSide, new(clientSide, thread), new() { MaxFrameBytes = 4 << 20 });
     }
 
     public void Dispose()
     {
-        clientSide.Dispose();
-        nodeSide.Dispose();
-        client.Dispose();
+        nodeSide.Socket.Dispose();
+        thread.Post(client.Dispose);
+        thread.Dispose();
     }
 
     [Fact]
@@ -76,8 +79,9 @@ public sealed class ClientConnectionTests : IDisposable
         for (var id = 1ul; id <= 2 * MaxPendingRequests; id++)
             MessageWriter.WritePlainMessage(Proto.Kind.ClientRequest, new Request { Id = id, Read = new() }, requests);
         await clientSide.WriteAsync(requests.WrittenMemory);
+        using var limit = new CancellationTokenSource(MaxWait);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Serve(TimeSpan.FromSeconds(0.3)).WaitAsync(MaxWait));
+        await Assert.ThrowsAsync<TimeoutException>(() => Serve(TimeSpan.FromSeconds(0.3)).WaitAsync(limit.Token));
 
         Assert.InRange(node.Values.Count, 0, 100);
     }
@@ -112,7 +116,7 @@ public sealed class ClientConnectionTests : IDisposable
     public async Task Reply_does_not_wait_for_a_series_of_slow_queries()
     {
         using var output = new MemoryStream();
-        using var messages = new MessageStream(output);
+        using var messages = new MessageStream(output, thread);
         var (queue, writtenBefore) = (Channel.CreateUnbounded<int>(), new long[2]);
         Assert.True(queue.Writer.TryWrite(0) && queue.Writer.TryWrite(1) && queue.Writer.TryComplete());
 
@@ -121,18 +125,35 @@ public sealed class ClientConnectionTests : IDisposable
             writtenBefore[number] = output.Length;
             SpinWait.SpinUntil(() => false, TimeSpan.FromMilliseconds(50));
             return new Reply { Id = 1 };
-        }, CancellationToken.None);
+        }, mayBeSlow: true, CancellationToken.None);
 
         Assert.NotEqual(0, writtenBefore[1]);
     }
 
-    private Task Serve(TimeSpan frameTimeout) => ClientConnection.ServeAsync(
-        nodeSide, node, new(new(Name, new(1), new(IPAddress.Loopback, 0)) { FrameTimeout = frameTimeout }));
+    [Fact]
+    public async Task Query_that_blocks_delays_neither_the_thread_nor_other_replies()
+    {
+        using var query = new BlockingWork();
+        node.OnQuery = query.Run;
+        node.MayAnswer.SetResult();
+        _ = Connect();
+        Send(1, new() { Read = new() });
+        query.WaitUntilStarted();
+
+        node.OnQuery = null;
+        Send(1, new() { Command = new() });
+
+        await WaitUntil(() => replies.Count == 1);
+        Assert.False(query.HasCompleted);
+    }
+
+    private Task Serve(TimeSpan frameTimeout) => thread.Run(() => ClientConnection.ServeAsync(
+        nodeSide, thread, node, new(new(Name, new(1), new(IPAddress.Loopback, 0)) { FrameTimeout = frameTimeout })));
 
     /// <returns>Completes when the node no longer serves the client.</returns>
     private Task Connect()
     {
-        _ = client.RunAsync(TimeSpan.FromHours(1), _ => Interlocked.Increment(ref statusCount), CancellationToken.None);
+        _ = thread.Run(() => client.RunAsync(TimeSpan.FromHours(1), _ => Interlocked.Increment(ref statusCount), CancellationToken.None));
         return Serve(TimeSpan.FromHours(1));
     }
 
@@ -149,6 +170,8 @@ public sealed class ClientConnectionTests : IDisposable
         public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ConcurrentQueue<WeakReference> Values { get; } = new();
+
+        public Action? OnQuery { get; set; }
 
         public int ValueBytes { get; set; } = 100;
 
@@ -171,6 +194,7 @@ public sealed class ClientConnectionTests : IDisposable
             await MayAnswer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
             return () =>
             {
+                OnQuery?.Invoke();
                 var value = new byte[ValueBytes];
                 Values.Enqueue(new(value));
                 return new() { Value = new() { Value_ = UnsafeByteOperations.UnsafeWrap(value) } };

@@ -40,9 +40,10 @@ public sealed class ClientTlsTests
     {
         await using var cluster = StartCluster();
         var tls = new TlsAuthenticator(Issue("rxraft://other/client", Ours), ServingCluster.Name, TimeProvider.System);
+        using var thread = new SocketThread("test");
 
         var failure = await Assert.ThrowsAsync<ConnectionRejectedException>(
-            () => NodeConnection.OpenAsync($"{cluster.Addresses[new(1)]}", ServingCluster.Name, tls, default));
+            () => thread.Run(() => NodeConnection.OpenAsync($"{cluster.Addresses[new(1)]}", ServingCluster.Name, tls, thread, default)));
 
         Assert.Equal(ConnectionRejectionReason.WrongCertificate, failure.Reason);
     }

@@ -11,17 +11,22 @@ namespace RxRaft.Client;
 internal sealed class RawClient : IAsyncDisposable
 {
     private readonly CancellationTokenSource stop = new();
+    private readonly SocketThread thread;
     private readonly NodeConnection connection;
     private readonly Task running;
 
-    private RawClient(NodeConnection connection) =>
-        (this.connection, running) = (connection, connection.RunAsync(ServingCluster.MaxWait, _ => { }, stop.Token));
+    private RawClient(NodeConnection connection, SocketThread thread)
+    {
+        (this.connection, this.thread) = (connection, thread);
+        running = thread.Run(() => connection.RunAsync(ServingCluster.MaxWait, _ => { }, stop.Token));
+    }
 
     public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)
     {
         await cluster.WaitForLeader();
         var address = $"{cluster.Addresses[new(node)]}";
-        return new(await NodeConnection.OpenAsync(address, ServingCluster.Name, tls: null, CancellationToken.None));
+        var thread = new SocketThread("test");
+        return new(await thread.Run(() => NodeConnection.OpenAsync(address, ServingCluster.Name, tls: null, thread, default)), thread);
     }
 
     /// <summary>Creates the first command of a session.</summary>
@@ -47,6 +52,7 @@ internal sealed class RawClient : IAsyncDisposable
         await stop.CancelAsync();
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         connection.Dispose();
+        thread.Dispose();
         stop.Dispose();
     }
 }

@@ -1,4 +1,6 @@
+using System.Collections.Generic;
 using System.IO;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -7,10 +9,15 @@ namespace RxRaft.Transport;
 /// <summary>Completes the handshake with remote clients, which use the port and the certificates of the nodes. Thread-safe.</summary>
 internal sealed class ClientAdmission(TcpTransportOptions options)
 {
+    /// <summary>Each wait takes time for all sockets of a thread. But a thread for each client would slow garbage collection.</summary>
+    private const int MaxClientsPerThread = 64;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<SocketThread, int> clientsByThread = [];
     private int count;
 
-    /// <summary>Serves a connection until it ends. Null while the node serves no clients.</summary>
-    public Func<Stream, Task>? Handler { get; set; }
+    /// <summary>Serves a connection until it ends, on the given thread. Null while the node serves no clients.</summary>
+    public Func<Stream, SocketThread, Task>? Handler { get; set; }
 
     /// <summary>The number of clients that are connected.</summary>
     public int Count => Volatile.Read(ref count);
@@ -22,9 +29,12 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
     public TimeSpan FrameTimeout => options.FrameTimeout;
 
     /// <summary>Answers the Hello of a client. Blocks.</summary>
+    /// <param name="hello">The first message of the client.</param>
+    /// <param name="stream">The connection, possibly with TLS.</param>
+    /// <param name="networkStream">The connection below TLS.</param>
     /// <returns>Completes when the client is no longer served.</returns>
     /// <exception cref="ConnectionRejectedException">The client was rejected.</exception>
-    public Task Admit(Proto.Hello hello, Stream stream)
+    public Task Admit(Proto.Hello hello, Stream stream, PolledStream networkStream)
     {
         var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, isPeer: _ => false);
         if (result is HandshakeResult.Rejected(var reason, var detail)) throw Handshake.SendRejection(stream, reason, detail);
@@ -34,15 +44,16 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
             throw Handshake.SendRejection(
                 stream, ConnectionRejectionReason.ClientNotServed, $"{options.NodeId} serves no remote clients: call ServeClients there");
         if (Interlocked.Increment(ref count) <= options.MaxClients)
-            return ServeAsync(serve, stream);
+            return ServeAsync(serve, stream, networkStream);
 
         Interlocked.Decrement(ref count);
         throw Handshake.SendRejection(stream, ConnectionRejectionReason.ClientNotServed, TextFormat.Invariant(
             $"{options.NodeId} already has {options.MaxClients} clients: use one client per process, or raise MaxClients"));
     }
 
-    private async Task ServeAsync(Func<Stream, Task> serve, Stream stream)
+    private async Task ServeAsync(Func<Stream, SocketThread, Task> serve, Stream stream, PolledStream networkStream)
     {
+        SocketThread? thread = null;
         try
         {
             var welcome = new Proto.Welcome
@@ -51,12 +62,38 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
                 Node = options.NodeId.Value,
                 MaxFrameBytes = (uint)MaxFrameBytes,
             };
+            thread = JoinThread();
+            networkStream.Attach(thread);
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Welcome, welcome)).ConfigureAwait(false);
-            await serve(stream).ConfigureAwait(false);
+            await thread.Run(() => serve(stream, thread)).ContinueOn(thread);
         }
         finally
         {
+            if (thread is not null) LeaveThread(thread);
             Interlocked.Decrement(ref count);
+        }
+    }
+
+    /// <summary>Selects the thread with the fewest clients, or starts one while there are more processors than threads.</summary>
+    private SocketThread JoinThread()
+    {
+        lock (gate)
+        {
+            var needsThread = clientsByThread.Count < Environment.ProcessorCount || clientsByThread.Values.Min() >= MaxClientsPerThread;
+            var thread = needsThread ? new($"raft {options.NodeId} clients") : clientsByThread.MinBy(used => used.Value).Key;
+            clientsByThread[thread] = clientsByThread.GetValueOrDefault(thread) + 1;
+            return thread;
+        }
+    }
+
+    private void LeaveThread(SocketThread thread)
+    {
+        lock (gate)
+        {
+            if (--clientsByThread[thread] > 0) return;
+
+            clientsByThread.Remove(thread);
+            thread.Dispose();
         }
     }
 }

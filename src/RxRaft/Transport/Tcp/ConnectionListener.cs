@@ -47,8 +47,9 @@ internal sealed class ConnectionListener(
         }
     }
 
-    /// <summary>Starts to accept connections.</summary>
-    public void StartAccepting() => acceptLoop = Task.Run(AcceptConnectionsAsync);
+    /// <summary>Starts to accept connections, on a thread of its own.</summary>
+    public void StartAccepting() => acceptLoop = Task.Factory.StartNew(
+        AcceptConnections, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Closes connections if their handshake or current frame takes too long. Called periodically.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
@@ -167,13 +168,14 @@ internal sealed class ConnectionListener(
         refusals?.ReportIfDue();
     }
 
-    private async Task AcceptConnectionsAsync()
+    private void AcceptConnections()
     {
+        Thread.CurrentThread.Name = $"raft {options.NodeId} listener";
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                AddConnection(await options.Platform.AcceptSocket(listener, stoppingToken).ConfigureAwait(false));
+                AddConnection(options.Platform.AcceptSocket(listener, stoppingToken));
             }
             catch (Exception) when (stoppingToken.IsCancellationRequested)
             {
@@ -183,8 +185,7 @@ internal sealed class ConnectionListener(
             {
                 // For example, there are no free handles or threads. There may be some after a pause.
                 monitor.Report(new TransportEvent.OperationFailed("accept", failure.Message));
-                using var neverReleased = new SemaphoreSlim(0);
-                await neverReleased.WaitAsync(options.MinReconnectDelay).ConfigureAwait(false);
+                stoppingToken.WaitHandle.WaitOne(options.MinReconnectDelay);
             }
         }
     }

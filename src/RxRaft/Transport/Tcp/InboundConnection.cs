@@ -98,7 +98,7 @@ internal sealed class InboundConnection(
             var hello = Handshake.ReadHello(stream);
             if (hello.IsClient)
             {
-                FinishAfter(owner.Clients.Admit(hello, stream), stream);
+                FinishAfter(owner.Clients.Admit(hello, stream, networkStream), stream);
                 return;
             }
 
@@ -165,12 +165,14 @@ internal sealed class InboundConnection(
         }
     }
 
-    /// <summary>Keeps the connection of a remote client, which needs no thread, until it is no longer served.</summary>
+    /// <summary>Keeps the connection of a remote client, which needs no thread of its own, until it is no longer served.</summary>
     private void FinishAfter(Task served, Stream stream)
     {
         IsHandshaking = false;
         Interlocked.Exchange(ref deadline, 0);
-        served.ContinueWith(_ => Finish(served.Exception?.InnerException ?? new EndOfStreamException(), stream), TaskScheduler.Default);
+        served.ContinueWith(
+            _ => Finish(served.Exception?.InnerException ?? new EndOfStreamException(), stream),
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     private void Finish(Exception reason, Stream? stream, FrameReader? reader = null)

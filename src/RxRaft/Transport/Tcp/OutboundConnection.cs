@@ -10,10 +10,11 @@ using System.Threading.Tasks;
 namespace RxRaft.Transport;
 
 /// <summary>One connection from this node to a peer. The peer only replies to the handshake and sends Pongs.</summary>
+/// <remarks>Its async methods run on <paramref name="thread"/>.</remarks>
 internal sealed class OutboundConnection(
-    TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls) : IDisposable
+    TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls, SocketThread thread) : IDisposable
 {
-    private readonly Socket socket = options.Platform.CreateSocket(address);
+    private readonly OutboundSocket socket = new(address, options.Platform, thread);
     private readonly EndPoint address = address;
     private readonly long createdAt = Stopwatch.GetTimestamp();
     private Proto.Welcome welcome = new();
@@ -51,12 +52,12 @@ internal sealed class OutboundConnection(
     public TimeSpan Silence => Volatile.Read(ref silentIntervals) * options.KeepAliveInterval;
 
     /// <summary>Adds one <see cref="TcpConnectionOptions.KeepAliveInterval"/> to <see cref="Silence"/>.</summary>
-    /// <remarks>Not while Pongs wait to be read: a busy thread pool in this process does not mean that the peer is silent.</remarks>
+    /// <remarks>Not while Pongs wait to be read: a busy thread in this process does not mean that the peer is silent.</remarks>
     public void CountInterval()
     {
         try
         {
-            if (socket.Available == 0) Interlocked.Increment(ref silentIntervals);
+            if (socket.Socket.Available == 0) Interlocked.Increment(ref silentIntervals);
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
@@ -81,15 +82,8 @@ internal sealed class OutboundConnection(
     public async Task OpenAsync(Func<DnsEndPoint, Task<IPAddress[]>> resolve, CancellationToken cancellationToken)
     {
         using var timeout = StartTimeout(cancellationToken);
-        var connecting = address is DnsEndPoint name
-            ? socket.ConnectAsync(RepeatFirst(await resolve(name).WaitAsync(timeout.Token).ConfigureAwait(false)), name.Port, timeout.Token)
-            : socket.ConnectAsync(address, timeout.Token);
-        await connecting.ConfigureAwait(false);
-        RemoteEndPoint = socket.RemoteEndPoint ?? address;
-
-        // .NET 10 reports only the error of the last address, and a lookup puts those without a route last. That would hide a refusal:
-        // see findings/dotnet-connect-reports-only-the-last-address.sh.
-        static IPAddress[] RepeatFirst(IPAddress[] addresses) => addresses.Length > 1 ? [.. addresses, addresses[0]] : addresses;
+        await socket.ConnectAsync(resolve, timeout.Token).ConfigureAwait(false);
+        RemoteEndPoint = socket.Socket.RemoteEndPoint ?? address;
     }
 
     /// <summary>Performs the handshake.</summary>
@@ -102,9 +96,8 @@ internal sealed class OutboundConnection(
     public async Task HandshakeAsync(bool isTentative, CancellationToken cancellationToken)
     {
         using var timeout = StartTimeout(cancellationToken);
-        socket.Configure(options.UnresponsivePeerTimeout);
-        Stream = new NetworkStream(socket, ownsSocket: false);
-        if (tls is not null) Stream = await tls.AuthenticateAsClientAsync(Stream, peer, timeout.Token).ConfigureAwait(false);
+        socket.Socket.Configure(options.UnresponsivePeerTimeout);
+        Stream = await socket.CreateStreamAsync(tls, peer, timeout.Token).ConfigureAwait(false);
 
         var hello = Handshake.CreateHello(options.Cluster, options.NodeId, peer, options.GetClusterIdentity());
         hello.IsTentative = isTentative;
@@ -162,12 +155,12 @@ internal sealed class OutboundConnection(
     public async Task DrainAsync(SendQueue? queue, Task closed, string reason)
     {
         abortReason ??= reason;
-        using var timeout = new CancellationTokenSource(options.KeepAliveInterval + handshakeTime);
+        using var timeout = thread.StartTimeout(options.KeepAliveInterval + handshakeTime, CancellationToken.None);
         try
         {
-            if (queue is not null) await queue.PauseAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
-            socket.Shutdown(SocketShutdown.Send);
-            await closed.WaitAsync(timeout.Token).ConfigureAwait(false);
+            if (queue is not null) await queue.PauseAsync().WaitAsync(timeout.Token).ContinueOn(thread);
+            socket.Socket.Shutdown(SocketShutdown.Send);
+            await closed.WaitAsync(timeout.Token).ContinueOn(thread);
         }
         catch (Exception failure) when (failure is OperationCanceledException or SocketException or ObjectDisposedException)
         {
@@ -179,22 +172,18 @@ internal sealed class OutboundConnection(
     public void Abort(string reason)
     {
         abortReason ??= reason;
-        socket.ShutdownAndDispose();
+        socket.Dispose();
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        socket.ShutdownAndDispose();
+        socket.Dispose();
         if (tls is not null) Stream.Dispose();
     }
 
-    private CancellationTokenSource StartTimeout(CancellationToken cancellationToken)
-    {
-        var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(TimeSpan.FromTicks(Math.Max(0, (options.HandshakeTimeout - Age).Ticks)));
-        return timeout;
-    }
+    private SocketThread.TimeoutSource StartTimeout(CancellationToken cancellationToken) =>
+        thread.StartTimeout(options.HandshakeTimeout - Age, cancellationToken);
 
     private async Task<(FrameHeader Header, byte[] Message)> ReadReplyAsync(CancellationToken cancellationToken)
     {

@@ -9,23 +9,24 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>Opens connections to one peer. Only <see cref="RetryNow"/> and <see cref="Addresses"/> are thread-safe.</summary>
+/// <summary>Connects to one peer, on a thread. Only <see cref="RetryNow"/> and <see cref="Addresses"/> are thread-safe.</summary>
 /// <remarks>
 /// TCP repeats a lost request to connect only after a second or more. So while an attempt gets no answer, further ones start beside
 /// it, and the first to succeed is used. The earlier ones continue, because the peer may only be far away.
 /// </remarks>
 internal sealed class PeerConnector(
-    TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor) : IAsyncDisposable
+    TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor, SocketThread thread)
+    : IAsyncDisposable
 {
     private const int MaxAttempts = 64;
     private const int MaxRememberedFailures = 16;
     private const int MaxImmediateRetries = 2;
 
-    private readonly SemaphoreSlim wakeUp = new(0);
     private readonly List<Attempt> attempts = [];                       // oldest first
     private readonly List<(EndPoint, string)> reportedFailures = [];    // since the last connection
     private readonly Dictionary<DnsEndPoint, (Task<IPAddress[]> Result, TimeSpan Expiry)> lookups = [];
     private readonly Stopwatch clock = Stopwatch.StartNew();
+    private TaskCompletionSource? pause;
     private TimeSpan nextAttempt;
     private int failures;
     private long handshakes;                                            // begun since the last connection
@@ -45,7 +46,7 @@ internal sealed class PeerConnector(
     /// <summary>Ends the current delay between two attempts, because the peer is known to be running.</summary>
     public void RetryNow()
     {
-        if (!Interlocked.Exchange(ref mustRetryNow, true)) wakeUp.Release();
+        if (!Interlocked.Exchange(ref mustRetryNow, true)) WakeUp();
     }
 
     /// <summary>Lets the next attempt start at once: it ends a short interruption, or shows that the peer's process has ended.</summary>
@@ -76,8 +77,7 @@ internal sealed class PeerConnector(
             }
 
             if (clock.Elapsed >= nextAttempt) StartAttempt(cancellationToken);
-            var milliseconds = (int)Math.Max(1, (nextAttempt - clock.Elapsed).TotalMilliseconds);
-            await ((Task)wakeUp.WaitAsync(milliseconds, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await PauseAsync(cancellationToken).ConfigureAwait(false);
         }
 
         Abandon(_ => true);
@@ -87,11 +87,18 @@ internal sealed class PeerConnector(
     }
 
     /// <summary>Waits for the remaining attempts, after their cancellation.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(Task.WhenAll(attempts.Select(attempt => attempt.CleanUp)));
+
+    /// <summary>Waits until the next attempt is due, or something has happened.</summary>
+    private async Task PauseAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(attempts.Select(attempt => attempt.CleanUp)).ConfigureAwait(false);
-        wakeUp.Dispose();
+        pause = new();
+        using (thread.Schedule(TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, (nextAttempt - clock.Elapsed).Ticks)), WakeUp))
+        using (cancellationToken.Register(WakeUp))
+            await pause.Task.ConfigureAwait(false);
     }
+
+    private void WakeUp() => thread.Post(() => pause?.TrySetResult());
 
     private void StartAttempt(CancellationToken cancellationToken)
     {
@@ -101,10 +108,10 @@ internal sealed class PeerConnector(
         var target = Addresses.GetNext();
         try
         {
-            var connection = new OutboundConnection(options, peer, target, tls);        // throws if there is no free socket
+            var connection = new OutboundConnection(options, peer, target, tls, thread);        // throws if there is no free socket
             var attempt = new Attempt(connection);
             attempts.Add(attempt);
-            attempt.Run(connection.OpenAsync(ResolveAsync, cancellationToken), wakeUp);
+            attempt.Run(connection.OpenAsync(ResolveAsync, cancellationToken), WakeUp);
         }
         catch (Exception failure)
         {
@@ -113,10 +120,7 @@ internal sealed class PeerConnector(
     }
 
     /// <summary>Shares a running or recent lookup between the attempts.</summary>
-    /// <remarks>
-    /// .NET runs lookups of the same name one after the other. If each attempt had its own, and the name server were slower than the
-    /// attempts, all of them would time out in that queue.
-    /// </remarks>
+    /// <remarks>Each lookup needs a thread. And if the name server is slower than the attempts, a later one can use its answer.</remarks>
     private Task<IPAddress[]> ResolveAsync(DnsEndPoint name)
     {
         ForgetLookups(expiredAt: clock.Elapsed);
@@ -157,7 +161,7 @@ internal sealed class PeerConnector(
             {
                 attempt.IsOpen = true;
                 Abandon(other => !other.IsOpen && other.Connection.Address.Equals(attempt.Connection.Address));
-                attempt.Run(attempt.Connection.HandshakeAsync(isTentative: hasConnectedBefore, cancellationToken), wakeUp);
+                attempt.Run(attempt.Connection.HandshakeAsync(isTentative: hasConnectedBefore, cancellationToken), WakeUp);
 
                 // Unlike a lost request to connect, a handshake costs the peer a thread and processor time. A peer that is slower than
                 // these attempts would only ever get to those that have already timed out.
@@ -227,7 +231,7 @@ internal sealed class PeerConnector(
 
         public bool IsAbandoned { get; private set; }
 
-        public void Run(Task step, SemaphoreSlim completed) => (Step, CleanUp) = (step, RunAfterAsync(step, () => completed.Release()));
+        public void Run(Task step, Action onCompleted) => (Step, CleanUp) = (step, RunAfterAsync(step, onCompleted));
 
         public async Task<Exception?> GetFailureAsync()
         {

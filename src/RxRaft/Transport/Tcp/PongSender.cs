@@ -21,7 +21,7 @@ internal sealed class PongSender(Socket socket)
     public bool HasEverReceived { get; private set; }
 
     /// <summary>Creates the stream of the socket. It lies below TLS, so that an incomplete TLS record also counts as progress.</summary>
-    public NetworkStream CreateStream() => new ObservedStream(socket, this);
+    public PolledStream CreateStream() => new ObservedStream(socket, this);
 
     /// <summary>Enables the answers, after the handshake. From now on nothing else may write to the stream.</summary>
     public void Start(Stream stream) => output = stream;
@@ -49,7 +49,7 @@ internal sealed class PongSender(Socket socket)
         }
     }
 
-    private sealed class ObservedStream(Socket socket, PongSender sender) : NetworkStream(socket, ownsSocket: false)
+    private sealed class ObservedStream(Socket socket, PongSender sender) : PolledStream(socket)
     {
         // For a derived class, NetworkStream.Read would copy the bytes through a rented array.
         public override int Read(Span<byte> buffer)

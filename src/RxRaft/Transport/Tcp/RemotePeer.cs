@@ -10,11 +10,11 @@ namespace RxRaft.Transport;
 /// network or a paused peer, where the old connection answers first and no message is lost.
 /// </remarks>
 internal sealed class RemotePeer(
-    TcpTransportOptions options, NodeId id, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor, RefusalDetector refusals)
-    : IAsyncDisposable
+    TcpTransportOptions options, NodeId id, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor, RefusalDetector refusals,
+    SocketThread thread) : IAsyncDisposable
 {
     private readonly Lock gate = new();
-    private readonly PeerConnector connector = new(options, id, address, tls, monitor) { OnRefused = refusals.OnRefused };
+    private readonly PeerConnector connector = new(options, id, address, tls, monitor, thread) { OnRefused = refusals.OnRefused };
     private readonly DropReporter dropReporter = new(id);
     private readonly CancellationTokenSource stopping = new();
     private Task connectLoop = Task.CompletedTask;
@@ -48,7 +48,7 @@ internal sealed class RemotePeer(
     }
 
     /// <summary>Starts to connect.</summary>
-    public void Start() => connectLoop = Task.Run(KeepConnectedAsync);
+    public void Start() => connectLoop = thread.Run(KeepConnectedAsync);
 
     /// <summary>Queues a message. Without a connection, only the latest message is kept until there is one.</summary>
     public void Send(RaftMessage message)
@@ -183,8 +183,8 @@ internal sealed class RemotePeer(
     {
         while (true)
         {
-            overdueSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (await Task.WhenAny(closed, overdueSignal.Task).ConfigureAwait(false) == closed) return null;
+            overdueSignal = new();
+            if (await Task.WhenAny(closed, overdueSignal.Task).ContinueOn(thread) == closed) return null;
 
             // A Pong from before a partition may arrive after it, while TCP still waits to send in the other direction. So the attempts
             // continue for a while, and the peer's view of the connection counts too.

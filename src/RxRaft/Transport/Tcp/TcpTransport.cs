@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Diagnostics;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
@@ -17,8 +16,6 @@ namespace RxRaft.Transport;
 /// </remarks>
 public sealed class TcpTransport : ITransport, IAsyncDisposable
 {
-    private static bool hasPreparedStackTraces;
-
     private readonly TcpTransportOptions options;
     private readonly TlsAuthenticator? tls;
     private readonly CertificateMonitor? certificates;
@@ -30,6 +27,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     private readonly ConnectionListener listener;
     private readonly DedicatedThreadScheduler checkThread;
     private readonly DedicatedThreadScheduler keepAliveThread;          // separate, so that no observer of events delays Pongs
+    private readonly SocketThread outboundThread;
     private readonly PeerTable peers;
     private ulong clusterIdentity;
     private DedicatedThreadScheduler? certificateThread;
@@ -48,6 +46,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         listener     = new ConnectionListener(this.options, tls, monitor, gate, peers, PublishReceived, stopping.Token);
         checkThread  = new($"raft {options.NodeId} connection checks");
         keepAliveThread = new($"raft {options.NodeId} keep-alive");
+        outboundThread  = new($"raft {options.NodeId} outbound connections");
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
     }
 
@@ -66,6 +65,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         catch (SocketException)
         {
             transport.listener.Dispose();
+            transport.outboundThread.Dispose();
             throw;
         }
     }
@@ -215,6 +215,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         var listenerClosed = listener.CloseAsync();
         await peers.CloseAsync().ConfigureAwait(false);
         await listenerClosed.ConfigureAwait(false);
+        outboundThread.Dispose();
         checkThread.Dispose();
         keepAliveThread.Dispose();
         certificateThread?.Dispose();
@@ -229,7 +230,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     {
         var refusals = new RefusalDetector(() => PublishRefusal(node));
         if (listener.HasConnectionFrom(node)) refusals.OnInboundOpened();
-        return new(options, node, address, tls, monitor, refusals);
+        return new(options, node, address, tls, monitor, refusals, outboundThread);
     }
 
     private void StartListening()
@@ -271,15 +272,6 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         foreach (var peer in peers.All) peer.CheckAnswers();
     }
 
-    /// <summary>
-    /// .NET gives the error of an asynchronous socket operation a stack trace with line numbers. The first one takes 20 ms to load
-    /// the code that reads symbols, and must not be the one that reports the loss of the leader.
-    /// </summary>
-    private static void PrepareStackTraces()
-    {
-        if (!Interlocked.Exchange(ref hasPreparedStackTraces, true)) _ = new StackTrace(fNeedFileInfo: true).ToString();
-    }
-
     private void CheckCertificates()
     {
         listener.CheckCertificates();
@@ -293,6 +285,5 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         peers.Check(now, listener.HasConnectionFrom);
         foreach (var peer in peers.All) peer.CheckSendProgress(now);
         monitor.ReportSuppressedEvents();
-        PrepareStackTraces();                                           // here it does not delay the start
     }
 }

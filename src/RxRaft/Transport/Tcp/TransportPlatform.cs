@@ -15,13 +15,13 @@ internal sealed record TransportPlatform
     /// <summary>Creates a socket that can connect to an address.</summary>
     public Func<EndPoint, Socket> CreateSocket { get; init; } = SocketExtensions.CreateFor;
 
-    /// <summary>Looks up the addresses of a host.</summary>
-    public Func<DnsEndPoint, Task<IPAddress[]>> Resolve { get; init; } =
-        static name => Dns.GetHostAddressesAsync(name.Host, name.AddressFamily);
+    /// <summary>Looks up the addresses of a host, on a new thread. The asynchronous lookup of .NET needs the thread pool.</summary>
+    public Func<DnsEndPoint, Task<IPAddress[]>> Resolve { get; init; } = static name => Task.Factory.StartNew(
+        () => Dns.GetHostAddresses(name.Host, name.AddressFamily),
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Waits for the next inbound connection of a listening socket.</summary>
-    public Func<Socket, CancellationToken, ValueTask<Socket>> AcceptSocket { get; init; } =
-        static (listener, cancellationToken) => listener.AcceptAsync(cancellationToken);
+    /// <summary>Blocks until a listening socket has a connection. The transport ends the wait by closing the socket.</summary>
+    public Func<Socket, CancellationToken, Socket> AcceptSocket { get; init; } = static (listener, _) => listener.Accept();
 
     /// <summary>Starts a thread.</summary>
     public Action<Thread> StartThread { get; init; } = static thread => thread.Start();

@@ -241,8 +241,9 @@ public sealed class KeepAliveTests
         server.Start();
         var socket = SocketExtensions.CreateFor(server.LocalEndpoint);
         var options = CreateOptions(S1) with { HandshakeTimeout = Never, Platform = new() { CreateSocket = _ => socket } };
-        using var connection = new OutboundConnection(options, S2, server.LocalEndpoint, null);
-        await connection.OpenAsync(options.Platform.Resolve, default);
+        using var thread = new SocketThread("test");
+        using var connection = new OutboundConnection(options, S2, server.LocalEndpoint, null, thread);
+        await thread.Run(() => connection.OpenAsync(options.Platform.Resolve, default));
         using var peer = await server.AcceptSocketAsync();
         await peer.SendAsync(KeepAlive.Pong);
         await WaitUntil(() => socket.Available > 0);

@@ -6,7 +6,7 @@ using static RxRaft.Tests.TestTransport;
 namespace RxRaft.Tests;
 
 /// <summary>Frequent attempts to connect must not overload the other side.</summary>
-public sealed class PeerConnectorTests
+public sealed class PeerConnectorTests : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Never = TimeSpan.FromHours(1);
@@ -20,6 +20,9 @@ public sealed class PeerConnectorTests
     };
 
     private readonly TransportMonitor monitor = new();
+    private readonly SocketThread thread = new("test");
+
+    public void Dispose() => thread.Dispose();
 
     [Fact]
     public async Task Attempts_back_off_if_the_peer_accepts_them_but_completes_no_handshake()
@@ -27,7 +30,7 @@ public sealed class PeerConnectorTests
         await using var peer = StartPeer();
         using var relay = new Relay(peer.Transport.LocalEndPoint);
         await using var connector = new PeerConnector(
-            Options with { UnresponsivePeerTimeout = 3 * Interval }, S2, relay.Address, null, monitor);
+            Options with { UnresponsivePeerTimeout = 3 * Interval }, S2, relay.Address, null, monitor, thread);
         await Connect(connector);
 
         relay.BreakAllConnections();
@@ -41,12 +44,12 @@ public sealed class PeerConnectorTests
     {
         var (address, peerTls) = (FreePorts.GetEndPoint(), TestCertificates.CreateTlsOptions(S2));
         await using var connector = new PeerConnector(
-            Options, S2, address, new(TestCertificates.CreateTlsOptions(S1), TestClusterId, TimeProvider.System), monitor);
+            Options, S2, address, new(TestCertificates.CreateTlsOptions(S1), TestClusterId, TimeProvider.System), monitor, thread);
         await using (StartPeer(address.Port, peerTls)) await Connect(connector);
 
         await using var peer = StartPeer(address.Port, new(peerTls.Certificate, [TestCertificates.OtherAuthority]));
         using var firstFailure = new CancellationTokenSource(MaxWait);
-        using (monitor.Events.Subscribe(_ => firstFailure.Cancel())) await connector.ConnectAsync(() => true, firstFailure.Token);
+        using (monitor.Events.Subscribe(_ => firstFailure.Cancel())) await TryConnect(connector, firstFailure.Token);
         var failures = monitor.Counters.FailedConnectionAttempts;
         await FailToConnect(connector);
 
@@ -61,7 +64,8 @@ public sealed class PeerConnectorTests
         var (answer, lookups) = (new TaskCompletionSource<IPAddress[]>(), 0);
         if (isAnswered) answer.SetResult([IPAddress.Loopback]);
         var options = Options with { MaxReconnectDelay = isAnswered ? Never : Interval, Platform = new() { Resolve = Resolve } };
-        await using var connector = new PeerConnector(options, S2, new DnsEndPoint("peer", FreePorts.GetEndPoint().Port), null, monitor);
+        await using var connector = new PeerConnector(
+            options, S2, new DnsEndPoint("peer", FreePorts.GetEndPoint().Port), null, monitor, thread);
 
         await FailToConnect(connector);
 
@@ -82,7 +86,7 @@ public sealed class PeerConnectorTests
         using var subscription = monitor.Events.Subscribe(_ => addresses = [IPAddress.IPv6Loopback, IPAddress.Loopback]);
         var options = CreateOptions(S1) with { HandshakeTimeout = Never, Platform = new() { Resolve = _ => Task.FromResult(addresses) } };
         await using var connector = new PeerConnector(
-            options, S2, new DnsEndPoint("peer", peer.Transport.LocalEndPoint.Port), null, monitor);
+            options, S2, new DnsEndPoint("peer", peer.Transport.LocalEndPoint.Port), null, monitor, thread);
 
         await Connect(connector);
     }
@@ -92,7 +96,7 @@ public sealed class PeerConnectorTests
     {
         var (port, host) = (FreePorts.GetEndPoint().Port, IPAddress.Loopback);
         var options = CreateOptions(S1) with { Platform = new() { Resolve = _ => Task.FromResult<IPAddress[]>([host]) } };
-        await using var connector = new PeerConnector(options, S2, new DnsEndPoint("peer", port), null, monitor);
+        await using var connector = new PeerConnector(options, S2, new DnsEndPoint("peer", port), null, monitor, thread);
         await using (StartPeer(port)) await Connect(connector);
 
         await using var moved = Start(CreateOptions(S2) with { Listen = new(IPAddress.Parse("127.0.0.2"), port) });
@@ -109,16 +113,19 @@ public sealed class PeerConnectorTests
         return peer;
     }
 
-    private static async Task Connect(PeerConnector connector)
+    private async Task Connect(PeerConnector connector)
     {
         using var timeout = new CancellationTokenSource(MaxWait);
-        using var connection = await connector.ConnectAsync(() => true, timeout.Token);
+        using var connection = await TryConnect(connector, timeout.Token);
         Assert.NotNull(connection);
     }
 
-    private static async Task FailToConnect(PeerConnector connector)
+    private async Task FailToConnect(PeerConnector connector)
     {
         using var timeout = new CancellationTokenSource(60 * Interval);
-        Assert.Null(await connector.ConnectAsync(() => true, timeout.Token));
+        Assert.Null(await TryConnect(connector, timeout.Token));
     }
+
+    private Task<OutboundConnection?> TryConnect(PeerConnector connector, CancellationToken cancellationToken) =>
+        thread.Run(() => connector.ConnectAsync(() => true, cancellationToken));
 }

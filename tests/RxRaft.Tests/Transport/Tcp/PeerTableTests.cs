@@ -8,9 +8,13 @@ using static RxRaft.Tests.TestTransport;
 namespace RxRaft.Tests;
 
 /// <summary>To which nodes a transport connects, and where.</summary>
-public sealed class PeerTableTests
+public sealed class PeerTableTests : IDisposable
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(500);
+
+    private readonly SocketThread peerThread = new("test");
+
+    public void Dispose() => peerThread.Dispose();
 
     [Theory]
     [InlineData(null, false, "localhost:2 localhost:1")]
@@ -69,11 +73,12 @@ public sealed class PeerTableTests
     {
         await using var node = Start(CreateOptions(S1) with { Tls = TestCertificates.CreateTlsOptions(S1), HandshakeTimeout = MaxWait });
         var options = CreateOptions(S2) with { GetOwnAddresses = () => Seq1("localhost:7000"), HandshakeTimeout = MaxWait };
-        using var connection = new OutboundConnection(
-            options, S1, node.Transport.LocalEndPoint, new(TestCertificates.CreateTlsOptions(S3), TestClusterId, TimeProvider.System));
-        await connection.OpenAsync(options.Platform.Resolve, default);
+        var tls = new TlsAuthenticator(TestCertificates.CreateTlsOptions(S3), TestClusterId, TimeProvider.System);
+        using var connection = new OutboundConnection(options, S1, node.Transport.LocalEndPoint, tls, peerThread);
+        await peerThread.Run(() => connection.OpenAsync(options.Platform.Resolve, default));
 
-        await Assert.ThrowsAsync<ConnectionRejectedException>(() => connection.HandshakeAsync(isTentative: false, default));
+        await Assert.ThrowsAsync<ConnectionRejectedException>(
+            () => peerThread.Run(() => connection.HandshakeAsync(isTentative: false, default)));
 
         Assert.False(node.Transport.IsKnownNode(S2));
     }
@@ -157,9 +162,10 @@ public sealed class PeerTableTests
         };
     }
 
-    private static PeerTable CreateTable(TimeSpan grace)
+    private PeerTable CreateTable(TimeSpan grace)
     {
         var (options, monitor) = (CreateOptions(S1) with { UnresponsivePeerTimeout = grace }, new TransportMonitor());
-        return new(options, monitor, new(), (node, address) => new(options, node, address, null, monitor, new(() => { })), _ => { });
+        return new(
+            options, monitor, new(), (node, address) => new(options, node, address, null, monitor, new(() => { }), peerThread), _ => { });
     }
 }

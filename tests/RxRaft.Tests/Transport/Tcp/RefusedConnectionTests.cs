@@ -40,7 +40,7 @@ public sealed class RefusedConnectionTests
         await using var peer = StartPeer(CreateOptions(S2) with
         {
             Tls = useTls ? TestCertificates.CreateTlsOptions(S2) : null,
-            Platform = new() { AcceptSocket = (_, cancellationToken) => listener.AcceptSocketAsync(cancellationToken) },
+            Platform = new() { AcceptSocket = (_, cancellationToken) => listener.AcceptSocketAsync(cancellationToken).AsTask().Result },
         });
         node.Transport.AddPeer(S2, listener.LocalEndpoint);
         await node.WaitForConnection(S2);
@@ -124,7 +124,8 @@ public sealed class RefusedConnectionTests
     public async Task Only_the_first_of_several_short_connections_is_redialled_at_once()
     {
         await using var peer = StartPeer(CreateOptions(S2));
-        await using var connector = new PeerConnector(WithoutTimers, S2, peer.Transport.LocalEndPoint, null, new());
+        using var thread = new SocketThread("test");
+        await using var connector = new PeerConnector(WithoutTimers, S2, peer.Transport.LocalEndPoint, null, new(), thread);
 
         Assert.True(await Redial(MaxWait));
         Assert.False(await Redial(TimeSpan.FromMilliseconds(200)));
@@ -133,7 +134,7 @@ public sealed class RefusedConnectionTests
         {
             using var timeout = new CancellationTokenSource(maxWait);
             connector.OnConnectionEnded(lifetime: TimeSpan.Zero);
-            using var connection = await connector.ConnectAsync(() => true, timeout.Token);
+            using var connection = await thread.Run(() => connector.ConnectAsync(() => true, timeout.Token));
             return connection is not null;
         }
     }

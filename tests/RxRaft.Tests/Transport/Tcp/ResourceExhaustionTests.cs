@@ -35,12 +35,12 @@ public sealed class ResourceExhaustionTests
         var (failuresLeft, hasStarted) = (2, new TaskCompletionSource());
         await using var node1 = StartNode(TransportPlatform.Default with
         {
-            AcceptSocket = async (listener, cancellationToken) =>
+            AcceptSocket = (listener, cancellationToken) =>
             {
-                await hasStarted.Task.WaitAsync(cancellationToken);
+                hasStarted.Task.Wait(cancellationToken);
                 return Interlocked.Decrement(ref failuresLeft) >= 0
                     ? throw new SocketException(TooManySockets.ErrorCode)
-                    : await TransportPlatform.Default.AcceptSocket(listener, cancellationToken);
+                    : TransportPlatform.Default.AcceptSocket(listener, cancellationToken);
             },
         });
         hasStarted.SetResult();
