@@ -19,6 +19,8 @@ internal sealed class RemoteChannel<TCommand, TResult>(
     /// <remarks>As many as a node reads from one connection. More would only make the other requests of this client wait.</remarks>
     public int WindowSize => 1_024;
 
+    public MonotonicTime CoarseTime => MonotonicTime.Zero + TimeSpan.FromMilliseconds(Environment.TickCount64);
+
     /// <remarks>The node that receives the command checks its feature level.</remarks>
     public PreparedCommand Prepare(TCommand command, string? idempotencyKey) =>
         new(commands.ToByteString(command).Memory, FeatureLevel: 1) { Key = idempotencyKey is null ? null : new(idempotencyKey) };
@@ -41,6 +43,9 @@ internal sealed class RemoteChannel<TCommand, TResult>(
         command.ContinueAfter(attempt, outcome => command.OnOutcome(outcome));
     }
 
-    private static ClientSession DecodeSession(Reply reply) =>
-        new(new(reply.Session.Id)) { ClusterIdentity = reply.Session.ClusterIdentity };
+    private ClientSession DecodeSession(Reply reply) =>
+        new(new(reply.Session.Id), TimeSpan.FromMilliseconds(reply.Session.LifetimeMs), CoarseTime)
+        {
+            ClusterIdentity = reply.Session.ClusterIdentity,
+        };
 }

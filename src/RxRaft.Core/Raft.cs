@@ -47,7 +47,7 @@ public static class Raft
             var now = input.At == state.Now ? state : state with { Now = input.At };
             var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
             if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
-            if (Compaction.MayRetry(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
+            if (Compaction.MayStartOverdueSnapshot(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
             if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.AdvanceRequests, input);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
@@ -107,6 +107,7 @@ public static class Raft
         Input.Applied(var index) => Compaction.OnApplied(state, index),
         Input.ApplyStopped stopped => ApplyFailures.OnApplyStopped(state, stopped),
         Input.CommandFailed(var index, var problem) => state.WithReason(new Reason.CommandFailed(index, problem)),
+        Input.ResultsDropped(var index, var problem) => state.WithReason(new Reason.ResultsDropped(index, problem)),
         Input.SnapshotTaken(var snapshot) => Compaction.OnSnapshotTaken(state, snapshot),
         Input.SnapshotFailed(var problem) => Compaction.OnSnapshotFailed(state, problem),
         _ => throw Unreachable.Case(input),

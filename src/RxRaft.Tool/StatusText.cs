@@ -19,6 +19,7 @@ internal static class StatusText
             .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
         ]),
         .. FindProblems(status),
+        .. DescribeOldSnapshots(status),
         .. DescribeLostQuorum(status),
     ];
 
@@ -38,6 +39,10 @@ internal static class StatusText
             : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null)))
         .Append((status.Node.Id, status.Node.Problem))
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
+
+    private static IEnumerable<string> DescribeOldSnapshots(RaftStatus status) => status.Members
+        .Where(member => member.Node?.SnapshotFeatureLevel < status.FeatureLevel)
+        .Select(member => $"S{member.Id} has no snapshot at feature level {status.FeatureLevel} yet: do not raise MinFeatureLevel.");
 
     private static string[] DescribeLostQuorum(RaftStatus status)
     {

@@ -18,7 +18,7 @@ public static class CommandStreamExtensions
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
     /// It fails with a <see cref="CommandStreamException"/>, which says which commands were applied, if the state machine throws for a
     /// command, a command is null, cannot be serialized or is rejected, the next result does not come within the request timeout, a
-    /// result is lost, the stream's session expires, or the node or client stops, also by disposal.
+    /// result is lost, the stream's session expires while a command is retried, or the node or client stops, also by disposal.
     /// </returns>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="bufferSize"/> is not above 0.</exception>
@@ -31,8 +31,8 @@ public static class CommandStreamExtensions
     /// a minute without a result.
     /// </para>
     /// <para>
-    /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. The session expires
-    /// when <see cref="Limits.MaxSessions"/> others were used after its last command.
+    /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. If the session
+    /// expires while the stream is idle, the stream continues in a new one, unless the cluster was restored.
     /// </para>
     /// </remarks>
     public static IObservable<TResult> ProposeTo<TState, TCommand, TResult>(

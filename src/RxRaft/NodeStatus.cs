@@ -51,6 +51,9 @@ public sealed record NodeStatus
     /// <summary>The last entry in its snapshot; 0 without one.</summary>
     public LogIndex SnapshotIndex { get; init; }
 
+    /// <summary>The feature level of its snapshot; 1 without one. Its next program must not have a higher <c>MinFeatureLevel</c>.</summary>
+    public int SnapshotFeatureLevel { get; init; } = 1;
+
     /// <summary>At a leader, the last entry that each other member is known to have stored. Empty at other nodes.</summary>
     public IReadOnlyDictionary<NodeId, LogIndex> MatchIndexes { get; init => field = value.ToValueDictionary(); } = NoMatchIndexes;
 
@@ -76,6 +79,7 @@ public sealed record NodeStatus
             ? leader.Followers.Map(follower => follower.MatchIndex).ToValueDictionary()
             : NoMatchIndexes,
         Alarms          = state.Alarms.ToValueList(),
+        SnapshotFeatureLevel = state.Snapshot.Configuration.Metadata.FeatureLevel,
     };
 
     internal static NodeRole GetRole(NodeState state) => state.Role switch

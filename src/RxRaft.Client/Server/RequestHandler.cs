@@ -76,7 +76,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private async Task<DeferredReply> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
         var outcome = await Requests.OpenSession(isOrdered, Requests.CreateDeadline(), cancellationToken).ConfigureAwait(false);
-        return () => CreateReply(outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value } });
+        var lifetime = (uint)node.State.Settings.SessionLifetime.TotalMilliseconds;
+        return () => CreateReply(
+            outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } });
     }
 
     private async Task<DeferredReply> ProposeAsync(Command command, CancellationToken cancellationToken)

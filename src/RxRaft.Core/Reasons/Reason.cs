@@ -42,6 +42,11 @@ public abstract record Reason
     /// <param name="Problem">The exception and the command, as text.</param>
     public sealed record CommandFailed(LogIndex Index, string Problem) : Reason;
 
+    /// <summary>Stored results were dropped when a snapshot was written or read. Their commands still count as applied.</summary>
+    /// <param name="Index">The last entry in the snapshot.</param>
+    /// <param name="Problem">How many they were, and why the first one was dropped, in English.</param>
+    public sealed record ResultsDropped(LogIndex Index, string Problem) : Reason;
+
     /// <summary>The node uses other timeouts from now on (§6.4.1).</summary>
     /// <param name="Timeouts">Those of the cluster.</param>
     /// <param name="Configured">Those with which the node was started.</param>

@@ -17,6 +17,7 @@ internal static class ReasonText
         Reason.AddressRecorded r => $"The address of {r.Node} is now {r.Address}",
         Reason.FeatureLevelRaised r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
         Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
+        Reason.ResultsDropped r => $"Results in the snapshot at {r.Index} were dropped, so a repeated request may get none: {r.Problem}",
         Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"
             + (r.Timeouts == r.Configured ? "" : $". This node's own settings apply when all voters have them: {r.Configured}"),
         Reason.LeaderRefusedConnection r => $"The leader {r.Leader} has refused a connection",

@@ -81,6 +81,12 @@ public abstract record Payload
         /// has failed. A command that comes too early has the outcome <c>Unknown</c>, and nothing about it is stored.
         /// </summary>
         public bool IsOrdered { get; init; }
+
+        /// <summary>
+        /// The <see cref="ApplyContext.ElapsedTime"/> without a command after which the session expires: the
+        /// <see cref="ProtocolSettings.SessionLifetime"/> of the proposing node. Above 0, at most one day.
+        /// </summary>
+        public TimeSpan Lifetime { get; init; } = ProtocolSettings.Default.SessionLifetime;
     }
 
     /// <summary>A configuration. It is in force from the moment it is appended to the log.</summary>

@@ -51,6 +51,14 @@ public sealed record ProtocolSettings(
     /// </summary>
     public TimeSpan IdempotencyKeyLifetime { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// How long the cluster keeps an unused session that is opened at this node, with the results of its last commands. A client that was
+    /// idle opens a new one by itself. A command that is retried for longer than half this time may end with an unknown outcome.
+    /// Above 0, at most one day. Default: 1 hour.
+    /// </summary>
+    /// <remarks>§6.3. It is measured in <see cref="ApplyContext.ElapsedTime"/>, so all nodes drop a session at the same entry.</remarks>
+    public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>Whether a follower forwards its clients' proposals to the leader. Default: true.</summary>
     public bool ForwardProposals { get; init; } = true;
 
@@ -151,6 +159,8 @@ public sealed record ProtocolSettings(
             (FeatureLevelLimit < 1, TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {FeatureLevelLimit}: it must be at least 1")),
             (IdempotencyKeyLifetime <= TimeSpan.Zero || IdempotencyKeyLifetime > MaxAllowedTimeout,
                 $"{Describe(nameof(IdempotencyKeyLifetime), IdempotencyKeyLifetime)}: it must be above 0 ms and at most one day"),
+            (SessionLifetime <= TimeSpan.Zero || SessionLifetime > MaxAllowedTimeout,
+                $"{Describe(nameof(SessionLifetime), SessionLifetime)}: it must be above 0 ms and at most one day"),
             (StateCheckInterval < TimeSpan.Zero,
                 $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"),
             (DeferredReplicationThreshold < TimeSpan.Zero,

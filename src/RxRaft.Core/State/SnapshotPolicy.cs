@@ -25,6 +25,7 @@ public sealed record SnapshotPolicy
     /// <summary>
     /// The largest serialized state, in bytes, that is read back and compared before its snapshot replaces log entries. That needs
     /// memory for a second copy of the state. A larger state is used unverified, with a warning. 0 turns it off. Default: 64 MiB.
+    /// The results that are stored for retries are always read back.
     /// </summary>
     public long MaxVerifiedBytes { get; init; } = 64 << 20;
 

@@ -16,6 +16,9 @@ internal sealed class ActiveSession<TResult>
     private readonly List<(ulong Sequence, CommandOutcome<TResult> Outcome)> newResults = [];
     private SessionResults<TResult> mergedResults;
     private LogIndex lastUsedIndex;
+    private TimeSpan lastUsedTime;
+    private TimeSpan lifetime;
+    private int featureLevel;
     private ulong lastSequence;
     private Option<ulong> nextSequence;
     private int trimThreshold = MinTrimCount;
@@ -27,18 +30,38 @@ internal sealed class ActiveSession<TResult>
     public ulong FirstUnanswered { get; private set; }
 
     /// <summary>The current session as an immutable value.</summary>
-    public Session<TResult> Session => new(lastUsedIndex, MergeNewResults()) { NextSequence = nextSequence };
+    public Session<TResult> Session =>
+        new(lastUsedIndex, MergeNewResults()) { NextSequence = nextSequence, Lifetime = lifetime, LastUsedTime = lastUsedTime };
 
-    public void Load(SessionId id, Session<TResult> session)
+    /// <param name="id">The id of the session.</param>
+    /// <param name="session">A session whose lifetime has begun.</param>
+    /// <param name="level">The feature level of all commands until the next call.</param>
+    public void Load(SessionId id, Session<TResult> session, int level)
     {
         (Id, lastUsedIndex, mergedResults, FirstUnanswered) =
             (id, session.LastUsedIndex, session.Results, session.Results.FirstUnanswered);
         lastSequence = mergedResults.Last;
         nextSequence = session.NextSequence;
+        lastUsedTime = session.LastUsedTime.IfNone(TimeSpan.Zero);
+        lifetime = session.Lifetime;
+        featureLevel = level;
         newResults.Clear();
     }
 
-    public void Clear() => Load(SessionId.None, default);
+    public void Clear() => Load(SessionId.None, default, level: 0);
+
+    /// <summary>Restarts the lifetime for a command, unless the session has expired.</summary>
+    /// <param name="before">
+    /// The elapsed time before the command. Its own time does not count: after an outage or a pause of all clients, a retry still works.
+    /// </param>
+    /// <param name="now">The elapsed time of the command.</param>
+    public bool TryRenew(TimeSpan before, TimeSpan now)
+    {
+        if (before - lastUsedTime > lifetime) return false;
+
+        lastUsedTime = now;
+        return true;
+    }
 
     /// <summary>Returns the stored outcome of a command; null if there is none.</summary>
     public RequestOutcome<TResult>? Find(ulong sequence) => sequence > lastSequence ? null : FindStored(sequence);
@@ -58,7 +81,8 @@ internal sealed class ActiveSession<TResult>
         if (nextSequence.IsSome && outcome.IsApplied) nextSequence = sequence + 1;      // a failure leaves a gap for ever
 
         if (sequence < FirstUnanswered) return;
-        if (sequence < lastSequence) AddOutOfOrder(sequence, outcome.ToOutcome()); else newResults.Add((lastSequence = sequence, outcome));
+        if (sequence < lastSequence) AddOutOfOrder(sequence, outcome.ToStored(featureLevel));
+        else newResults.Add((lastSequence = sequence, outcome));
         if (newResults.Count >= trimThreshold) RemoveAnswered();
     }
 
@@ -81,7 +105,7 @@ internal sealed class ActiveSession<TResult>
         if (newResults.Count == 0) return mergedResults;
 
         var kept = new (ulong, RequestOutcome<TResult>)[newResults.Count];
-        for (var i = 0; i < kept.Length; i++) kept[i] = (newResults[i].Sequence, newResults[i].Outcome.ToOutcome());
+        for (var i = 0; i < kept.Length; i++) kept[i] = (newResults[i].Sequence, newResults[i].Outcome.ToStored(featureLevel));
         newResults.Clear();
         return mergedResults = mergedResults.Add(kept.AsSeq());
     }

@@ -26,6 +26,11 @@ internal readonly record struct CommandOutcome<TResult>(TResult Result, RequestO
 
     public RequestOutcome<TResult> ToOutcome() => Other ?? new RequestOutcome<TResult>.Applied(Result);
 
+    /// <summary>Returns the outcome that is kept for repeated requests.</summary>
+    /// <param name="featureLevel">The level at which the command was applied.</param>
+    public RequestOutcome<TResult> ToStored(int featureLevel) =>
+        Other ?? new RequestOutcome<TResult>.Applied(Result) { FeatureLevel = featureLevel };
+
     /// <summary>Returns the part of the outcome that a snapshot can store.</summary>
     public CommandOutcome<TResult> WithoutException() =>
         Other is RequestOutcome<TResult>.Failed failed ? failed with { Exception = null } : this;

@@ -5,7 +5,7 @@ namespace RxRaft;
 /// The state. It must be immutable, so that a snapshot can be written while further commands are applied.
 /// </typeparam>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
-/// <typeparam name="TResult">The results that clients receive.</typeparam>
+/// <typeparam name="TResult">The results that clients receive. They are kept for retries, so they must be immutable, too.</typeparam>
 /// <remarks>
 /// <para>
 /// §2.1. Every node applies the same commands in the same order and must reach the same state. So all members must depend only
@@ -19,7 +19,7 @@ namespace RxRaft;
 /// </remarks>
 public interface IStateMachine<TState, TCommand, TResult>
 {
-    /// <summary>The state before the first command.</summary>
+    /// <summary>The state before the first command, at <see cref="MinFeatureLevel"/>.</summary>
     TState InitialState { get; }
 
     /// <summary>Applies a command to a state.</summary>
@@ -38,17 +38,30 @@ public interface IStateMachine<TState, TCommand, TResult>
     int MaxFeatureLevel => 1;
 
     /// <summary>The lowest feature level whose rules this program still contains, from 1. By default 1.</summary>
-    /// <remarks>A node stops applying at a command or snapshot of a lower level.</remarks>
+    /// <remarks>
+    /// A node stops applying at a command or snapshot of a lower level. So raise it only when every node has a snapshot at the new level.
+    /// Each node takes one by itself when the level rises.
+    /// </remarks>
     int MinFeatureLevel => 1;
 
     /// <summary>Returns the feature level that a command needs. Until it is active, the command is rejected. By default 1.</summary>
     /// <remarks>Runs on the thread of the caller that proposes the command.</remarks>
     int GetFeatureLevel(TCommand command) => 1;
 
+    /// <summary>Converts a state when a feature level becomes active. By default it stays as it is.</summary>
+    /// <param name="state">The state at the level before. It must not be changed.</param>
+    /// <param name="featureLevel">The new level: above <see cref="MinFeatureLevel"/>, and at most <see cref="MaxFeatureLevel"/>.</param>
+    /// <returns>The state for the first command, read and snapshot at the new level.</returns>
+    /// <remarks>
+    /// Every node calls it once for each level, at the same entry of the log. So it must be deterministic, like <see cref="Apply"/>, and
+    /// runs on the same thread. A new cluster that begins at a higher level converts <see cref="InitialState"/> too. If it throws, the node
+    /// stops applying until it is restarted with a corrected program.
+    /// </remarks>
+    TState UpgradeState(TState state, int featureLevel) => state;
+
     /// <summary>Converts states for snapshots.</summary>
     /// <remarks>
-    /// A state, together with the results stored for retries, must be smaller than 2 GB. A larger state cannot be written: each
-    /// snapshot fails with an alarm, and the log grows.
+    /// A state must be smaller than 2 GB. A larger state cannot be written: each snapshot fails with an alarm, and the log grows.
     /// </remarks>
     ISerializer<TState> StateSerializer { get; }
 
@@ -56,6 +69,10 @@ public interface IStateMachine<TState, TCommand, TResult>
     ISerializer<TCommand> CommandSerializer { get; }
 
     /// <summary>Converts results for snapshots. Stored results answer clients that retry a command (§6.3).</summary>
+    /// <remarks>
+    /// A snapshot drops a result that cannot be written, is read back differently, or has more than 16 MiB. The node logs a warning, and
+    /// a repeated request may get <see cref="RequestOutcome{TResult}.ResultLost"/>.
+    /// </remarks>
     ISerializer<TResult> ResultSerializer { get; }
 
     /// <summary>

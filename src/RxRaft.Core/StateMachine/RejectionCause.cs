@@ -58,6 +58,6 @@ public enum RejectionCause
     /// <summary>A query of a remote client has thrown an exception, or its result cannot be sent.</summary>
     QueryFailed = 17,
 
-    /// <summary>The cluster has dropped the session of a stream of commands: see <see cref="Limits.MaxSessions"/>.</summary>
+    /// <summary>The cluster has dropped the session of a stream of commands, and the stream cannot continue in a new one.</summary>
     SessionExpired = 18,
 }

@@ -23,8 +23,8 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
 /// <summary>Applies log entries to the replicated state.</summary>
 /// <remarks>
 /// An exception of the state machine becomes <see cref="RequestOutcome{TResult}.Failed"/>. The methods throw only where this node must not
-/// continue: for a feature level that the state machine does not support, a command that it cannot read, or a failure of the machine.
-/// A builder cannot be used after that.
+/// continue: for a feature level that the state machine does not support, a command that it cannot read, a failure of the machine, or
+/// an exception of <see cref="IStateMachine{TState, TCommand, TResult}.UpgradeState"/>. A builder cannot be used after that.
 /// </remarks>
 [Experimental("RXRAFT001")]
 public static class ReplicatedState
@@ -113,7 +113,12 @@ public static class ReplicatedState
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, int level)
     {
         if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
-        builder.FeatureLevel = level;
+        if (level == builder.FeatureLevel) return CommandOutcome<TResult>.None;
+
+        // The initial state of a program is already one of its lowest level.
+        for (var next = Math.Max(builder.FeatureLevel, stateMachine.MinFeatureLevel) + 1; next <= level; next++)
+            builder.State = stateMachine.UpgradeState(builder.State, next);
+        builder.SetFeatureLevel(level);
         return CommandOutcome<TResult>.None;
     }
 
@@ -158,7 +163,7 @@ public static class ReplicatedState
 
         var outcome = ApplyCommand(stateMachine, builder, command);
         builder.KeyedResults = builder.KeyedResults.Add(
-            key.Hash, builder.ElapsedTime + key.Lifetime, outcome.WithoutException().ToOutcome());
+            key.Hash, builder.ElapsedTime + key.Lifetime, outcome.WithoutException().ToStored(builder.FeatureLevel));
         return outcome;
     }
 
@@ -177,8 +182,12 @@ public static class ReplicatedState
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
         {
-            var message = failure.Message.Length > MaxMessageLength ? failure.Message[..MaxMessageLength] : failure.Message;
-            return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), message) { Exception = failure };
+            return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), Shorten(failure.Message)) { Exception = failure };
         }
     }
+
+    /// <summary>Never cuts between two surrogates, because UTF-8 cannot store the first one alone.</summary>
+    private static string Shorten(string message) => message.Length <= MaxMessageLength
+        ? message
+        : message[..(char.IsHighSurrogate(message[MaxMessageLength - 1]) ? MaxMessageLength - 1 : MaxMessageLength)];
 }

@@ -13,11 +13,14 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
 {
     private readonly ActiveSession<TResult> activeSession = new();
     private SessionTable<TResult> sessions;                             // the active session in it is out of date
+    private TimeSpan timeBeforeCommand;
+    private bool hasNewSessions;                                        // their lifetimes begin with the next command
 
     internal ReplicatedStateBuilder(ReplicatedState<TState, TResult> replica)
     {
         (LastApplied, State, sessions) = (replica.LastApplied, replica.State, replica.Sessions);
         (FeatureLevel, ElapsedTime, KeyedResults) = (replica.FeatureLevel, replica.ElapsedTime, replica.KeyedResults);
+        hasNewSessions = sessions.ById.Exists(session => session.LastUsedTime.IsNone);
     }
 
     /// <summary>Inclusive: the index of the last applied entry.</summary>
@@ -27,14 +30,14 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     public TState State { get; internal set; }
 
     /// <summary>The replicated state after that entry. The returned value is immutable.</summary>
-    public ReplicatedState<TState, TResult> ReplicatedState => new(LastApplied, State, MergeActiveSession())
+    public ReplicatedState<TState, TResult> ReplicatedState => new(LastApplied, State, RemoveExpiredSessions())
     {
         FeatureLevel = FeatureLevel,
         ElapsedTime = ElapsedTime,
         KeyedResults = KeyedResults,
     };
 
-    internal int FeatureLevel { get; set; }
+    internal int FeatureLevel { get; private set; }
 
     /// <summary>That of the entry that is being applied. It is not part of the state.</summary>
     internal Term Term { get; set; }
@@ -46,20 +49,32 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>Adds the time before a command, and removes idempotency keys that have expired.</summary>
     internal void AdvanceClock(TimeSpan duration)
     {
+        timeBeforeCommand = ElapsedTime;
         ElapsedTime += duration;
+        if (hasNewSessions) BeginLifetimes();
         if (!KeyedResults.ByKey.IsEmpty) KeyedResults = KeyedResults.RemoveExpired(ElapsedTime);
+    }
+
+    internal void SetFeatureLevel(int level)
+    {
+        UnloadActiveSession();      // its results belong to the old level
+        FeatureLevel = level;
     }
 
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>
     internal void OpenSession(Payload.OpenSession request)
     {
-        sessions = MergeActiveSession().OpenSession(LastApplied, request);
-        activeSession.Clear();
+        sessions = RemoveExpiredSessions().OpenSession(LastApplied, request);
+        hasNewSessions = true;
     }
 
-    /// <summary>Finds a session and makes it the active one.</summary>
+    /// <summary>Finds the session of a command, makes it the active one, and restarts its lifetime.</summary>
     /// <returns>Null if the session has expired.</returns>
-    internal ActiveSession<TResult>? FindSession(SessionId id) => activeSession.Id.Value == id.Value ? activeSession : LoadSession(id);
+    internal ActiveSession<TResult>? FindSession(SessionId id)
+    {
+        var session = activeSession.Id.Value == id.Value ? activeSession : LoadSession(id);
+        return session is not null && session.TryRenew(timeBeforeCommand, ElapsedTime) ? session : null;
+    }
 
     private ActiveSession<TResult>? LoadSession(SessionId id)
     {
@@ -67,8 +82,27 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         if (session.IsNone) return null;
 
         sessions = MergeActiveSession();
-        activeSession.Load(id, session.IfNone(default(Session<TResult>)));
+        activeSession.Load(id, session.IfNone(default(Session<TResult>)), FeatureLevel);
         return activeSession;
+    }
+
+    /// <summary>It does not matter when this runs, because <see cref="FindSession"/> checks the time itself.</summary>
+    private SessionTable<TResult> RemoveExpiredSessions()
+    {
+        UnloadActiveSession();
+        return sessions = sessions.RemoveExpired(ElapsedTime);
+    }
+
+    private void BeginLifetimes()
+    {
+        sessions = sessions.BeginLifetimes(ElapsedTime);
+        hasNewSessions = false;
+    }
+
+    private void UnloadActiveSession()
+    {
+        sessions = MergeActiveSession();
+        activeSession.Clear();
     }
 
     private SessionTable<TResult> MergeActiveSession() =>

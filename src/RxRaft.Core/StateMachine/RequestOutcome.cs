@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft;
 
 /// <summary>The outcome of a request as reported by the node, not by the state machine.</summary>
@@ -58,7 +60,17 @@ public abstract record RequestOutcome<TResult>
 
     /// <summary>The command is committed and has been applied exactly once.</summary>
     /// <param name="Result">The result that the state machine returned.</param>
-    public sealed record Applied(TResult Result) : RequestOutcome<TResult>;
+    public sealed record Applied(TResult Result) : RequestOutcome<TResult>
+    {
+        /// <summary>The level at which a stored result was computed. Equality ignores it.</summary>
+        internal int FeatureLevel { get; init; } = 1;
+
+        /// <inheritdoc/>
+        public bool Equals(Applied? other) => other is not null && EqualityComparer<TResult>.Default.Equals(Result, other.Result);
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => HashCode.Combine(Result);
+    }
 
     /// <summary>The command is committed and has been applied exactly once, but its result is not available. Do not repeat it.</summary>
     /// <param name="Reason">

@@ -11,6 +11,17 @@ public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionRe
     /// See <see cref="Payload.OpenSession.IsOrdered"/>.
     /// </summary>
     public Option<ulong> NextSequence { get; init; }
+
+    /// <summary>See <see cref="Payload.OpenSession.Lifetime"/>.</summary>
+    public TimeSpan Lifetime { get; init; }
+
+    /// <summary>
+    /// The <see cref="ApplyContext.ElapsedTime"/> of its latest command, even a repeated one. A new session has none until the next command
+    /// of any client, because only commands advance that clock, and it may be hours behind.
+    /// </summary>
+    public Option<TimeSpan> LastUsedTime { get; init; }
+
+    internal bool HasExpired(TimeSpan now) => LastUsedTime.IsSome && now - (TimeSpan)LastUsedTime > Lifetime;
 }
 
 /// <summary>All client sessions. They are part of the replicated state, so they are the same on every node at the same index.</summary>
@@ -31,11 +42,22 @@ public sealed record SessionTable<TResult>(Map<SessionId, Session<TResult>> ById
     /// <param name="request">That entry.</param>
     internal SessionTable<TResult> OpenSession(LogIndex index, Payload.OpenSession request)
     {
-        var session = new Session<TResult>(index, SessionResults<TResult>.Empty) { NextSequence = request.IsOrdered ? 1UL : None };
+        var session = new Session<TResult>(index, SessionResults<TResult>.Empty)
+        {
+            NextSequence = request.IsOrdered ? 1UL : None,
+            Lifetime = request.Lifetime,
+        };
         var sessions = ById.Add(new SessionId(index.Value), session);
         while (sessions.Count > request.MaxSessions) sessions = sessions.Remove(FindLeastRecentlyUsed(sessions));
         return new(sessions);
     }
+
+    /// <summary>Begins the lifetime of the sessions that were opened since the last command.</summary>
+    internal SessionTable<TResult> BeginLifetimes(TimeSpan now) => new(ById.Fold(ById, (sessions, id, session) =>
+        session.LastUsedTime.IsNone ? sessions.SetItem(id, session with { LastUsedTime = now }) : sessions));
+
+    internal SessionTable<TResult> RemoveExpired(TimeSpan now) =>
+        new(ById.Fold(ById, (sessions, id, session) => session.HasExpired(now) ? sessions.Remove(id) : sessions));
 
     /// <summary>Replaces a session.</summary>
     internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session) => new(ById.SetItem(id, session));

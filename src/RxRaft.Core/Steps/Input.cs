@@ -109,6 +109,9 @@ public abstract record Input
     /// <inheritdoc cref="Reason.CommandFailed"/>
     public sealed record CommandFailed(LogIndex Index, string Problem) : Input;
 
+    /// <inheritdoc cref="Reason.ResultsDropped"/>
+    public sealed record ResultsDropped(LogIndex Index, string Problem) : Input;
+
     /// <summary>The state machine has computed the digest of its state at a <see cref="Payload.CheckState"/> entry.</summary>
     /// <param name="Digest">The digest. A state machine that has applied several such entries may skip all but the last.</param>
     public sealed record DigestComputed(StateDigest Digest) : Input;

@@ -68,6 +68,9 @@ public sealed record RaftNodeStatus
     /// <summary>The size of the snapshot.</summary>
     public required long SnapshotBytes { get; init; }
 
+    /// <inheritdoc cref="NodeStatus.SnapshotFeatureLevel"/>
+    public required int SnapshotFeatureLevel { get; init; }
+
     /// <summary>The mean time until a write is durable, of about the last 16; or the time of the current write, if it is longer.</summary>
     public required double DiskLatencySeconds { get; init; }
 

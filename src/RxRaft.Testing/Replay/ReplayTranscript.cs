@@ -51,6 +51,7 @@ internal static class ReplayTranscript
         Input.SnapshotFailed(var problem) => $"{self}  snapshot failed: {problem}",
         Input.ApplyStopped stopped => $"{self}  stopped applying after {stopped.LastApplied}",
         Input.CommandFailed failed => $"{self}  command at {failed.Index} failed",
+        Input.ResultsDropped dropped => $"{self}  dropped results of the snapshot at {dropped.Index}",
         Input.SnapshotTaken(var snapshot) =>
             TextFormat.Invariant($"{self}  snapshot through {snapshot.LastIncluded} is durable, {snapshot.Size} bytes"),
         _ => throw Unreachable.Case(input),

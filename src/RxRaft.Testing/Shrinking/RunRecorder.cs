@@ -123,8 +123,8 @@ internal sealed class RunRecorder
                 Add(new ScheduleEvent.MessageDelivery(NextEventNumber, at, id, from, FindOrigin(from, id, message))),
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
-            Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound =>
-                Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
+            Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound
+                or Input.ResultsDropped => Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
             Input.DiskSpaceChanged or Input.SnapshotChunkEnded => Add(new ScheduleEvent.SpaceReport(NextEventNumber, at, id, input)),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),

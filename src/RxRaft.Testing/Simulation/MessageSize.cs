@@ -50,7 +50,7 @@ internal static class MessageSize
     {
         Payload.Noop or Payload.CheckState => 0,
         Payload.Command command => 3 * NumberBytes + 4 + command.Bytes.Length,
-        Payload.OpenSession => 2 * NumberBytes + 4,
+        Payload.OpenSession => 3 * NumberBytes + 4,
         Payload.Configure configure => GetBytes(configure.Configuration),
         _ => throw Unreachable.Case(payload),
     };

@@ -10,7 +10,7 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public ISerializer<TCommand> CommandSerializer => inner.CommandSerializer;
 
-    public ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
+    public virtual ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
 
     public int MaxFeatureLevel => inner.MaxFeatureLevel;
 
@@ -20,6 +20,8 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
         inner.Apply(state, command, context);
 
     public int GetFeatureLevel(TCommand command) => inner.GetFeatureLevel(command);
+
+    public TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
     public object? GetComparedValue(TState state) => inner.GetComparedValue(state);
 }

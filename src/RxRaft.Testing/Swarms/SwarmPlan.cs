@@ -42,6 +42,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             Settings      = settings with
             {
                 Limits = settings.Limits with { MaxSessions = ChooseMaxSessions(seed) },
+                SessionLifetime = ChooseSessionLifetime(seed),
                 DeferredReplicationThreshold = ChooseDeferredReplicationThreshold(seed),
             },
             CustomizeSettings = ChooseSettingsCustomization(seed),
@@ -87,6 +88,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + (hasSmallLimits ? ", small limits" : "")
             + (settings.Limits.MaxSessions == DefaultMaxSessions
                 ? "" : TextFormat.Invariant($", {settings.Limits.MaxSessions} sessions"))
+            + (settings.SessionLifetime == ProtocolSettings.Paper.SessionLifetime
+                ? "" : TextFormat.Invariant($", sessions expire after {settings.SessionLifetime.TotalMilliseconds:0} ms"))
             + (hasUniformLimits ? "" : ", different limits on some nodes");
     }
 
@@ -223,6 +226,16 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     {
         var random = new SeededRandom(seed ^ 0x5E5510);
         return random.NextBool(0.5) ? 1 + random.NextInt(4) : DefaultMaxSessions;
+    }
+
+    /// <summary>Chooses the lifetime of sessions. In a third of the plans it is so short that they expire during a fault.</summary>
+    /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
+    private static TimeSpan ChooseSessionLifetime(ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0x11FE71);
+        return random.NextBool(0.33)
+            ? random.NextBetween(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2))
+            : ProtocolSettings.Paper.SessionLifetime;
     }
 
     /// <summary>

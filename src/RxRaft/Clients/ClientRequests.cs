@@ -64,7 +64,12 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
     public Task<RequestOutcome<SessionId>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
     {
-        var payload = new Payload.OpenSession(Ids.Next(), node.State.Settings.Limits.MaxSessions) { IsOrdered = isOrdered };
+        var settings = node.State.Settings;
+        var payload = new Payload.OpenSession(Ids.Next(), settings.Limits.MaxSessions)
+        {
+            IsOrdered = isOrdered,
+            Lifetime = settings.SessionLifetime,
+        };
         return Propose<SessionId>(payload, deadline, cancellationToken);
     }
 

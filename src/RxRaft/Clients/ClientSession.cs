@@ -5,10 +5,15 @@ namespace RxRaft;
 
 /// <summary>The client's side of a session: numbers the commands, and tracks which of them are completed.</summary>
 /// <remarks>§6.3. Thread-safe.</remarks>
-internal sealed class ClientSession(SessionId id)
+/// <param name="id">The id that the cluster has given it.</param>
+/// <param name="lifetime">See <see cref="Payload.OpenSession.Lifetime"/>.</param>
+/// <param name="openedAt">All times are those of <see cref="ICommandChannel{TCommand, TResult}.CoarseTime"/>.</param>
+internal sealed class ClientSession(SessionId id, TimeSpan lifetime, MonotonicTime openedAt)
 {
     private readonly Lock gate = new();
     private readonly SequenceSet answeredOutOfOrder = [];       // completed commands after the first unanswered one
+    private readonly TimeSpan maxIdleTime = lifetime / 2;
+    private MonotonicTime lastUsed = openedAt;
     private ulong lastSequence;
     private ulong firstUnanswered = 1;
 
@@ -19,6 +24,16 @@ internal sealed class ClientSession(SessionId id)
 
     /// <summary>Whether the cluster has dropped the session. A thread that sees this late only makes a useless attempt.</summary>
     public bool HasExpired { get; set; }
+
+    /// <summary>Whether new commands may use the session.</summary>
+    /// <remarks>
+    /// An idle session is replaced before it can expire. Otherwise one lost message would make the next command fail: its retry would find
+    /// no session, and the client could not know that the first attempt had found none either. Safety does not depend on this clock.
+    /// </remarks>
+    public bool IsUsable(MonotonicTime now) => !HasExpired && now - lastUsed <= maxIdleTime;
+
+    /// <summary>Records that the cluster has applied a command of the session.</summary>
+    public void MarkUsed(MonotonicTime now) => lastUsed = now;
 
     /// <summary>Returns the number for a new command.</summary>
     public ulong CreateSequence() => Interlocked.Increment(ref lastSequence);

@@ -24,8 +24,8 @@ internal static class CommandOutcomes
         RequestOutcome<T>.Rejected rejected => new RaftRequestException(rejected.WithoutResultType()),
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.SessionExpired,
-            $"the cluster has dropped the session {session}, because it keeps only the {nameof(Limits.MaxSessions)} that were used last, "
-            + "or was restored")),
+            $"the cluster has dropped the session {session}, because it was not used for {nameof(ProtocolSettings.SessionLifetime)}, "
+            + $"{nameof(Limits.MaxSessions)} others were used later, or the cluster was restored")),
         _ => throw Unreachable.Case(outcome),
     };
 

@@ -13,6 +13,9 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <summary>The number of commands that a stream may have in flight.</summary>
     int WindowSize { get; }
 
+    /// <summary>A monotonic clock that is cheap enough to be read for each command. It may be seconds behind.</summary>
+    MonotonicTime CoarseTime { get; }
+
     /// <summary>Serializes a command.</summary>
     /// <param name="command">The caller's command.</param>
     /// <param name="idempotencyKey">Null if the caller gave none.</param>

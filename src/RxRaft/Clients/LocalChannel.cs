@@ -13,6 +13,9 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     /// <remarks>An eighth of the default of <see cref="Limits.MaxPendingProposals"/>, so that a stream leaves room for others.</remarks>
     public int WindowSize => 2_048;
 
+    /// <remarks>The time of the last step.</remarks>
+    public MonotonicTime CoarseTime => node.State.Now;
+
     public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
@@ -24,7 +27,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
     {
         var outcome = await requests.OpenSession(isOrdered, deadline, cancellationToken).ContinueInline();
-        return outcome.Map(id => new ClientSession(id));
+        return outcome.Map(id => new ClientSession(id, node.State.Settings.SessionLifetime, CoarseTime));
     }
 
     public void Send(ClientCommand<TResult> command)

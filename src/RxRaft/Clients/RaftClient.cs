@@ -31,7 +31,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     /// <summary>Proposes a command, and returns the outcome of its first attempt.</summary>
     public Task<RequestOutcome<TResult>> TryPropose(TCommand value, CancellationToken cancellationToken)
     {
-        var call = new CallWithoutRetries { CancellationToken = cancellationToken };
+        var call = new CallWithoutRetries(this) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey: null);
         return call.Outcome;
     }
@@ -54,10 +54,14 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     private void Attempt(ClientCommand<TResult> command)
     {
         command.BeginAttempt();
-        if (command.Session is null && session is { HasExpired: false } open) command.Session = open;
+        command.Session ??= FindUsableSession();
         if (command.Session is null) OpenSessionAndSend(command);
         else channel.Send(command);
     }
+
+    private ClientSession? FindUsableSession() => session is { } open && open.IsUsable(channel.CoarseTime) ? open : null;
+
+    private void MarkSessionUsed(ClientCommand<TResult> command) => command.Session!.MarkUsed(channel.CoarseTime);
 
     private async Task Retry(ClientCommand<TResult> command, int failures)
     {
@@ -100,7 +104,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     private async Task<RequestOutcome<ClientSession>> OpenSession(long deadline)
     {
         // Another thread may have opened it since the caller looked.
-        if (session is { HasExpired: false } open) return new RequestOutcome<ClientSession>.Applied(open);
+        if (FindUsableSession() is { } open) return new RequestOutcome<ClientSession>.Applied(open);
 
         var outcome = await channel.OpenSession(isOrdered: false, deadline, CancellationToken.None).ContinueInline();
         if (outcome is RequestOutcome<ClientSession>.Applied(var opened)) session = opened;
@@ -120,6 +124,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         {
             if (outcome.HasResult)
             {
+                client.MarkSessionUsed(this);
                 LeaveSession();
                 completion.SetResult(outcome.GetResult());
                 return;
@@ -143,7 +148,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     }
 
     /// <summary>One call of <see cref="TryPropose"/>.</summary>
-    private sealed class CallWithoutRetries : ClientCommand<TResult>
+    private sealed class CallWithoutRetries(RaftClient<TCommand, TResult> client) : ClientCommand<TResult>
     {
         private readonly TaskCompletionSource<RequestOutcome<TResult>> completion = new();
 
@@ -151,6 +156,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
 
         public override void OnOutcome(CommandOutcome<TResult> outcome)
         {
+            if (outcome.HasResult) client.MarkSessionUsed(this);
             EndAttempt(outcome);
             LeaveSession();
             completion.SetResult(outcome.ToOutcome());

@@ -23,6 +23,7 @@ internal ref struct PayloadReader
     private int nextConfiguration;
     private int nextTime;
     private int nextKey;
+    private int nextLifetime;
 
     /// <summary>Checks and counts the runs of payloads.</summary>
     /// <param name="columns">The columns. Must not change while this reader is in use.</param>
@@ -113,6 +114,7 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("configurations", nextConfiguration, columns.Configurations.Count);
         RequireColumnFullyRead("time_since_previous", nextTime, columns.TimeSincePrevious.Count);
         RequireColumnFullyRead("keys", nextKey, columns.Keys.Count);
+        RequireColumnFullyRead("session_lifetime", nextLifetime, columns.SessionLifetime.Count);
     }
 
     private static void RequireColumnFullyRead(string column, int readCount, int valueCount)
@@ -225,8 +227,13 @@ internal ref struct PayloadReader
         var maximum = maxSessions.Next();
         return maximum is 0 or > int.MaxValue
             ? throw new InvalidFrameException($"max_sessions is {maximum}: it must be 1 to {int.MaxValue}")
-            : new(request, (int)maximum);
+            : new(request, (int)maximum) { Lifetime = ReadLifetime() };
     }
+
+    private TimeSpan ReadLifetime() =>
+        nextLifetime < columns.SessionLifetime.Count && columns.SessionLifetime[nextLifetime] is > 0 and <= TimeSpan.TicksPerDay
+            ? new(columns.SessionLifetime[nextLifetime++])
+            : throw new InvalidFrameException($"Value {nextLifetime} of column session_lifetime is missing, not above 0, or above one day");
 
     private ClusterConfiguration ReadConfiguration() => nextConfiguration < columns.Configurations.Count
         ? ConfigurationEncoding.FromProto(columns.Configurations[nextConfiguration++])

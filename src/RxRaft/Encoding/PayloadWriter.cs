@@ -79,6 +79,7 @@ internal ref struct PayloadWriter
         columns.Configurations.Clear();
         columns.TimeSincePrevious.Clear();
         columns.Keys.Clear();
+        columns.SessionLifetime.Clear();
     }
 
     private void EndRun(bool withTerm)
@@ -154,5 +155,6 @@ internal ref struct PayloadWriter
         sessions.Add(openSession.Request.Session.Value);
         sequences.Add(openSession.Request.Sequence);
         maxSessions.Add((uint)openSession.MaxSessions);
+        columns.SessionLifetime.Add(openSession.Lifetime.Ticks);
     }
 }

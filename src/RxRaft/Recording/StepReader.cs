@@ -45,6 +45,7 @@ internal sealed class StepReader(int maxItems)
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),
             Kind.SnapshotTaken => new Input.SnapshotTaken(TreeCodec.Read<Snapshot>(step.Value ?? new())),
+            Kind.ResultsDropped => new Input.ResultsDropped(new(step.Index), TreeCodec.Read<string>(step.Value ?? new())),
             Kind.CommandFailed => new Input.CommandFailed(new(step.Index), TreeCodec.Read<string>(step.Value ?? new())),
             Kind.ApplyStopped => new Input.ApplyStopped(new(step.Index), TreeCodec.Read<string>(step.Value ?? new())),
             Kind.SnapshotFailed => new Input.SnapshotFailed(TreeCodec.Read<string>(step.Value ?? new())),

@@ -55,6 +55,8 @@ internal sealed class StepWriter
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),
         Input.Applied(var index) => new() { Kind = Kind.Applied, Index = index.Value },
         Input.SnapshotTaken(var snapshot) => SetValue(new() { Kind = Kind.SnapshotTaken }, TreeCodec.Write(snapshot)),
+        Input.ResultsDropped(var index, var problem) =>
+            SetValue(new() { Kind = Kind.ResultsDropped, Index = index.Value }, TreeCodec.Write(problem)),
         Input.CommandFailed(var index, var problem) =>
             SetValue(new() { Kind = Kind.CommandFailed, Index = index.Value }, TreeCodec.Write(problem)),
         Input.ApplyStopped(var index, var problem) =>

@@ -17,6 +17,10 @@ internal static class ApplyReports
     public static Input.ApplyStopped ForSnapshot(Snapshot snapshot, LogIndex lastApplied, Exception failure) =>
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
 
+    public static Input.ResultsDropped ForDroppedResults(LogIndex snapshot, DroppedResults dropped, bool wereRead) => new(
+        snapshot,
+        TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));
+
     private static string GetAdvice(Exception failure) =>
         LocalFailures.IsLocal(failure) ? "Remove the cause and restart it" : "Restart it with a matching version of the program";
 

@@ -20,7 +20,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     private readonly List<(LogIndex Index, TState State)> appliedStates = new(MaxBatchSize);
     private readonly List<CommandOutcome<TResult>> outcomes = new(MaxBatchSize);
-    private readonly ReportLimit failureLimit = new();
+    private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
     /// <summary>The state at the last <see cref="Payload.CheckState"/> entry of the current work item.</summary>
@@ -62,18 +62,21 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     }
 
     /// <summary>Replaces the state with that of a snapshot.</summary>
-    /// <returns><see cref="Input.Applied"/>, or <see cref="Input.ApplyStopped"/> if the snapshot cannot be read.</returns>
-    public Input Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
+    /// <returns>
+    /// <see cref="Input.Applied"/>, after a report if results were dropped; or <see cref="Input.ApplyStopped"/> if it cannot be read.
+    /// </returns>
+    public Seq<Input> Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
     {
+        Option<DroppedResults> dropped;
         try
         {
-            replicatedState = ReplicatedStateFormat.Read(stateMachine, bytes).ToBuilder();
+            replicatedState = ReplicatedStateFormat.Read(stateMachine, bytes, out dropped).ToBuilder();
             stopped = null;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
             stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
-            return stopped;
+            return Seq1<Input>(stopped);
         }
 
         if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
@@ -81,7 +84,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
         states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
-        return new Input.Applied(replicatedState.LastApplied);
+        var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
+        return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
 
     /// <summary>

@@ -1,11 +1,8 @@
 namespace RxRaft;
 
-/// <summary>Limits the reports of failed commands, so that neither a client nor a replay floods the log. Not thread-safe.</summary>
-internal sealed class ReportLimit
+/// <summary>Limits the reports of one kind, so that neither a client nor a replay floods the log. Not thread-safe.</summary>
+internal sealed class ReportLimit(int maxReportsPerPeriod, TimeSpan period)
 {
-    private const int MaxReportsPerPeriod = 10;
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
-
     private DateTimeOffset periodStart;
     private int reportCount;
     private long omittedCount;
@@ -14,8 +11,8 @@ internal sealed class ReportLimit
     /// <returns>Null if it must not be reported; otherwise the number of events that were omitted directly before it.</returns>
     public long? Count(DateTimeOffset now)
     {
-        if ((now - periodStart).Duration() >= Period) (periodStart, reportCount) = (now, 0);
-        if (++reportCount > MaxReportsPerPeriod)
+        if ((now - periodStart).Duration() >= period) (periodStart, reportCount) = (now, 0);
+        if (++reportCount > maxReportsPerPeriod)
         {
             omittedCount++;
             return null;

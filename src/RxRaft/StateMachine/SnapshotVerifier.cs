@@ -8,16 +8,14 @@ namespace RxRaft;
 /// It uses the bytes that are in memory anyway. The checksums of the storage cover their way to the disk and back.
 /// </remarks>
 /// <param name="stateMachine">Has the serializers, and selects what is compared.</param>
-/// <param name="maxBytes">A larger state is not read back, because its copy needs too much memory. 0 turns all checks off.</param>
+/// <param name="maxBytes">A larger state is not read back, because its copy needs too much memory. Results always are.</param>
 internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, long maxBytes)
 {
     /// <summary>Writes a snapshot.</summary>
-    /// <exception cref="SerializationLossException">The state or a stored result would not be restored from it.</exception>
-    public void Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer)
-    {
-        if (maxBytes == 0) ReplicatedStateFormat.Write(stateMachine, state, writer);
-        else ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyState, VerifyResult);
-    }
+    /// <returns>The stored results that were left out, because they would not be restored.</returns>
+    /// <exception cref="SerializationLossException">The state would not be restored from it.</exception>
+    public Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer) =>
+        ReplicatedStateFormat.Write(stateMachine, state, writer, maxBytes == 0 ? null : VerifyState, VerifyResult);
 
     private void VerifyState(TState state, ReadOnlyMemory<byte> bytes)
     {

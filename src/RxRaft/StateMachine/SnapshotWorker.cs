@@ -11,29 +11,39 @@ namespace RxRaft;
 internal sealed class SnapshotWorker<TState, TCommand, TResult>(
     SnapshotVerifier<TState, TCommand, TResult> verifier, IStorage storage, IScheduler scheduler)
 {
+    /// <summary>A result that is dropped from one snapshot is dropped from the next ones too, until it expires.</summary>
+    private readonly ReportLimit dropLimit = new(maxReportsPerPeriod: 1, TimeSpan.FromMinutes(10));
+
     /// <summary>Writes a snapshot. The given state is immutable, so later entries can be applied meanwhile.</summary>
-    /// <returns>Emits <see cref="Input.SnapshotTaken"/> or <see cref="Input.SnapshotFailed"/>.</returns>
+    /// <returns>Emits <see cref="Input.SnapshotTaken"/> or <see cref="Input.SnapshotFailed"/>, after any report of results.</returns>
     public IObservable<Input> Take(ReplicatedState<TState, TResult> state, LogPosition last, ClusterConfiguration configuration)
     {
         if (state.LastApplied != last.Index)
             throw new InvariantViolationException($"the snapshot at {last} has the state at {state.LastApplied}");
 
-        return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => Write(state, last, writer)))
+        Option<DroppedResults> dropped = None;
+        return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => dropped = Write(state, last, writer)))
             .StartOn(scheduler)
             .Select(snapshot => RequireReadableSize(snapshot, last))
-            .ToInput();
+            .ToInput()
+            .SelectMany(result => Report(dropped, last.Index).Add(result));
     }
+
+    private Seq<Input> Report(Option<DroppedResults> dropped, LogIndex index) =>
+        dropped.Case is DroppedResults results && dropLimit.Count(scheduler.Now) is not null
+            ? Seq1<Input>(ApplyReports.ForDroppedResults(index, results, wereRead: false))
+            : [];
 
     private static Snapshot RequireReadableSize(Snapshot snapshot, LogPosition last) => snapshot.Size <= System.Array.MaxLength
         ? snapshot
         : throw new SerializationLossException($"the snapshot at {last} is too large to be read back: "
             + TextFormat.Invariant($"it has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}"));
 
-    private void Write(ReplicatedState<TState, TResult> state, LogPosition last, IBufferWriter<byte> writer)
+    private Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, LogPosition last, IBufferWriter<byte> writer)
     {
         try
         {
-            verifier.Write(state, writer);
+            return verifier.Write(state, writer);
         }
         catch (Exception failure) when (!SnapshotResults.IsRecoverable(failure))
         {

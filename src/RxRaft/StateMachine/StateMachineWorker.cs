@@ -52,7 +52,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Restore(var snapshot, var bytes) => new SingleValueObservable<Input>(applier.Restore(snapshot, bytes)),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) => applier.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
         _ when applier.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),

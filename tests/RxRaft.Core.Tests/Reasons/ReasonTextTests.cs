@@ -31,6 +31,7 @@ public class ReasonTextTests
         { new FeatureLevelRaised(2), "Feature level raised to 2" },
         { new AddressRecorded(S2, "kv-1.kv:7000"), "The address of S2 is now kv-1.kv:7000" },
         { new CommandFailed(new(7), "it threw"), "Command at #7 failed and changed nothing: it threw" },
+        { new ResultsDropped(new(7), "NaN"), "Results in the snapshot at #7 were dropped, so a repeated request may get none: NaN" },
         {
             new TimeoutsChanged(new(Ms(2), Ms(3), Ms(1), 0.1), new(Ms(4), Ms(6), Ms(1), 0.1)),
             "Using the cluster's timeouts: election timeout 2.0 ms to 3.0 ms, heartbeat 1.0 ms, clock drift 0.1. This node's own "

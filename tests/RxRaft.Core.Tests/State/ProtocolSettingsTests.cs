@@ -7,6 +7,13 @@ public class ProtocolSettingsTests
 {
     private static readonly ProtocolSettings Defaults = ProtocolSettings.Paper;
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(25)]
+    public void Session_lifetime_must_be_above_0_and_at_most_one_day(int hours) => Assert.Matches(
+        "^SessionLifetime is .*: it must be above 0 ms and at most one day$",
+        Assert.Single((Defaults with { SessionLifetime = TimeSpan.FromHours(hours) }).FindProblems()));
+
     [Fact]
     public void Settings_of_the_state_checks_must_not_be_negative() => Assert.Equal(
         ["StateCheckInterval is -1.0 ms: it must be at least 0 ms", "Snapshots.MaxVerifiedBytes is -1: it must be at least 0"],

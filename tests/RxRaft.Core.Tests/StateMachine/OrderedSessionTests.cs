@@ -16,7 +16,8 @@ public class OrderedSessionTests
         var (after, outcome) = Opened.Apply(TextStateMachine.CreateCommand(Ordered, 2, "b"));
 
         Assert.Equal(new RequestOutcome<string?>.Unknown(), outcome);
-        Assert.Equal((Opened.State, Opened.Sessions), (after.State, after.Sessions));
+        Assert.Equal(Opened.State, after.State);
+        Assert.Equal(Opened.Sessions.ById[Ordered] with { LastUsedTime = TimeSpan.Zero }, after.Sessions.ById[Ordered]);
     }
 
     [Fact]

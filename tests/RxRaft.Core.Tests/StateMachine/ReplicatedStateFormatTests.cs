@@ -53,15 +53,15 @@ public class ReplicatedStateFormatTests
     }
 
     [Theory]
-    [InlineData(3)]
-    [InlineData(5)]
+    [InlineData(4)]
+    [InlineData(6)]
     public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
         bytes[0] = version;
 
         Assert.Equal(
-            $"a snapshot has format 4; this one has {version}, and needs another version of RxRaft",
+            $"a snapshot has format 5; this one has {version}, and needs another version of RxRaft",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 

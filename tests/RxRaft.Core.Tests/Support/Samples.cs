@@ -64,6 +64,7 @@ internal static class Samples
         new Input.Applied(node.CommitIndex) { At = node.Now },
         new Input.SnapshotTaken(Snapshot) { At = node.Now },
         new Input.SnapshotFailed("no space") { At = node.Now },
+        new Input.ResultsDropped(node.CommitIndex, "a problem") { At = node.Now },
         new Input.CommandFailed(node.CommitIndex, "a problem") { At = node.Now },
         new Input.ApplyStopped(node.CommitIndex, "a problem") { At = node.Now },
     ];

@@ -4,6 +4,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
+using System.Threading.Channels;
 using System.Threading.Tasks;
 using RxRaft.Testing;
 using static RxRaft.Client.ServingCluster;
@@ -217,6 +218,54 @@ public sealed class RemoteClientTests
         foreach (var client in new[] { first, second, first }) await client.ProposeAsync(new Append("x", "a"));
 
         Assert.Equal("aaa", await first.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Idle_client_opens_a_new_session_before_the_old_one_expires()
+    {
+        var lifetime = TimeSpan.FromMilliseconds(100);
+        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { SessionLifetime = lifetime } }.StartAll();
+        var client = cluster.Connect();
+        await client.ProposeAsync(new Append("x", "a"));
+        var idleSince = Environment.TickCount64;
+        await WaitUntil(() => Environment.TickCount64 - idleSince > lifetime.TotalMilliseconds);
+
+        await client.ProposeAsync(new Append("x", "b"));
+
+        var sessions = cluster[S1].State.Log.EntriesAfter(LogIndex.Zero).Select(entry => entry.Payload).OfType<Payload.Command>();
+        Assert.Equal(2, sessions.Select(command => command.Request.Session).Distinct().Count());
+        Assert.Equal("ab", await client.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Stream_does_not_continue_in_a_cluster_that_has_lost_its_first_commands()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var (client, commands) = (cluster.Connect(), Channel.CreateUnbounded<KeyValueCommand>());
+        await using var results = commands.Reader.ReadAllAsync().ProposeTo(client).GetAsyncEnumerator();
+        commands.Writer.TryWrite(new Append("x", "a"));
+        await results.MoveNextAsync();
+        await cluster.Stop(S1, losesStorage: true);
+        cluster.Start(S1);
+        await client.ReadStateAsync();
+
+        commands.Writer.TryWrite(new Append("x", "b"));
+
+        Assert.Equal(1, (await Assert.ThrowsAsync<CommandStreamException>(() => results.MoveNextAsync().AsTask())).AppliedCount);
+        Assert.Null(await client.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Result_that_does_not_fit_into_a_frame_is_lost_but_its_command_is_applied()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var client = cluster.Connect();
+        for (var i = 0; i < 5; i++) await client.ProposeAsync(new Append("x", new('x', 900_000)));      // each returns the old value
+
+        var failure = await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(new Put("x", "small")));
+
+        Assert.Contains("MaxFrameBytes", failure.Message, StringComparison.Ordinal);
+        Assert.Equal("small", await client.ReadAsync(GetValue, "x"));
     }
 
     [Fact]

@@ -118,7 +118,7 @@ public sealed class RaftMetricsTests
         collectors.ForEach(collector => collector.RecordObservableInstruments());
 
         Assert.Equal(
-            [5, 1, 4, 9, Enum.GetValues<ConnectionRejectionReason>().Length],
+            [5, 1, 4, 10, Enum.GetValues<ConnectionRejectionReason>().Length],
             collectors.Select(collector => collector.GetMeasurementSnapshot().Count(total => total.Value == 0)));
     }
 

@@ -51,7 +51,7 @@ public sealed class ResolvedRaftOptionsTests
             ("Snapshots:TrailingEntries", "5"),
             ("Snapshots:MaxVerifiedBytes", "9"),
             ("StateCheckInterval", "00:00:10"),
-            ("FeatureLevelLimit", "3"), ("IdempotencyKeyLifetime", "01:00:00"),
+            ("FeatureLevelLimit", "3"), ("IdempotencyKeyLifetime", "01:00:00"), ("SessionLifetime", "02:00:00"),
             ("AllowPlaintext", "true"),
             ("Transport:MaxFrameBytes", "5000"),
             ("Transport:MaxQueuedBytes", "6000"),
@@ -79,6 +79,7 @@ public sealed class ResolvedRaftOptionsTests
                 StateCheckInterval = TimeSpan.FromSeconds(10),
                 FeatureLevelLimit = 3,
                 IdempotencyKeyLifetime = TimeSpan.FromHours(1),
+                SessionLifetime = TimeSpan.FromHours(2),
             },
             resolved.Settings);
         Assert.Equal(

@@ -145,15 +145,29 @@ public sealed class CommandStreamTests : IDisposable
     }
 
     [Fact]
-    public void Expired_session_ends_the_stream()
+    public void Idle_stream_continues_in_a_new_session_after_its_own_was_dropped()
     {
         Start(limits: new() { MaxSessions = 1 });
         cluster.Schedule(50 * Millisecond, () => _ = Leader.ProposeAsync("other"));
 
         Run(Of("1").Concat(Of("2", "3").Delay(100 * Millisecond, scheduler)).ProposeTo(Leader));
 
-        var rejection = Assert.IsType<RaftRequestException>(AssertFailed(applied: 1, uncertain: 0));
-        Assert.Equal(RejectionCause.SessionExpired, Assert.IsType<RequestOutcome.Rejected>(rejection.Outcome).Cause);
+        AssertAppliedInOrder(3);
+    }
+
+    [Fact]
+    public void Session_that_is_dropped_while_a_command_is_in_doubt_ends_the_stream()
+    {
+        Start(limits: new() { MaxSessions = 1 });
+        var follower = Follower;
+        cluster.Schedule(90 * Millisecond, () => cluster.Network.IsolateNode(follower.Id));
+        cluster.Schedule(110 * Millisecond, () => _ = Leader.ProposeAsync("other"));
+        cluster.Schedule(150 * Millisecond, cluster.Network.HealAll);
+
+        Run(Of("1").Concat(Of("2").Delay(100 * Millisecond, scheduler)).ProposeTo(follower));
+
+        var failure = Assert.IsType<RaftRequestException>(AssertFailed(applied: 1, uncertain: 1));
+        Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
     }
 
     [Fact]

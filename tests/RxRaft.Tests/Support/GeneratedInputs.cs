@@ -48,6 +48,7 @@ internal static class GeneratedInputs
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
         Gen.String[Gen.Char.AlphaNumeric, 0, 20].Select(problem => (Input)new Input.SnapshotFailed(problem)),
+        Gen.ULong.Select(index => (Input)new Input.ResultsDropped(new(index), "a problem")),
         Gen.ULong.Select(index => (Input)new Input.CommandFailed(new(index), "a problem")),
         Gen.ULong.Select(index => (Input)new Input.ApplyStopped(new(index), "a problem")),
         Snapshot.Select(snapshot => (Input)new Input.SnapshotTaken(snapshot)));

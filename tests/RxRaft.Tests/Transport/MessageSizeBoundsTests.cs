@@ -23,7 +23,7 @@ public sealed class MessageSizeBoundsTests
         Payload[] payloads =
         [
             new Payload.Command(new(new(Huge), Huge), Huge, System.Array.Empty<byte>()),
-            new Payload.OpenSession(new(new(1UL << 63), Huge / 2), int.MaxValue),
+            new Payload.OpenSession(new(new(1UL << 63), Huge / 2), int.MaxValue) { Lifetime = TimeSpan.FromDays(1) },
             new Payload.Command(new(new(0), 5), 1UL << 63, new byte[1]),
             new Payload.Configure(CreateJointConfiguration(1)),
             new Payload.Noop(),

@@ -94,7 +94,7 @@ internal sealed class StorageScenario
     {
         0 => Payload.Noop.Instance,
         1 => Payload.CheckState.Instance,
-        2 or 3 => new Payload.OpenSession(new(SessionId.None, (ulong)random.Next()), random.Next(1, 1000)),
+        2 or 3 => new Payload.OpenSession(new(SessionId.None, (ulong)random.Next()), random.Next(1, 1000)) { Lifetime = new(7) },
         4 or 5 => new Payload.Configure(Configurations[random.Next(Configurations.Length)]),
         6 or 7 => new Payload.Command(new(new SessionId(4), ulong.MaxValue), 3, new byte[random.Next(2000)]),            // zeros
         _ => new Payload.Command(new(new SessionId((ulong)random.Next()), 1), 1, CreateRandomBytes(random.Next(300))),

@@ -40,13 +40,14 @@ internal static class Compaction
             .RaiseAlarm(AlarmKind.SnapshotFailed, $"A snapshot was discarded, and the log grows until one succeeds: {problem}");
     }
 
-    /// <summary>Whether a snapshot has failed, and this step may start the next one.</summary>
+    /// <summary>Whether a snapshot has failed or the feature level has risen, and this step may start the next snapshot.</summary>
     /// <remarks>
-    /// The retry must not wait for applied entries: a node with a full disk gets none. It needs no deadline of its own, because every
-    /// node takes a step at least once in an election timeout. Early ticks must have no effect.
+    /// It must not wait for applied entries: an idle node, or one with a full disk, gets none. It needs no deadline of its own, because
+    /// every node takes a step at least once in an election timeout. Early ticks must have no effect.
     /// </remarks>
-    public static bool MayRetry(NodeState state, Input input) =>
-        state.Compaction.Retry.IsSome && (input is not Input.Tick || state.Now >= state.NextDeadline);
+    public static bool MayStartOverdueSnapshot(NodeState state, Input input) =>
+        (state.Compaction.Retry.IsSome || IsAboveSnapshotLevel(state, state.Configuration))
+        && (input is not Input.Tick || state.Now >= state.NextDeadline);
 
     private static Transition CompactLog(NodeState state, Snapshot snapshot)
     {
@@ -58,8 +59,13 @@ internal static class Compaction
         Require(snapshot.LastIncluded.Index <= state.CommitIndex, "a snapshot contains only committed entries");
         var trailingEntries = (ulong)state.Settings.Snapshots.TrailingEntries;
         var lastIncluded = snapshot.LastIncluded.Index.Value;
-        var newBase = CatchUp.LimitCompaction(state, LogIndex.Max(
-            state.Log.Base.Index, new LogIndex(lastIncluded > trailingEntries ? lastIncluded - trailingEntries : 0)));
+        var lastRemoved = new LogIndex(lastIncluded > trailingEntries ? lastIncluded - trailingEntries : 0);
+
+        // A new member must get the snapshot instead of commands of an earlier level: its program may no longer have their rules.
+        if (IsAboveSnapshotLevel(state, snapshot.Configuration))
+            lastRemoved = LogIndex.Max(lastRemoved, state.Log.FindFirstIndexAt(snapshot.Configuration.Metadata.FeatureLevel));
+
+        var newBase = CatchUp.LimitCompaction(state, LogIndex.Max(state.Log.Base.Index, lastRemoved));
         var log = state.Log.WithSnapshot(snapshot, state.Log.PositionAt(newBase));
         var droppedEntries = newBase.Value - state.Log.Base.Index.Value;
 
@@ -69,7 +75,7 @@ internal static class Compaction
             .Then(SnapshotInstallation.OnLogCompacted);
     }
 
-    /// <summary>Starts a snapshot if the policy requires one, or if it is time to retry a failed one.</summary>
+    /// <summary>Starts a snapshot if the policy or a new feature level requires one, or if it is time to retry a failed one.</summary>
     public static Transition TakeSnapshotIfDue(NodeState state)
     {
         var (policy, compaction) = (state.Settings.Snapshots, state.Compaction);
@@ -79,14 +85,17 @@ internal static class Compaction
 
         var entries = (long)(state.LastApplied.Value - state.Snapshot.LastIncluded.Index.Value);
         var bytes = state.AppliedSize - compaction.SizeAtSnapshot;
+
+        // A later program may drop the old level, and must then find nothing of it that it needs to read.
+        var isNewLevel = IsAboveSnapshotLevel(state, state.Log.ConfigurationAt(state.LastApplied));
         var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
             ? state.Now >= retryAt
-            : entries >= policy.Entries || bytes >= policy.Bytes || state.Space.NeedsSnapshot;
+            : entries >= policy.Entries || bytes >= policy.Bytes || state.Space.NeedsSnapshot || isNewLevel;
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait also for a follower that is slow or has not
         // answered yet, but only until four times the usual amount has been applied.
-        if (entries / 4 < policy.Entries && bytes / 4 < policy.Bytes && IsSendingSnapshot(state) && !state.Space.IsShort)
+        if (entries / 4 < policy.Entries && bytes / 4 < policy.Bytes && IsSendingSnapshot(state) && !state.Space.IsShort && !isNewLevel)
             return state.ToTransition();
 
         // A snapshot must contain the configuration. A new member has none before it receives the entry that adds it.
@@ -113,6 +122,9 @@ internal static class Compaction
             ? state.WithReason(new Reason.SettingsWarning(TextFormat.Invariant(
                 $"Snapshots.MaxVerifiedBytes is {limit}, but a snapshot has {snapshot.Size} bytes: larger states are not verified")))
             : state.ToTransition();
+
+    private static bool IsAboveSnapshotLevel(NodeState state, ClusterConfiguration configuration) =>
+        configuration.Metadata.FeatureLevel > state.Snapshot.Configuration.Metadata.FeatureLevel;
 
     private static bool IsSendingSnapshot(NodeState state) =>
         state.Role is Role.Leader leader && leader.Followers.Values.Exists(follower => follower is FollowerProgress.Install);

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft.Testing;
 
@@ -57,7 +58,9 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
     {
         public IEqualityComparer<TState> StateComparer => stateComparer;
 
-        public TState InitialState => stateMachine.InitialState;
+        public TState InitialState => Enumerable
+            .Range(stateMachine.MinFeatureLevel + 1, stateMachine.MaxFeatureLevel - stateMachine.MinFeatureLevel)
+            .Aggregate(stateMachine.InitialState, stateMachine.UpgradeState);
 
         public (TState State, TResult Result) Apply(TState state, TCommand command) =>
             stateMachine.Apply(state, command, new(stateMachine.MaxFeatureLevel, TimeSpan.Zero, LogIndex.Zero));

@@ -2,9 +2,9 @@ using System.Buffers;
 
 namespace RxRaft.Testing;
 
-/// <summary>A state machine whose serializer sometimes loses data without an error: it writes the initial state instead.</summary>
+/// <summary>A state machine whose serializers sometimes fail: one writes the initial state instead, and one throws for a result.</summary>
 /// <param name="stateMachine">The real state machine.</param>
-/// <param name="lossProbability">The probability for each snapshot, from 0 to 1.</param>
+/// <param name="lossProbability">The probability for each snapshot and each result, from 0 to 1.</param>
 /// <param name="random">Selects the snapshots.</param>
 internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, double lossProbability, SeededRandom random)
@@ -12,8 +12,22 @@ internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
 {
     public override ISerializer<TState> StateSerializer => lossProbability == 0 ? base.StateSerializer : this;
 
+    public override ISerializer<TResult> ResultSerializer =>
+        lossProbability == 0 ? base.ResultSerializer : new FailingSerializer(base.ResultSerializer, lossProbability, random);
+
     public void Serialize(TState value, IBufferWriter<byte> writer) =>
         base.StateSerializer.Serialize(random.NextBool(lossProbability) ? InitialState : value, writer);
 
     public TState Deserialize(ReadOnlyMemory<byte> bytes) => base.StateSerializer.Deserialize(bytes);
+
+    private sealed class FailingSerializer(ISerializer<TResult> inner, double probability, SeededRandom random) : ISerializer<TResult>
+    {
+        public void Serialize(TResult value, IBufferWriter<byte> writer)
+        {
+            if (random.NextBool(probability)) throw new InvalidOperationException("an injected fault");
+            inner.Serialize(value, writer);
+        }
+
+        public TResult Deserialize(ReadOnlyMemory<byte> bytes) => inner.Deserialize(bytes);
+    }
 }

@@ -5,35 +5,22 @@ namespace RxRaft.Testing;
 
 /// <summary>One version of a state machine. It records the outcome of each command, for a comparison with another version.</summary>
 internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
-    : IStateMachine<TState, TCommand, TResult>
+    : StateMachineWrapper<TState, TCommand, TResult>(definition.StateMachine)
 {
-    private readonly IStateMachine<TState, TCommand, TResult> inner = definition.StateMachine;
     private readonly SortedDictionary<LogIndex, Outcome> outcomes = [];
     private TState latestState = definition.StateMachine.InitialState;
 
     private sealed record Outcome(TCommand Command, TState State, TResult? Result, string? ExceptionType);
 
-    public TState InitialState => inner.InitialState;
+    /// <summary>The highest index at which any node has called <see cref="Apply"/> of this version.</summary>
+    public LogIndex LastApplied { get; private set; }
 
-    public int MinFeatureLevel => inner.MinFeatureLevel;
-
-    public int MaxFeatureLevel => inner.MaxFeatureLevel;
-
-    public ISerializer<TState> StateSerializer => inner.StateSerializer;
-
-    public ISerializer<TCommand> CommandSerializer => inner.CommandSerializer;
-
-    public ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
-
-    public int GetFeatureLevel(TCommand command) => inner.GetFeatureLevel(command);
-
-    public object? GetComparedValue(TState state) => inner.GetComparedValue(state);
-
-    public (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
+    public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
+        LastApplied = LogIndex.Max(LastApplied, context.Index);
         try
         {
-            (latestState, var result) = inner.Apply(state, command, context);
+            (latestState, var result) = base.Apply(state, command, context);
             outcomes[context.Index] = new(command, latestState, result, null);
             return (latestState, result);
         }
@@ -45,8 +32,17 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
     }
 
     /// <summary>Proposes a random command at a node that runs this version.</summary>
-    public Task Propose(SimulatedCluster cluster, NodeId node, SeededRandom random, int number) =>
-        cluster.GetNode<TState, TCommand, TResult>(node).ProposeAsync(definition.GenerateCommand(random, number, latestState));
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="random">Chooses the command.</param>
+    /// <param name="number">Different for every command.</param>
+    /// <param name="key">Its idempotency key; null for none.</param>
+    public Task Propose(SimulatedCluster cluster, NodeId node, SeededRandom random, int number, string? key)
+    {
+        var target = cluster.GetNode<TState, TCommand, TResult>(node);
+        var command = definition.GenerateCommand(random, number, latestState);
+        return key is null ? target.ProposeAsync(command) : target.ProposeAsync(command, key);
+    }
 
     /// <summary>Describes the first command that had another outcome in an older version; null if there is none.</summary>
     public string? FindDifference<TOldState, TOldCommand, TOldResult>(RecordingStateMachine<TOldState, TOldCommand, TOldResult> old)
@@ -58,9 +54,7 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
             var difference = outcome.ExceptionType != oldOutcome.ExceptionType
                 ? $"the old version throws {oldOutcome.ExceptionType ?? "nothing"}, the new one {outcome.ExceptionType ?? "nothing"}"
                 : Compare((old.StateSerializer, oldOutcome.State), (StateSerializer, outcome.State), GetComparedValue, "state")
-                    ?? (outcome.ExceptionType is null
-                        ? Compare((old.ResultSerializer, oldOutcome.Result!), (ResultSerializer, outcome.Result!), value => value, "result")
-                        : null);
+                    ?? (outcome.ExceptionType is null ? CompareResults(old, oldOutcome.Result!, outcome.Result!) : null);
             if (difference is null) continue;
 
             var command = CommandText.Format(CommandSerializer, CommandSerializer.ToBytes(outcome.Command));
@@ -69,6 +63,16 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
 
         return null;
     }
+
+    /// <summary>Skips a result that neither version can store. A node drops it, with or without an upgrade.</summary>
+    private string? CompareResults<TOldState, TOldCommand, TOldResult>(
+        RecordingStateMachine<TOldState, TOldCommand, TOldResult> old, TOldResult oldResult, TResult result) =>
+        old.CanStore(oldResult) || CanStore(result)
+            ? Compare((old.ResultSerializer, oldResult), (ResultSerializer, result), value => value, "result")
+            : null;
+
+    private bool CanStore(TResult result) =>
+        Compare((ResultSerializer, result), (ResultSerializer, result), value => value, "result") is null;
 
     /// <summary>The types may differ, so the new version reads the old value, as it would from a snapshot.</summary>
     private static string? Compare<TOld, T>(

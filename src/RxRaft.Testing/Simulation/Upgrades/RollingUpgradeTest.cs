@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 
@@ -12,6 +13,7 @@ public static class RollingUpgradeTest
     /// <summary>
     /// Runs both versions in a simulated cluster of three nodes, with commands at every node and frequent snapshots. Node by node, it
     /// deploys the new version with the feature level held back, rolls it back, deploys it again, and restarts it at the new level.
+    /// Some commands have idempotency keys, and are repeated after every restart. They may lose their results, but not be applied again.
     /// </summary>
     /// <param name="oldVersion">The released state machine, and commands for it.</param>
     /// <param name="newVersion">The new one, whose types may differ. Its commands should include old and new kinds.</param>
@@ -20,7 +22,10 @@ public static class RollingUpgradeTest
     /// The versions reached different states or results, or one could not read what the other wrote. Names the command and the member.
     /// </exception>
     /// <exception cref="LivenessException">The cluster did not answer, or did not reach the new feature level.</exception>
-    /// <remarks>Runs once from each level that both versions support, in virtual time on the calling thread.</remarks>
+    /// <remarks>
+    /// Runs once from each level that both versions support, in virtual time on the calling thread. The cluster always begins at the lowest
+    /// level of the old version, so the new one meets what remains of that level in states and stored results.
+    /// </remarks>
     public static void Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
         WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
         ulong seed = 1)
@@ -43,17 +48,24 @@ public static class RollingUpgradeTest
             Settings = ProtocolSettings.Paper with
             {
                 Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 },
-                FeatureLevelLimit = level,
+                FeatureLevelLimit = oldProgram.MinFeatureLevel,
             },
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
+        var usedKeys = new List<string>();
 
         SendCommands();
+        if (level > oldProgram.MinFeatureLevel)
+        {
+            Deploy(isNew: false, limit: level);
+            WaitForSnapshotsAt(level);
+        }
+
         Deploy(isNew: true, limit: level);
         Deploy(isNew: false, limit: level);
         Deploy(isNew: true, limit: null);
-        WaitUntil(() => cluster.GetState(cluster.Nodes[0]).CommittedMetadata.FeatureLevel == newProgram.MaxFeatureLevel, "new level");
+        WaitForSnapshotsAt(newProgram.MaxFeatureLevel);
         Deploy(isNew: true, limit: null);
 
         void Deploy(bool isNew, int? limit)
@@ -67,6 +79,7 @@ public static class RollingUpgradeTest
                 else cluster.SetStateMachine(node, oldProgram);
                 cluster.SetFeatureLevelLimit(node, limit);
                 cluster.Restart(node);
+                RepeatKeys(node);
                 SendCommands();
             }
         }
@@ -75,16 +88,36 @@ public static class RollingUpgradeTest
         {
             for (var i = 0; i < CommandsPerStep; i++)
             {
-                var node = cluster.RunningNodes[i % cluster.RunningNodes.Count];
-                var request = upgraded.GetValueOrDefault(node)
-                    ? newProgram.Propose(cluster, node, random, ++commandCount)
-                    : oldProgram.Propose(cluster, node, random, ++commandCount);
-                WaitUntil(() => request.IsCompleted, $"answer from {node}");
-                ThrowIfUnexpected(request);
+                var key = i % 4 == 0 ? TextFormat.Invariant($"key {commandCount}") : null;
+                var wasApplied = Send(cluster.RunningNodes[i % cluster.RunningNodes.Count], key);
+                if (wasApplied && key is not null) usedKeys.Add(key);
             }
 
             if (newProgram.FindDifference(oldProgram) is { } difference) throw CreateViolation(cluster, difference);
         }
+
+        void RepeatKeys(NodeId node)
+        {
+            foreach (var key in usedKeys.Take(2).Concat(usedKeys.TakeLast(2)))
+                if (Send(node, key)) throw CreateViolation(cluster, $"{node} has applied a repeated request with an idempotency key again");
+        }
+
+        // Returns whether the state machine got the command.
+        bool Send(NodeId node, string? key)
+        {
+            var before = GetLastApplied();
+            var request = upgraded.GetValueOrDefault(node)
+                ? newProgram.Propose(cluster, node, random, ++commandCount, key)
+                : oldProgram.Propose(cluster, node, random, ++commandCount, key);
+            WaitUntil(() => request.IsCompleted, $"answer from {node}");
+            ThrowIfUnexpected(request);
+            return GetLastApplied() > before;
+        }
+
+        LogIndex GetLastApplied() => LogIndex.Max(oldProgram.LastApplied, newProgram.LastApplied);
+
+        void WaitForSnapshotsAt(int newLevel) =>
+            WaitUntil(() => cluster.Nodes.All(node => cluster[node].Status.SnapshotFeatureLevel == newLevel), "new level");
 
         void WaitUntil(Func<bool> condition, string expectation)
         {
@@ -95,10 +128,11 @@ public static class RollingUpgradeTest
         }
     }
 
-    /// <summary>A command may fail, or be rejected until its level is active.</summary>
+    /// <summary>A command may fail, lose its result, or be rejected until its level is active.</summary>
     private static void ThrowIfUnexpected(Task request)
     {
-        if (request.Exception?.InnerException is not (CommandFailedException or RaftRequestException { Outcome: RequestOutcome.Rejected }))
+        if (request.Exception?.InnerException
+            is not (CommandFailedException or ResultLostException or RaftRequestException { Outcome: RequestOutcome.Rejected }))
             request.GetAwaiter().GetResult();
     }
 

@@ -21,6 +21,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private readonly CommandWindow<TCommand, TResult> window;
     private readonly CancellationTokenRegistration onCancelled, onClosed;
     private ClientSession? session;
+    private ClientSession? earlierSession;  // the last one that the stream has left after some results
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
     private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
     private long appliedCount;
@@ -105,6 +106,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private bool Deliver(TResult result)
     {
         Current = result;
+        session!.MarkUsed(streams.Channel.CoarseTime);
         window.RemoveOldest();
         appliedCount++;
         return true;
@@ -132,6 +134,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private void Add(TCommand command)
     {
         if (window.IsEmpty) deadline = requests.CreateDeadline();       // the wait for the source does not count
+        if (window.IsEmpty && session?.IsUsable(streams.Channel.CoarseTime) == false) LeaveSession();
         try
         {
             if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
@@ -143,20 +146,41 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         }
     }
 
-    private Task<ClientSession> GetSession() => streams.IdleSessions.TryPop(out var idle)
-        ? Task.FromResult(idle)
-        : requests.Repeat(end => streams.Channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
+    private async Task<ClientSession> GetSession()
+    {
+        var next = FindIdleSession() ?? await requests
+            .Repeat(end => streams.Channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken).ContinueInline();
+
+        // A restored cluster may have lost the first commands, and the next one would leave a gap.
+        if (earlierSession is null || earlierSession.ClusterIdentity == next.ClusterIdentity) return next;
+
+        CommandOutcome<TResult> expired = new RequestOutcome<TResult>.SessionExpired(earlierSession.Id);
+        throw expired.ToException();
+    }
+
+    private ClientSession? FindIdleSession()
+    {
+        while (streams.IdleSessions.TryPop(out var idle))
+            if (idle.IsUsable(streams.Channel.CoarseTime)) return idle;
+        return null;
+    }
+
+    /// <summary>Continues in a new session. That keeps the order only if no command without a result may have been applied.</summary>
+    private void LeaveSession()
+    {
+        window.LeaveSession();
+        if (appliedCount > 0) earlierSession = session;
+        session = null;
+    }
 
     /// <summary>Waits until the oldest command can be sent again, or throws if its outcome is final.</summary>
     /// <param name="outcome">Its outcome, which does not say that it was applied.</param>
     /// <param name="earlierFailures">The number of its earlier attempts since the last result.</param>
     private Task PrepareRetry(CommandOutcome<TResult> outcome, int earlierFailures)
     {
-        if (outcome.Other is RequestOutcome<TResult>.SessionExpired && appliedCount == 0 && window.CountUncertain() == 0)
+        if (outcome.Other is RequestOutcome<TResult>.SessionExpired && window.CountUncertain() == 0)
         {
-            // The session has expired while it was idle, before it applied any command of this stream.
-            window.LeaveSession();
-            session = null;
+            LeaveSession();
             streams.IdleSessions.Clear();       // the others were idle for longer
         }
         else if (!outcome.IsRetryable)

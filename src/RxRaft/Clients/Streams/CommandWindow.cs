@@ -83,7 +83,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
     /// <summary>Counts the commands that may have been applied. A command is applied only if all before it are.</summary>
     public int CountUncertain() => sent.Concat(unsent).TakeWhile(command => command.MayBeApplied).Count();
 
-    /// <summary>Lets the commands get numbers in another session. Call it only after <see cref="GoBack"/>, if none is uncertain.</summary>
+    /// <summary>Lets the commands get numbers in another session. Call it only if none is sent, and none is uncertain.</summary>
     public void LeaveSession()
     {
         foreach (var command in unsent) command.LeaveSession();

@@ -31,6 +31,9 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public virtual int GetFeatureLevel(TCommand command) => 1;
 
     /// <inheritdoc/>
+    public virtual TState UpgradeState(TState state, int featureLevel) => state;
+
+    /// <inheritdoc/>
     public virtual object? GetComparedValue(TState state) => state;
 
     /// <inheritdoc/>

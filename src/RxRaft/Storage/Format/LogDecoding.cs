@@ -65,8 +65,8 @@ internal static class LogDecoding
         LogEncoding.TimedCommand => bytes.ReadCommand(bytes.ReadVarint(), key: null),
         LogEncoding.KeyedCommand =>
             bytes.ReadCommand(bytes.ReadVarint(), bytes.ReadMessage(Proto.IdempotencyKey.Parser, MetadataEncoding.FromProto)),
-        LogEncoding.OpenSession => new Payload.OpenSession(bytes.ReadRequestId(), bytes.ReadMaxSessions()),
-        LogEncoding.OpenOrderedSession => new Payload.OpenSession(bytes.ReadRequestId(), bytes.ReadMaxSessions()) { IsOrdered = true },
+        LogEncoding.OpenSession => bytes.ReadOpenSession(),
+        LogEncoding.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
         var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.OpenOrderedSession}"),
     };
@@ -79,6 +79,14 @@ internal static class LogDecoding
         };
 
     private static RequestId ReadRequestId(this StorageByteReader bytes) => new(new SessionId(bytes.ReadVarint()), bytes.ReadVarint());
+
+    private static Payload.OpenSession ReadOpenSession(this StorageByteReader bytes) =>
+        new(bytes.ReadRequestId(), bytes.ReadMaxSessions())
+        {
+            Lifetime = bytes.ReadVarint() is > 0 and <= TimeSpan.TicksPerDay and var ticks
+                ? new((long)ticks)
+                : throw bytes.CreateException("a session whose lifetime is 0 or above one day"),
+        };
 
     private static int ReadMaxSessions(this StorageByteReader bytes)
     {

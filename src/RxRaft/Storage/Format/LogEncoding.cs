@@ -81,7 +81,8 @@ internal static class LogEncoding
             Payload.CheckState => buffer.WriteKind(CheckState),
             Payload.Command command => buffer.Write(command),
             Payload.OpenSession(var request, var maxSessions) open =>
-                buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request).WriteNumber((ulong)maxSessions),
+                buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request)
+                    .WriteNumber((ulong)maxSessions).WriteNumber((ulong)open.Lifetime.Ticks),
             Payload.Configure(var configuration) => buffer.WriteKind(Configure).Write(configuration),
             _ => throw Unreachable.Case(entry.Payload),
         };

@@ -37,6 +37,26 @@ public class CompactionTests
     }
 
     [Fact]
+    public void Node_takes_snapshot_when_it_has_applied_a_higher_feature_level()
+    {
+        var follower = CreateFollowerWithLevelRaisedAt3();
+
+        Assert.Empty(follower.Applied(2).Effects);
+        Assert.Equal(At(1, 3), GetTakeSnapshot(follower.Applied(3)).LastIncluded);
+    }
+
+    [Fact]
+    public void Snapshot_of_a_higher_feature_level_keeps_no_entry_of_the_lower_one()
+    {
+        var started = CreateFollowerWithLevelRaisedAt3().Applied(3);
+        var (last, configuration) = GetTakeSnapshot(started);
+
+        var log = started.State.Process(new Input.SnapshotTaken(new(last, configuration, Size: 1))).State.Log;
+
+        Assert.Equal(At(1, 3), log.Base);
+    }
+
+    [Fact]
     public void Only_one_snapshot_is_taken_at_a_time()
     {
         var takingSnapshot = CreateFollower(commit: 9).Applied(5).State;
@@ -336,6 +356,14 @@ public class CompactionTests
         var takingSnapshot = CreateFollower(commit, settings).Applied().State;
         var snapshot = new Snapshot(At(1, commit), takingSnapshot.Configuration, Size: 9);
         return (snapshot, takingSnapshot.SnapshotTaken(snapshot).State);
+    }
+
+    private static NodeState CreateFollowerWithLevelRaisedAt3()
+    {
+        var follower = CreateFollower(commit: 3, Given.Settings);
+        var raised = follower.Configuration with { Metadata = follower.Configuration.Metadata with { FeatureLevel = 2 } };
+        var entry = new LogEntry(At(1, 3), new Payload.Configure(raised));
+        return follower with { Log = follower.Log.TruncateAfter(new(2)).Append(Seq1(entry)) };
     }
 
     private static Effect.TakeSnapshot GetTakeSnapshot(Transition step) =>

@@ -107,9 +107,8 @@ public sealed class FeatureLevelTests
     [InlineData("snapshot")]
     public void Node_that_is_too_old_says_which_level_it_needs(string place)
     {
-        using var cluster = Accounts.Start(new NewAccount(), place == "snapshot" ? Accounts.FrequentSnapshots : null);
-        cluster.Await(Reset(cluster, S1));
-        cluster.RunFor(TimeSpan.FromSeconds(1));
+        using var cluster = UpgradeUntilS2HasStoredTheLevel();
+        if (place == "snapshot") cluster.RunFor(TimeSpan.FromSeconds(1));
 
         cluster.Deploy(new OldAccount(), S2);
 
@@ -117,6 +116,42 @@ public sealed class FeatureLevelTests
         Assert.Matches($"the {place} at .* supports feature level 2; this one supports 1 to 1", cluster.AwaitAlarm(S2));
         Assert.Equal(reason, cluster.AwaitRejection(cluster.Old(S2).ProposeAsync(new OldAccount.Deposit(1))));
         Assert.Equal(reason, cluster.AwaitRejection(cluster.Old(S2).ReadAsync(state => state.Balance)));
+    }
+
+    [Fact]
+    public void Node_that_drops_a_level_before_its_snapshot_recovers_with_the_previous_release()
+    {
+        using var cluster = UpgradeUntilS2HasStoredTheLevel();
+        cluster.Deploy(new NewAccount(minLevel: 2), S2);
+        Assert.Matches("supports feature level 1; this one supports 2 to 2", cluster.AwaitAlarm(S2));
+        Assert.Equal(1, cluster[S2].Status.SnapshotFeatureLevel);
+
+        cluster.Deploy(new NewAccount(), S2);
+        cluster.Deploy(new NewAccount(minLevel: 2), S2);
+
+        Assert.Equal(10, cluster.Await(cluster.New(S2).ReadAsync(state => state.Balance)));
+    }
+
+    [Fact]
+    public void State_is_upgraded_once_for_each_level_above_the_lowest_one()
+    {
+        using var cluster = Accounts.Start(new LevelList(throwsAt: 0));
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+
+        cluster.Deploy(new LevelList(throwsAt: 0), S1);
+
+        Assert.Equal("34", cluster.Await(cluster.GetNode<string, int, long>(S1).ReadAsync(levels => levels)));
+    }
+
+    [Fact]
+    public void Exception_in_an_upgrade_of_the_state_stops_the_node_until_it_is_corrected()
+    {
+        using var cluster = Accounts.Start(new LevelList(throwsAt: 4));
+        Assert.Matches("cannot apply the entry at #.*level 4", cluster.AwaitAlarm(S1));
+
+        cluster.Deploy(new LevelList(throwsAt: 0), S1);
+
+        Assert.Equal("34", cluster.Await(cluster.GetNode<string, int, long>(S1).ReadAsync(levels => levels)));
     }
 
     [Fact]
@@ -188,5 +223,29 @@ public sealed class FeatureLevelTests
         var cluster = Accounts.Start(new OldAccount(), settings);
         cluster.Await(cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(10)));
         return cluster;
+    }
+
+    private static SimulatedCluster UpgradeUntilS2HasStoredTheLevel()
+    {
+        var cluster = StartOld();
+        cluster.Deploy(new NewAccount(), S1, S3);
+        cluster.Redeploy(S2, () => cluster.SetStateMachine(S2, new NewAccount()));
+        cluster.RunUntil(_ => cluster.GetDurableState(S2).Log.Configuration.Metadata.FeatureLevel == 2, TimeSpan.FromSeconds(5));
+        return cluster;
+    }
+
+    /// <summary>Its state lists the levels to which it was upgraded.</summary>
+    private sealed class LevelList(int throwsAt) : JsonStateMachine<string, int, long>
+    {
+        public override string InitialState => "";
+
+        public override int MinFeatureLevel => 2;
+
+        public override int MaxFeatureLevel => 4;
+
+        public override string UpgradeState(string state, int featureLevel) =>
+            featureLevel == throwsAt ? throw new FormatException($"level {featureLevel}") : $"{state}{featureLevel}";
+
+        public override (string State, long Result) Apply(string state, int command, ApplyContext context) => (state, 0);
     }
 }

@@ -1,3 +1,5 @@
+using static RxRaft.Tests.DocumentedChanges;
+
 namespace RxRaft.Tests;
 
 /// <summary>The test for two versions finds the typical mistakes, and only those.</summary>
@@ -22,6 +24,32 @@ public sealed class RollingUpgradeTestTests
     public void Changed_rule_is_reported_with_its_command_and_member() =>
         Assert.Matches("Amount.:-1.*state.Balance differs", GetFailure(new(keepsOldRule: false)));
 
+    [Fact]
+    public void Deleted_member_passes_although_old_results_of_keys_still_have_it() => RunRemoval(clearsState: true);
+
+    [Fact]
+    public void Deleted_member_that_remains_from_an_earlier_level_is_reported() =>
+        Assert.Matches("has no member Note", Assert.Throws<PropertyViolationException>(() => RunRemoval(clearsState: false)).Message);
+
+    [Fact]
+    public void Result_that_neither_version_can_store_passes()
+    {
+        var version = new WorkloadDefinition<int, int, double>(new Shares(), (random, _, _) => random.NextInt(2));
+
+        RollingUpgradeTest.Run(version, version);
+    }
+
+    private static void RunRemoval(bool clearsState) => RollingUpgradeTest.Run(
+        new WorkloadDefinition<Noted, int, Noted>(
+            new Release<Noted, int, Noted>(new(0, "note"), [], (state, _, _) => (state with { Count = 1 }, state))
+            {
+                Levels = (1, 2),
+                Upgrade = state => clearsState ? state with { Note = null } : state,
+            },
+            (_, _, _) => 1),
+        new WorkloadDefinition<Total, int, Total>(
+            new Release<Total, int, Total>(new(0), [], (state, _, _) => (new(1), state)) { Levels = (2, 2) }, (_, _, _) => 1));
+
     private static string GetFailure(NewAccount version) => Assert.Throws<PropertyViolationException>(() => Run(version, seed: 1)).Message;
 
     private static void Run(NewAccount version, ulong seed) => RollingUpgradeTest.Run(
@@ -31,4 +59,11 @@ public sealed class RollingUpgradeTestTests
             ? new NewAccount.Reset()
             : new NewAccount.Deposit(random.NextInt(5) - 1, random.NextBool(0.2) ? "rent" : null)),
         seed);
+
+    private sealed class Shares : JsonStateMachine<int, int, double>
+    {
+        public override int InitialState => 0;
+
+        public override (int State, double Result) Apply(int total, int amount, ApplyContext context) => (total + amount, 1.0 / amount);
+    }
 }

@@ -71,7 +71,7 @@ internal static class GeneratedMessages
         });
 
     public static readonly Gen<Payload> Register = Gen.Select(Request, Gen.Int[1, int.MaxValue], (request, maxSessions) =>
-        (Payload)new Payload.OpenSession(request, maxSessions) { IsOrdered = maxSessions % 2 == 0 });
+        (Payload)new Payload.OpenSession(request, maxSessions) { IsOrdered = maxSessions % 2 == 0, Lifetime = new(maxSessions) });
 
     private static readonly Gen<Payload> AnyPayload = Gen.Frequency(
         (6, Command), (1, Register), (1, Gen.OneOfConst<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),

@@ -1,0 +1,150 @@
+using System.Buffers;
+using System.Text;
+using static RxRaft.Protocol.SnapshotBytes;
+
+namespace RxRaft.Protocol;
+
+/// <summary>Writes or reads the stored outcomes of one snapshot, and drops each result that fails. Not thread-safe.</summary>
+/// <param name="serializer">Converts the results.</param>
+/// <param name="minFeatureLevel">The lowest level whose results the program knows.</param>
+/// <param name="verify">Throws unless a result is read back from its bytes. They are valid only during the call.</param>
+/// <remarks>
+/// <para>
+/// §6.3. A result only answers a repeated request, so it must never cost a snapshot or a start. What matters is the record that its
+/// command was applied. That stays, as <see cref="RequestOutcome{TResult}.ResultLost"/>, so nodes that drop different results still apply
+/// the same commands.
+/// </para>
+/// <para>
+/// An outcome is a feature level and a block with the result; or -1 and blocks with the type and message of an exception; or -2, the cause
+/// of a rejection and a block with its reason; or only -3, for a lost result. Texts are in UTF-8.
+/// </para>
+/// </remarks>
+internal sealed class StoredOutcomeFormat<TResult>(
+    ISerializer<TResult> serializer, int minFeatureLevel, Action<TResult, ReadOnlyMemory<byte>>? verify = null)
+{
+    /// <summary>The largest result that is kept. The limit also ends a lazy result that never ends.</summary>
+    public const int MaxResultBytes = 16 << 20;
+
+    private const ulong FailedMarker = ulong.MaxValue, RejectedMarker = ulong.MaxValue - 1, LostMarker = ulong.MaxValue - 2;
+
+    private static readonly RequestOutcome<TResult> Lost =
+        new RequestOutcome<TResult>.ResultLost("it did not survive a snapshot or an upgrade, and a warning in the log of a node says why");
+
+    private readonly LimitedBuffer buffer = new();
+
+    /// <summary>The bytes that further results and messages of exceptions may take in the snapshot.</summary>
+    public long FreeBytes { get; set; } = long.MaxValue;
+
+    /// <summary>The results that were dropped so far.</summary>
+    public Option<DroppedResults> Dropped { get; private set; }
+
+    public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome)
+    {
+        if (outcome is RequestOutcome<TResult>.Failed(var type, var message))
+        {
+            FreeBytes -= Encoding.UTF8.GetByteCount(message);
+            WriteNumber(writer, FailedMarker);
+            WriteText(writer, type);
+            WriteText(writer, FreeBytes >= 0 ? message : "");
+        }
+        else if (outcome is RequestOutcome<TResult>.Rejected(var cause, var reason))
+        {
+            WriteNumber(writer, RejectedMarker);
+            WriteNumber(writer, (ulong)cause);
+            WriteText(writer, reason);
+        }
+        else if (outcome is RequestOutcome<TResult>.Applied applied && TrySerialize(applied.Result))
+        {
+            FreeBytes -= buffer.Written.Length;
+            WriteNumber(writer, (ulong)applied.FeatureLevel);
+            WriteBlock(writer, buffer.Written.Span);
+        }
+        else
+        {
+            WriteNumber(writer, LostMarker);
+        }
+    }
+
+    public RequestOutcome<TResult> Read(ref ReadOnlyMemory<byte> bytes)
+    {
+        var first = ReadNumber(ref bytes);
+        if (first == LostMarker) return Lost;
+        if (first == FailedMarker) return new RequestOutcome<TResult>.Failed(ReadText(ref bytes), ReadText(ref bytes));
+        if (first != RejectedMarker) return Deserialize(level: (int)first, ReadBlock(ref bytes));
+
+        return new RequestOutcome<TResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
+    }
+
+    private bool TrySerialize(TResult result)
+    {
+        try
+        {
+            Serialize(result);
+            if (buffer.Written.Length > FreeBytes)
+                throw new InvalidOperationException("the stored results are too large for a snapshot: keep them small, or use fewer keys");
+
+            verify?.Invoke(result, buffer.Written);
+            return true;
+        }
+        catch (Exception failure)
+        {
+            CountDropped(failure);
+            return false;
+        }
+    }
+
+    private RequestOutcome<TResult> Deserialize(int level, ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            var result = serializer.Deserialize(bytes);
+
+            // The program no longer knows the results of this level, and may read one as something else without an error.
+            if (level < minFeatureLevel && !Serialize(result).Span.SequenceEqual(bytes.Span))
+                throw new NotSupportedException(TextFormat.Invariant(
+                    $"it is of feature level {level}, below MinFeatureLevel, and this version reads it as another value"));
+
+            return new RequestOutcome<TResult>.Applied(result) { FeatureLevel = level };
+        }
+        catch (Exception failure)
+        {
+            CountDropped(failure);
+            return Lost;
+        }
+    }
+
+    private ReadOnlyMemory<byte> Serialize(TResult result)
+    {
+        buffer.Clear();
+        serializer.Serialize(result, buffer);
+        return buffer.Written;
+    }
+
+    private void CountDropped(Exception failure) =>
+        Dropped = Dropped.Match(earlier => earlier with { Count = earlier.Count + 1 }, () => new DroppedResults(1, failure));
+
+    private sealed class LimitedBuffer : IBufferWriter<byte>
+    {
+        private readonly ArrayBufferWriter<byte> bytes = new();
+
+        public ReadOnlyMemory<byte> Written => bytes.WrittenMemory;
+
+        public void Clear() => bytes.ResetWrittenCount();
+
+        public void Advance(int count)
+        {
+            if ((long)bytes.WrittenCount + count > MaxResultBytes)
+                throw new InvalidOperationException(TextFormat.Invariant($"it has more than {MaxResultBytes} bytes: return less"));
+            bytes.Advance(count);
+        }
+
+        public Memory<byte> GetMemory(int sizeHint = 0) => bytes.GetMemory(sizeHint);
+
+        public Span<byte> GetSpan(int sizeHint = 0) => bytes.GetSpan(sizeHint);
+    }
+}
+
+/// <summary>The results that one snapshot has lost when it was written or read.</summary>
+/// <param name="Count">Their number, above 0.</param>
+/// <param name="FirstFailure">Why the first one was dropped.</param>
+internal sealed record DroppedResults(int Count, Exception FirstFailure);

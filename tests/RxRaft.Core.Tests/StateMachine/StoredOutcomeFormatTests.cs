@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+/// <summary>§6.3: a snapshot may lose a result, but never the record that its command was applied.</summary>
+public class StoredOutcomeFormatTests
+{
+    private static readonly SessionId Session = new(1);
+    private static readonly IdempotencyKey Key = new(Hash: 7, TimeSpan.FromMinutes(1), MaxKeys: 10);
+    private static readonly ReplicatedState<string, string?> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
+
+    [Fact]
+    public void Command_whose_result_was_dropped_is_not_applied_again()
+    {
+        var (after, outcome) = DropResults(Empty.OpenSession().Write(Session, 1, "a")).Apply(Command(1, "a"));
+
+        Assert.Equal("a", after.State);
+        Assert.IsType<RequestOutcome<string?>.ResultLost>(outcome.Case);
+    }
+
+    [Fact]
+    public void Ordered_session_continues_after_a_key_whose_result_was_dropped()
+    {
+        var state = DropResults(Empty.OpenOrderedSession().Apply(Command(1, "a") with { Key = Key }).Replica);
+
+        Assert.Equal("ac", state.Apply(Command(2, "b") with { Key = Key }).Replica.Write(Session, 3, "c").State);
+    }
+
+    [Fact]
+    public void Results_and_messages_take_no_more_than_the_free_space()
+    {
+        var (format, buffer) = (CreateFormat(minLevel: 1), new ArrayBufferWriter<byte>());
+        format.FreeBytes = 5;
+        RequestOutcome<string>[] outcomes = [Applied("abc"), Applied("def"), Applied("g"), new RequestOutcome<string>.Failed("T", "long")];
+
+        foreach (var outcome in outcomes) format.Write(buffer, outcome);
+
+        var bytes = buffer.WrittenMemory;
+        var read = outcomes.Select(_ => format.Read(ref bytes)).ToArray();
+        Assert.Equal([outcomes[0], outcomes[2], new RequestOutcome<string>.Failed("T", "")], [read[0], read[2], read[3]]);
+        Assert.IsType<RequestOutcome<string>.ResultLost>(read[1]);
+        Assert.Equal(1, format.Dropped.Map(dropped => dropped.Count));
+    }
+
+    [Theory]
+    [InlineData(1, "abc", false)]
+    [InlineData(1, "ABC", true)]
+    [InlineData(2, "abc", true)]
+    public void Result_of_a_level_that_the_program_has_dropped_is_kept_only_if_it_is_read_unchanged(int level, string text, bool isKept)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        CreateFormat(minLevel: 1).Write(buffer, Applied(text) with { FeatureLevel = level });
+        var bytes = buffer.WrittenMemory;
+
+        var read = new StoredOutcomeFormat<string>(new UpperCaseReader(), minFeatureLevel: 2).Read(ref bytes);
+
+        Assert.Equal(isKept, read is RequestOutcome<string>.Applied);
+    }
+
+    private static RequestOutcome<string>.Applied Applied(string result) => new(result);
+
+    private static Payload.Command Command(ulong sequence, string text) => TextStateMachine.CreateCommand(Session, sequence, text);
+
+    private static StoredOutcomeFormat<string> CreateFormat(int minLevel) => new(TextStateMachine.Instance, minLevel);
+
+    private static ReplicatedState<string, string?> DropResults(ReplicatedState<string, string?> state)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        ReplicatedStateFormat.Write(TextStateMachine.Instance, state, buffer, verifyResult: (_, _) => throw new FormatException());
+        return ReplicatedStateFormat.Read(TextStateMachine.Instance, buffer.WrittenMemory);
+    }
+
+    private sealed class UpperCaseReader : ISerializer<string>
+    {
+        public void Serialize(string value, IBufferWriter<byte> writer) => TextStateMachine.Instance.Serialize(value, writer);
+
+        public string Deserialize(ReadOnlyMemory<byte> bytes) => TextStateMachine.Instance.Deserialize(bytes).ToUpperInvariant();
+    }
+}
