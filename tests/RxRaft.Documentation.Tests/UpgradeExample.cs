@@ -1,7 +1,22 @@
+using System.Collections.Immutable;
 using RxRaft;
 using RxRaft.Testing;
 
 namespace Examples;
+
+// example
+public sealed class JobQueue : JsonStateMachine<ImmutableSortedSet<string>, string, string?>
+{
+    public override ImmutableSortedSet<string> InitialState => ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    // A name adds a job. The empty name takes the first job.
+    public override (ImmutableSortedSet<string> State, string? Result) Apply(
+        ImmutableSortedSet<string> jobs, string name, ApplyContext context) =>
+        name != "" ? (jobs.Add(name), null)
+        : jobs.Min is { } first ? (jobs.Remove(first), first)
+        : (jobs, null);
+}
+// end
 
 // example
 public sealed record Acquire(string Owner, TimeSpan Duration);
@@ -53,5 +68,15 @@ public sealed class UpgradeExample
             new WorkloadDefinition<Holder, AcquireV2, bool>(
                 new LockServiceV2(), (random, _, _) => new($"client {random.NextInt(3)}", second, random.NextBool(0.2) ? true : null)));
         // end
+    }
+
+    [Fact]
+    public void Job_queue_gives_the_same_jobs_through_restarts_and_snapshots()
+    {
+        string[] commands = ["Backup", "archive", "zip", ""];
+        var jobs = new WorkloadDefinition<ImmutableSortedSet<string>, string, string?>(
+            new JobQueue(), (random, _, _) => commands[random.NextInt(commands.Length)]);
+
+        RollingUpgradeTest.Run(jobs, jobs);
     }
 }

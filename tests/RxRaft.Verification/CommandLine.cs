@@ -13,6 +13,7 @@ internal static class CommandLine
         FuzzCommand.Create(),
         DefectsCommand.Create(),
         WriteStorageCommand.Create(),
+        ReplicaCommand.Create(),
     };
 
     /// <returns>The parsed command line, or its first error in one line.</returns>

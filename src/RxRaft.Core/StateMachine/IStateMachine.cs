@@ -81,7 +81,8 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <returns>Any object, always of the same type: a tuple of some members, for example, or a hash of your own.</returns>
     /// <remarks>
     /// <para>
-    /// Objects are compared by their fields, also private ones; collections by their items, sets and dictionaries in any order.
+    /// Objects are compared by their fields, also private ones; collections by their class, comparer and items, hash collections in
+    /// any order. The result is also searched for parts that depend on a culture or time zone.
     /// Members with <c>JsonIgnore</c>, <c>IgnoreDataMember</c> or <c>NonSerialized</c> are left out, as are delegates and <c>Lazy</c>.
     /// Implement this method if equal states can still differ, as caches and the shapes of balanced trees do.
     /// </para>

@@ -28,7 +28,7 @@ internal sealed class DigestWorker<TState, TCommand, TResult>(IStateMachine<TSta
             // The schema must not depend on the current state: a difference could otherwise hide itself.
             var comparedType = stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
             var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(comparedType));
-            var value = ValueDigest.Compute(DeclaredOrder.Apply<TState>(stateMachine.GetComparedValue(state)));
+            var value = ValueDigest.Compute(stateMachine.GetComparedValue(state));
             return Observable.Return(new Input.DigestComputed(new(index, schema, value)));
         }
         catch (Exception)

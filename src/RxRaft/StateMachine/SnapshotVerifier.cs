@@ -8,7 +8,9 @@ namespace RxRaft;
 /// It uses the bytes that are in memory anyway. The checksums of the storage cover their way to the disk and back.
 /// </remarks>
 /// <param name="stateMachine">Has the serializers, and selects what is compared.</param>
-/// <param name="maxBytes">A larger state is not read back, because its copy needs too much memory. Results always are.</param>
+/// <param name="maxBytes">
+/// A larger state is only inspected, and not read back, because its copy needs too much memory; 0 turns both off. Results always are.
+/// </param>
 internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, long maxBytes)
 {
     /// <summary>Writes a snapshot.</summary>
@@ -19,17 +21,29 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
 
     private void VerifyState(TState state, ReadOnlyMemory<byte> bytes)
     {
+        var (digest, machineDependence) = Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state"), "state");
+        if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (bytes.Length > maxBytes) return;
 
         var copy = Deserialize(stateMachine.StateSerializer, bytes, "state");
-        RequireEqual(state, copy, stateMachine.GetComparedValue, "state", "leave it out in GetComparedValue");
+        if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
+
+        const string Remedy = "correct the serializer or, if that member is only a cache, leave it out in GetComparedValue";
+        throw new SerializationLossException(Evaluate(
+            () => ValueDifference.DescribeLoss(stateMachine.GetComparedValue(state), stateMachine.GetComparedValue(copy), "state", Remedy),
+            "state"));
     }
 
     // A snapshot can have thousands of results, and their own equality is much faster.
     private void VerifyResult(TResult result, ReadOnlyMemory<byte> bytes)
     {
         var copy = Deserialize(stateMachine.ResultSerializer, bytes.ToArray(), "result");       // the buffer will be reused
-        if (!AreKnownToBeEqual(result, copy)) RequireEqual(result, copy, static value => value, "result", "leave it out in Equals");
+        if (AreKnownToBeEqual(result, copy)) return;
+        if (Evaluate(() => ValueDigest.ComputeForContent(result) == ValueDigest.ComputeForContent(copy), "result")) return;
+
+        var path = Evaluate(() => ValueDifference.Find(result, copy, "result"), "result");
+        throw new SerializationLossException(
+            $"{path} is read back with another value: correct the serializer or, if that member is only a cache, leave it out in Equals");
     }
 
     private static bool AreKnownToBeEqual(TResult result, TResult copy)
@@ -56,20 +70,15 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         }
     }
 
-    private static void RequireEqual<T>(T original, T copy, Func<T, object?> select, string name, string remedy)
+    private static T Evaluate<T>(Func<T> comparison, string name)
     {
-        string? path;
         try
         {
-            path = ValueDifference.Find(DeclaredOrder.Apply<T>(select(original)), DeclaredOrder.Apply<T>(select(copy)), name);
+            return comparison();
         }
         catch (Exception failure)                   // an incomplete copy can make any code of the application throw
         {
             throw new SerializationLossException($"the {name} cannot be read back and compared: {failure.Message}", failure);
         }
-
-        if (path is not null)
-            throw new SerializationLossException(
-                $"{path} is read back with another value: correct the serializer or, if that member is only a cache, {remedy}");
     }
 }

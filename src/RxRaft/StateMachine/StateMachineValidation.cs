@@ -13,13 +13,13 @@ internal static class StateMachineValidation
     {
         string[] problems =
         [
-            .. FindProblems(stateMachine.StateSerializer, "state"),
-            .. FindProblems(stateMachine.CommandSerializer, "command"),
-            .. FindProblems(stateMachine.ResultSerializer, "result"),
+            .. FindProblems(stateMachine.StateSerializer, "state", isSeenByApply: true),
+            .. FindProblems(stateMachine.CommandSerializer, "command", isSeenByApply: true),
+            .. FindProblems(stateMachine.ResultSerializer, "result", isSeenByApply: false),
         ];
         if (problems.Length > 0)
             throw new ArgumentException(
-                $"{stateMachine.GetType().Name} would lose data in JSON: {string.Join("; ", problems)}", nameof(stateMachine));
+                $"{stateMachine.GetType().Name} cannot be replicated as JSON: {string.Join("; ", problems)}", nameof(stateMachine));
 
         try
         {
@@ -46,6 +46,6 @@ internal static class StateMachineValidation
             throw new ArgumentException($"FeatureLevelLimit is {limit}: it must be at least the state machine's MinFeatureLevel, {min}");
     }
 
-    private static IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name) =>
-        serializer is SystemTextJsonSerializer<T> json ? JsonContractCheck.FindProblems(typeof(T), json.Options, name) : [];
+    private static IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name, bool isSeenByApply) =>
+        serializer is SystemTextJsonSerializer<T> json ? JsonContractCheck.FindProblems(typeof(T), json.Options, name, isSeenByApply) : [];
 }

@@ -1,7 +1,9 @@
 using System.Collections.Generic;
 using System.Threading.Tasks;
 using static RxRaft.Samples.Playground.Tests.RecordingSupport;
-using KeyValueSwarm = RxRaft.Testing.SwarmTest<LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>, RxRaft.Testing.KeyValueCommand, LanguageExt.Option<string>>;
+using KeyValueSwarm = RxRaft.Testing.SwarmTest<
+    LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>,
+    RxRaft.Testing.KeyValueCommand, LanguageExt.Option<string>>;
 
 namespace RxRaft.Samples.Playground.Tests;
 

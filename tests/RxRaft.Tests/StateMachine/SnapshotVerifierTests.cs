@@ -13,7 +13,7 @@ public sealed class SnapshotVerifierTests
     [Fact]
     public void Values_of_the_base_class_library_are_accepted()
     {
-        AssertAccepted(Enum.GetValues<DateTimeKind>().Select(kind => new DateTime(2020, 3, 29, 2, 30, 0, kind)).ToArray());
+        AssertAccepted((new DateTime(2020, 3, 29, 2, 30, 0), new DateTime(2020, 3, 29, 2, 30, 0, DateTimeKind.Utc)));
         AssertAccepted((1.50m, decimal.Negate(0.00m), 1e-20m, -0.0, 0.1f, (Half)0.1, Int128.MaxValue, TimeOnly.MaxValue));
         AssertAccepted((new Uri("HTTP://A:80/a b/../%7e"), new Uri("../a", UriKind.Relative), new Version(1, 2)));
         AssertAccepted((JsonElement.Parse("[1.0, null, {}]"), new JsonObject { ["a"] = 1.50m, ["b"] = DateTime.UnixEpoch }));
@@ -33,7 +33,7 @@ public sealed class SnapshotVerifierTests
     }
 
     [Fact]
-    public void Sorted_set_that_is_read_back_as_a_list_is_accepted() =>
+    public void Sorted_set_that_is_declared_as_a_list_is_accepted() =>
         AssertAccepted(new Tuple<IReadOnlyList<int>>(ImmutableSortedSet.Create(1, 2)));
 
     [Fact]
@@ -61,9 +61,27 @@ public sealed class SnapshotVerifierTests
 
     [Fact]
     public void Lost_sort_order_is_rejected() => Assert.Contains(
-        "state.Comparer",
+        "state has the comparer ComparisonComparer (custom), which is not restored",
         Verify(ImmutableSortedSet.Create(Comparer<int>.Create((first, second) => second.CompareTo(first)), 1, 2)),
         StringComparison.Ordinal);
+
+    [Fact]
+    public void Class_that_is_not_restored_is_rejected() => Assert.Contains(
+        "state.Item1 is of the class LanguageExt.Set, but is read back as List: declare it as LanguageExt.Set, or convert it to List",
+        Verify(new ValueTuple<IEnumerable<int>>(Set(1))),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Comparer_of_values_is_rejected() => Assert.Contains(
+        "OrdinalIgnoreCase for values",
+        Verify(ImmutableDictionary.Create<int, string>(null, StringComparer.OrdinalIgnoreCase)),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Comparer_that_a_constructor_restores_is_accepted() => AssertAccepted(new Descending([1, 2]));
+
+    [Fact]
+    public void Json_null_in_an_optional_element_is_accepted() => AssertAccepted(new Tuple<JsonElement?>(JsonElement.Parse("null")));
 
     [Fact]
     public void Lost_private_field_is_not_taken_for_a_cache() =>
@@ -94,6 +112,11 @@ public sealed class SnapshotVerifierTests
         public override T InitialState => value;
 
         public override (T State, T Result) Apply(T state, int command, ApplyContext context) => (state, state);
+    }
+
+    private sealed record Descending(ImmutableSortedSet<int> Items)
+    {
+        public ImmutableSortedSet<int> Items { get; } = Items.WithComparer(Comparer<int>.Create((left, right) => right.CompareTo(left)));
     }
 
     private sealed record Defaults

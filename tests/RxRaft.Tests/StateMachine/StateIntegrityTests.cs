@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using LanguageExt.ClassInstances;
 using Microsoft.Reactive.Testing;
 using Accounts = System.Collections.Immutable.ImmutableDictionary<string, (long Balance, int Deposits)>;
 
@@ -30,7 +31,7 @@ public sealed class StateIntegrityTests
     [Fact]
     public void Map_inside_a_record_survives_a_restart()
     {
-        var cluster = new Cluster<Account>(new(new([]), (account, name, amount) =>
+        var cluster = new Cluster<Account>(new(new(default(Map<OrdStringOrdinal, string, long>)), (account, name, amount) =>
             new(account.Pots.AddOrUpdate(name, sum => sum + amount, amount))));
 
         cluster.Restart(1, 2, 3);
@@ -109,10 +110,34 @@ public sealed class StateIntegrityTests
 
     [Fact]
     public void Initial_state_that_is_read_back_differently_prevents_the_start() => Assert.Contains(
-        "state.Comparer is read back with another value",
+        "state has the comparer DelegateEqualityComparer (custom), which is not restored",
         Assert.Throws<ArgumentException>(() => new Cluster<Accounts>(
-            new(Accounts.Empty.WithComparers(StringComparer.OrdinalIgnoreCase), (state, _, _) => state))).Message,
+            new(Accounts.Empty.WithComparers(EqualityComparer<string>.Create((_, _) => true, _ => 0)), (state, _, _) => state))).Message,
         StringComparison.Ordinal);
+
+    [Fact]
+    public void Ordinal_order_survives_a_restart_from_a_snapshot()
+    {
+        var jobs = ImmutableSortedSet.Create(StringComparer.Ordinal, "Backup", "archive");
+        var cluster = new Cluster<ImmutableSortedSet<string>>(new(jobs, (state, name, _) => state.Add(name)));
+
+        cluster.Restart(1);
+
+        Assert.True(cluster[1].State.Snapshot.Size > 0);
+        Assert.Equal("Backup ada archive", string.Join(' ', cluster.Read(1)));
+        Assert.Empty(cluster.Alarms);
+    }
+
+    [Theory]
+    [InlineData(long.MaxValue)]
+    [InlineData(1)]
+    public void Order_of_a_culture_that_a_command_adds_reaches_no_snapshot_of_any_size(long maxVerifiedBytes)
+    {
+        var cluster = new Cluster<ImmutableSortedSet<string>?>(new(null, (_, name, _) => [name]), maxVerifiedBytes: maxVerifiedBytes);
+
+        Assert.Equal(0, cluster[1].State.Snapshot.Size);
+        Assert.Contains("create the ImmutableSortedSet with StringComparer.Ordinal", cluster.Alarms[0].Message, StringComparison.Ordinal);
+    }
 
     private static Bank<Accounts> CreateBank(JsonSerializerOptions? options = null) => new(Accounts.Empty, (accounts, name, amount) =>
     {
@@ -120,7 +145,7 @@ public sealed class StateIntegrityTests
         return accounts.SetItem(name, (balance + amount, deposits + 1));
     }, options);
 
-    private sealed record Account(Map<string, long> Pots);
+    private sealed record Account(Map<OrdStringOrdinal, string, long> Pots);
 
     private sealed class Bank<TState>(TState initial, Func<TState, string, int, TState> deposit, JsonSerializerOptions? options = null)
         : JsonStateMachine<TState, (string Name, int Amount), long?>(options)

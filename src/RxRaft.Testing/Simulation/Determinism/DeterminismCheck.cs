@@ -5,8 +5,8 @@ namespace RxRaft.Testing;
 
 /// <summary>Applies commands for all nodes with the same state machine, and reports the first one that is not deterministic.</summary>
 /// <remarks>
-/// The first node that comes to a command applies it twice, and once more with reversed hash collections. Every other node, and every
-/// replay after a restart, must then come to the same state and result.
+/// The first node that comes to a command applies it twice, then with reversed hash collections, and then to a copy of the state from its
+/// snapshot, under another culture. Every other node, and every replay after a restart, must come to the same state and result.
 /// </remarks>
 internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, ClusterProperties properties)
@@ -52,11 +52,47 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         if (FindDifference(execution, Execute(state, command, context)) is { } path)
             return $"gives a different {path} when it is applied to the same state again. {ClockAdvice}";
 
-        return FindOrderDependence(execution, command, context, HashOrder.Reversed) is not null
-            && FindOrderDependence(execution, command, context, HashOrder.ReversedExceptInComparisons) is { } orderedPath
-                ? $"gives a different {orderedPath} when hash collections enumerate in another order, as they do in another process. "
-                    + "Sort their items, or use a sorted collection such as Map"
-                : null;
+        if (FindOrderDependence(execution, command, context, HashOrder.Reversed) is not null
+            && FindOrderDependence(execution, command, context, HashOrder.ReversedExceptInComparisons) is { } orderedPath)
+            return $"gives a different {orderedPath} when hash collections enumerate in another order, as they do in another process. "
+                + "Sort their items, or use a sorted collection; for strings, with StringComparer.Ordinal";
+
+        if (execution.Failure is null && ValueDigest.Inspect(GetComparedValue(execution.Output.State), "state") is (_, { } dependence))
+            return $"makes a state that no snapshot can have: {dependence}";
+
+        return RepeatOnAnotherMachine(execution, command, context);
+    }
+
+    private string? RepeatOnAnotherMachine(Execution execution, TCommand command, ApplyContext context)
+    {
+        // Both changes at once, because usually neither matters.
+        var restored = Restore(execution.Before);
+        if (FindDifference(execution, OtherCulture.Run(() => Execute(restored, command, context))) is null) return null;
+
+        if (FindDifference(execution, Execute(restored, command, context)) is { } path)
+            return $"gives a different {path} after the state is restored from a snapshot. Select and Map of LanguageExt's Set and Map "
+                + "follow the shape of the tree: call AsEnumerable() first. Nor does a snapshot keep which objects are the same instance";
+
+        // A number in the text of a result or an exception does no harm.
+        var other = OtherCulture.Run(() => Execute(execution.Before, command, context));
+        return FindDifference(execution.After, other.After) is { } statePath
+            ? $"gives a different {statePath} under another culture. Use CultureInfo.InvariantCulture to format, parse and change case, "
+                + "and StringComparer.Ordinal to sort"
+            : null;
+    }
+
+    /// <returns>The state itself if the serializer loses a part of it. Nodes raise an alarm for that, and never restore it.</returns>
+    private TState Restore(TState state)
+    {
+        try
+        {
+            var copy = stateMachine.StateSerializer.Deserialize(stateMachine.StateSerializer.ToBytes(state));
+            return FindDifference(state, copy) is null ? copy : state;
+        }
+        catch (Exception failure) when (!LocalFailures.IsLocal(failure))
+        {
+            return state;
+        }
     }
 
     private string? FindOrderDependence(Execution execution, TCommand command, ApplyContext context, HashOrder order)
@@ -89,14 +125,14 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
         var (result, otherResult) = (one.Output.Result, other.Output.Result);
         return FindDifference(one.Output.State, other.Output.State)
-            ?? (ValueDifference.Find(DeclaredOrder.Apply<TResult>(result), DeclaredOrder.Apply<TResult>(otherResult), "result") is { } path
+            ?? (ValueDifference.Find(result, otherResult, "result") is { } path
                 && !EqualityComparer<TResult>.Default.Equals(result, otherResult) ? path : null);       // Equals may leave out a cache
     }
 
     private string? FindDifference(TState one, TState other) =>
         ValueDifference.Find(GetComparedValue(one), GetComparedValue(other), "state");
 
-    private object? GetComparedValue(TState state) => DeclaredOrder.Apply<TState>(stateMachine.GetComparedValue(state));
+    private object? GetComparedValue(TState state) => stateMachine.GetComparedValue(state);
 
     private string Format(TCommand command) =>
         CommandText.Format(stateMachine.CommandSerializer, stateMachine.CommandSerializer.ToBytes(command));
@@ -119,6 +155,8 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
     private sealed record Execution(TState Before, (TState State, TResult Result) Output, Exception? Failure)
     {
+        public TState After => Failure is null ? Output.State : Before;
+
         public string FailureText => Failure is null ? "none" : $"{Failure.GetType().Name}: {Failure.Message}";
     }
 }

@@ -1,4 +1,6 @@
+using System.Collections;
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
@@ -10,7 +12,8 @@ namespace RxRaft.Testing;
 /// <summary>Creates an equal value whose hash collections enumerate in another order. The original does not change.</summary>
 /// <remarks>
 /// .NET seeds the hash codes of strings once per process, so all simulated nodes see the same order, and real nodes do not. This covers
-/// HashMap and HashSet of LanguageExt, ImmutableDictionary and ImmutableHashSet. The order of a Dictionary does not depend on hash codes.
+/// HashMap and HashSet of LanguageExt, and the hash collections of .NET. The order of a Dictionary or HashSet depends on its history
+/// instead, which a snapshot does not keep either.
 /// </remarks>
 internal sealed class HashOrderRewriter(HashOrder order)
 {
@@ -40,7 +43,7 @@ internal sealed class HashOrderRewriter(HashOrder order)
 
         var copy = value is ReversedTrieNode node ? Visit(node.Inner)!
             : value is Array array ? VisitItems(array)
-            : ChangeComparer(VisitFields(value));
+            : Reorder(VisitFields(value));
         HasChanges |= !ReferenceEquals(copy, value);
         return copies[value] = copy;
     }
@@ -78,21 +81,38 @@ internal sealed class HashOrderRewriter(HashOrder order)
         return copy ?? value;
     }
 
-    private object ChangeComparer(object value)
+    private object Reorder(object value)
     {
         var type = value.GetType();
-        var method = ValueShape.IsOneOf(type, typeof(ImmutableDictionary<,>)) ? nameof(ReorderDictionary)
-            : ValueShape.IsOneOf(type, typeof(ImmutableHashSet<>)) ? nameof(ReorderSet)
-            : null;
-        return method is null || HasStableHash(type.GenericTypeArguments[0])
+        if (value is not IEnumerable || CollectionKind.For(type) is not { IsLibraryClass: true, HasKeys: true, IsOrdered: false })
+            return value;
+
+        var (method, contract) = type.GetInterface(typeof(IReadOnlyDictionary<,>).Name) is { } dictionary
+            ? (nameof(ReorderDictionary), dictionary)
+            : (nameof(ReorderSet), type.GetInterface(typeof(IEnumerable<>).Name)!);
+        return ValueShape.IsInNamespace(type, nameof(LanguageExt))
             ? value
-            : GetType().GetMethod(method, Declared)!.MakeGenericMethod(type.GenericTypeArguments).Invoke(this, [value])!;
+            : GetType().GetMethod(method, Declared)!.MakeGenericMethod(contract.GenericTypeArguments).Invoke(this, [value])!;
     }
 
-    private ImmutableDictionary<TKey, TValue> ReorderDictionary<TKey, TValue>(ImmutableDictionary<TKey, TValue> items)
-        where TKey : notnull => items.WithComparers(SelectComparer(items.KeyComparer));
+    private IReadOnlyDictionary<TKey, TValue> ReorderDictionary<TKey, TValue>(IReadOnlyDictionary<TKey, TValue> items)
+        where TKey : notnull => items switch
+        {
+            ImmutableDictionary<TKey, TValue> table when !HasStableHash(typeof(TKey)) =>
+                table.WithComparers(SelectComparer(table.KeyComparer)),
+            ConcurrentDictionary<TKey, TValue> table => new ConcurrentDictionary<TKey, TValue>(table, SelectComparer(table.Comparer)),
+            FrozenDictionary<TKey, TValue> table => table.Reverse().ToFrozenDictionary(SelectComparer(table.Comparer)),
+            Dictionary<TKey, TValue> table => new Dictionary<TKey, TValue>(table.Reverse(), table.Comparer),
+            _ => items,
+        };
 
-    private ImmutableHashSet<T> ReorderSet<T>(ImmutableHashSet<T> items) => items.WithComparer(SelectComparer(items.KeyComparer));
+    private IEnumerable<T> ReorderSet<T>(IEnumerable<T> items) => items switch
+    {
+        ImmutableHashSet<T> set when !HasStableHash(typeof(T)) => set.WithComparer(SelectComparer(set.KeyComparer)),
+        FrozenSet<T> set => set.Reverse().ToFrozenSet(SelectComparer(set.Comparer)),
+        System.Collections.Generic.HashSet<T> set => set.Reverse().ToHashSet(set.Comparer),
+        _ => items,
+    };
 
     private IEqualityComparer<T> SelectComparer<T>(IEqualityComparer<T> comparer) =>
         order == HashOrder.Original ? (comparer as ReversingComparer<T>)?.Inner ?? comparer : new ReversingComparer<T>(comparer);

@@ -78,18 +78,20 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
     private static string? Compare<TOld, T>(
         (ISerializer<TOld> Serializer, TOld Value) old, (ISerializer<T> Serializer, T Value) current, Func<T, object?> select, string name)
     {
-        T converted;
+        T converted, restored;
         try
         {
             converted = current.Serializer.Deserialize(old.Serializer.ToBytes(old.Value));
-            old.Serializer.Deserialize(current.Serializer.ToBytes(current.Value));
+            var bytes = current.Serializer.ToBytes(current.Value);
+            old.Serializer.Deserialize(bytes);
+            restored = name == "state" ? current.Value : current.Serializer.Deserialize(bytes);     // a result may lose its class
         }
         catch (Exception failure)
         {
             return $"one version cannot read the {name} of the other: {failure.Message}";
         }
 
-        var path = ValueDifference.Find(DeclaredOrder.Apply<T>(select(converted)), DeclaredOrder.Apply<T>(select(current.Value)), name);
+        var path = ValueDifference.Find(select(converted), select(restored), name);
         return path is null ? null : $"{path} differs between the versions";
     }
 }

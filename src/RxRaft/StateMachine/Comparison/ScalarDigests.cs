@@ -6,7 +6,8 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft;
 
-/// <summary>The digests of values without parts. Equal values have the same digest, however they are stored.</summary>
+/// <summary>The digests of values without parts.</summary>
+/// <remarks>What a state machine can observe counts, even where <c>==</c> ignores it: 1.0m and 1.00m give different texts.</remarks>
 internal static class ScalarDigests
 {
     private static readonly Dictionary<Type, Func<object, ulong>> ByType = new()
@@ -17,16 +18,13 @@ internal static class ScalarDigests
         [typeof(ReadOnlyMemory<byte>)] = value => StableHash.Compute(((ReadOnlyMemory<byte>)value).Span),
         [typeof(float)] = value => GetBits((float)value),
         [typeof(double)] = value => GetBits((double)value),
-        [typeof(decimal)] = value => StableHash.Compute(((decimal)value).ToString("G29", CultureInfo.InvariantCulture)),
+        [typeof(decimal)] = value => StableHash.Compute(((decimal)value).ToString(CultureInfo.InvariantCulture)),
         [typeof(nint)] = value => (ulong)(nint)value,
         [typeof(nuint)] = value => (nuint)value,
         [typeof(Guid)] = value => StableHash.Compute(((Guid)value).ToByteArray()),
-        [typeof(DateTimeOffset)] = value => (ulong)((DateTimeOffset)value).UtcTicks,
+        [typeof(DateTimeOffset)] = value => GetDigest((DateTimeOffset)value),
         [typeof(TimeZoneInfo)] = value => StableHash.Compute(((TimeZoneInfo)value).Id),
-
-        // Nodes may be in different time zones.
-        [typeof(DateTime)] = value =>
-            (ulong)(value is DateTime { Kind: DateTimeKind.Local } local ? local.ToUniversalTime() : (DateTime)value).Ticks,
+        [typeof(DateTime)] = value => GetDigest((DateTime)value),
     };
 
     /// <summary>Returns the digest function of a type; null if its values have parts.</summary>
@@ -43,6 +41,11 @@ internal static class ScalarDigests
             : null;
     }
 
-    private static ulong GetBits(double number) =>
-        number == 0 ? 0 : double.IsNaN(number) ? ulong.MaxValue : BitConverter.DoubleToUInt64Bits(number);
+    private static ulong GetDigest(DateTimeOffset time) => StableHash.Add((ulong)time.UtcTicks, (ulong)time.Offset.Ticks);
+
+    /// <summary>A local time in a result is read back in UTC. A state cannot have one.</summary>
+    private static ulong GetDigest(DateTime time) =>
+        (ulong)(time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time).ToBinary();
+
+    private static ulong GetBits(double number) => double.IsNaN(number) ? ulong.MaxValue : BitConverter.DoubleToUInt64Bits(number);
 }

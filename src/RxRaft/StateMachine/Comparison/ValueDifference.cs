@@ -11,38 +11,62 @@ internal static class ValueDifference
 
     /// <summary>Returns a path such as <c>state[].Value.Balance</c>; null if the values are equal.</summary>
     /// <remarks>The path contains no keys or values, because it is logged.</remarks>
-    public static string? Find(object? expected, object? actual, string path)
-    {
-        if (AreEqual(expected, actual)) return null;
+    public static string? Find(object? expected, object? actual, string path) =>
+        AreEqual(expected, actual) ? null : Locate(expected, actual, path).Path;
 
+    /// <summary>Says where and how a copy differs from its original, and what to write instead. They must differ.</summary>
+    /// <param name="remedy">The advice for a difference that is not caused by the kind of a collection.</param>
+    public static string DescribeLoss(object? original, object? copy, string path, string remedy)
+    {
+        (path, original, copy) = Locate(original, copy, path);
+        var (expected, actual) = (DescribeCollection(original), DescribeCollection(copy));
+        if (expected is null || actual is null || expected == actual) return $"{path} is read back with another value: {remedy}";
+
+        return expected.Comparer != actual.Comparer
+            ? $"{path} has the comparer {expected.Comparer ?? "of its keys"}, which is not restored: use a key type that implements "
+                + "IComparable or IEquatable, or StringComparer.Ordinal. Only JsonStateMachine and SystemTextJsonSerializer.ForState "
+                + "also restore OrdinalIgnoreCase"
+            : $"{path} is of the class {expected.Class}, but is read back as {actual.Class}: "
+                + $"declare it as {expected.Class}, or convert it to {actual.Class}";
+    }
+
+    private static (string Path, object? Expected, object? Actual) Locate(object? expected, object? actual, string path)
+    {
         for (var level = 0; level < MaxPathLength && FindDifferentPart(expected, actual) is { } part; level++)
             (path, expected, actual) = (path + part.Name, part.Expected, part.Actual);
-        return path;
+        return (path, expected, actual);
     }
 
     private static (string Name, object? Expected, object? Actual)? FindDifferentPart(object? expected, object? actual)
     {
-        if (expected is null || actual is null) return null;
+        if (expected is null || actual is null || DescribeCollection(expected) != DescribeCollection(actual)) return null;
 
-        var (shape, actualShape) = (ValueShape.For(expected.GetType()), ValueShape.For(actual.GetType()));
+        (expected, var shape) = ValueShape.Of(expected);
+        (actual, var actualShape) = ValueShape.Of(actual);
         foreach (var (name, _, read) in shape == actualShape ? shape.Members : [])
             if (!AreEqual(read(expected), read(actual))) return ($".{name}", read(expected), read(actual));
         if (shape.GetItems is null || actualShape.GetItems is null) return null;
 
         var (items, actualItems) = (shape.GetItems(expected).Cast<object?>(), actualShape.GetItems(actual).Cast<object?>());
         if (Subtract(items, actualItems).FirstOrDefault() is not { } missing) return null;
-        if (missing is ValueShape.CustomComparer) return (".Comparer", null, null);
 
         // The first member of an entry of a dictionary is its key.
         var added = Subtract(actualItems, items).ToList();
-        var withSameKey = !shape.IsOrdered && ValueShape.For(missing.GetType()).Members is [var key, ..]
+        var withSameKey = shape.Kind is { HasKeys: true } && ValueShape.For(missing.GetType()).Members is [var key, ..]
             ? added.Find(item => item?.GetType() == missing.GetType() && AreEqual(key.Read(item), key.Read(missing)))
             : null;
         return ("[]", missing, withSameKey ?? added.FirstOrDefault());
     }
 
+    private static Collection? DescribeCollection(object? value) =>
+        value is not null && ValueShape.Of(value) is (var collection, { Kind: { } kind })
+            ? new(kind.IsPlainList ? CollectionKind.ListName : kind.Name, kind.DescribeComparer(collection))
+            : null;
+
     private static IEnumerable<object?> Subtract(IEnumerable<object?> items, IEnumerable<object?> others) =>
         items.ExceptBy(others.Select(ValueDigest.Compute), ValueDigest.Compute);
 
     private static bool AreEqual(object? first, object? second) => ValueDigest.Compute(first) == ValueDigest.Compute(second);
+
+    private sealed record Collection(string Class, string? Comparer);
 }

@@ -1,6 +1,8 @@
 using System.Collections;
 using System.Collections.Generic;
+using System.Linq;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace RxRaft;
 
@@ -19,17 +21,42 @@ internal sealed class ValueDigest
 
     private const ulong NullDigest = 0x6E756C6C_9E3779B9;
 
+    private readonly Purpose purpose;
     private readonly bool isCyclic;
     private readonly Dictionary<CacheKey, ulong> cache = [];
     private readonly System.Collections.Generic.HashSet<object> deepAncestors = new(ReferenceEqualityComparer.Instance);
     private Frame[] frames = new Frame[4];
     private int depth;
     private long partCount;
+    private string? machineDependence;
 
-    private ValueDigest(bool isCyclic) => this.isCyclic = isCyclic;
+    private ValueDigest(Purpose purpose, bool isCyclic) => (this.purpose, this.isCyclic) = (purpose, isCyclic);
 
-    public static ulong Compute(object? value) =>
-        new ValueDigest(isCyclic: false).Traverse(value) ?? new ValueDigest(isCyclic: true).Traverse(value)!.Value;
+    private enum Purpose { Digest, Inspection, Content }
+
+    /// <summary>Computes the digest of all that a state machine can observe, except the order of hash collections.</summary>
+    public static ulong Compute(object? value) => Run(value, Purpose.Digest).Digest;
+
+    /// <summary>Computes the same digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
+    /// <returns>The digest, and a sentence with the path of the first such part and the remedy; null if there is none.</returns>
+    public static (ulong Digest, string? MachineDependence) Inspect(object? value, string path)
+    {
+        var (digest, dependence) = Run(value, Purpose.Inspection);
+        return (digest, dependence is null ? null : path + dependence);
+    }
+
+    /// <summary>Computes a digest that ignores the classes, the comparers and the order of all collections.</summary>
+    /// <remarks>For results: a serializer may read any collection back as a list, and no state machine sees that.</remarks>
+    public static ulong ComputeForContent(object? value) => Run(value, Purpose.Content).Digest;
+
+    private static (ulong Digest, string? MachineDependence) Run(object? value, Purpose purpose)
+    {
+        var traversal = new ValueDigest(purpose, isCyclic: false);
+        if (traversal.Traverse(value) is { } digest) return (digest, traversal.machineDependence);
+
+        traversal = new(purpose, isCyclic: true);
+        return (traversal.Traverse(value)!.Value, traversal.machineDependence);
+    }
 
     /// <returns>Null if the value turns out to be cyclic.</returns>
     private ulong? Traverse(object? root)
@@ -51,15 +78,18 @@ internal sealed class ValueDigest
     private ulong? Enter(object? value)
     {
         partCount++;
-        if (value is null) return NullDigest;
+        if (value is null or JsonElement { ValueKind: JsonValueKind.Null }) return NullDigest;      // most serializers write both as null
 
-        var shape = ValueShape.For(value.GetType());
+        (value, var shape) = ValueShape.Of(value);
+        if (purpose == Purpose.Inspection && machineDependence is null && shape.FindMachineDependence(value) is { } dependence)
+            machineDependence = $"{string.Concat(frames.Take(depth).Select(frame => frame.CurrentPartName))} {dependence}";
+
         if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
         if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
         if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached)) return cached;
 
         if (depth == frames.Length) System.Array.Resize(ref frames, 2 * depth);
-        frames[depth++] = new(value, shape, partCount);
+        frames[depth++] = new(value, shape, partCount, isContentOnly: purpose == Purpose.Content);
         return null;
     }
 
@@ -82,7 +112,7 @@ internal sealed class ValueDigest
     }
 
     /// <summary>A value whose parts are being visited.</summary>
-    private struct Frame(object value, ValueShape shape, long firstPart)
+    private struct Frame(object value, ValueShape shape, long firstPart, bool isContentOnly)
     {
         private IEnumerator? items;
         private int nextMember;
@@ -91,6 +121,8 @@ internal sealed class ValueDigest
         public readonly object Value => value;
 
         public readonly long FirstPart => firstPart;
+
+        public readonly string CurrentPartName => items is null ? $".{shape.Members[nextMember - 1].Name}" : "[]";
 
         public bool TryGetNextPart(out object? part)
         {
@@ -108,12 +140,15 @@ internal sealed class ValueDigest
 
         // A sum does not depend on the order.
         public void Add(ulong part) =>
-            digest = items is null || shape.IsOrdered ? StableHash.Add(digest, part) : digest + StableHash.Add(2, part);
+            digest = items is null || (shape.IsOrdered && !isContentOnly) ? StableHash.Add(digest, part) : digest + StableHash.Add(2, part);
 
         public readonly ulong Complete()
         {
             (items as IDisposable)?.Dispose();
-            return StableHash.Add(digest, shape.TypeDigest);
+            if (isContentOnly && shape.GetItems is not null) return StableHash.Add(digest, 0);
+
+            var comparer = shape.Kind?.DescribeComparer(value);
+            return StableHash.Add(comparer is null ? digest : StableHash.Add(digest, StableHash.Compute(comparer)), shape.TypeDigest);
         }
     }
 }

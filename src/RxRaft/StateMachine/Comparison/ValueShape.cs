@@ -11,18 +11,12 @@ namespace RxRaft;
 
 /// <summary>The parts by which the values of a type are compared: named members, then items. Thread-safe.</summary>
 /// <remarks>
-/// Collections are compared by their items, not by their types or their trees: a serializer may restore an array as a list.
+/// Collections are compared by their <see cref="CollectionKind"/> and their items, not by their trees.
 /// A change of these rules needs a new version in <see cref="SchemaDigest"/>.
 /// </remarks>
 internal sealed class ValueShape
 {
     private static readonly ConcurrentDictionary<Type, ValueShape> Shapes = new();
-
-    private static readonly Type[] DelegateComparers =
-    [
-        Comparer<int>.Create((_, _) => 0).GetType().GetGenericTypeDefinition(),
-        EqualityComparer<int>.Create((_, _) => true).GetType().GetGenericTypeDefinition(),
-    ];
 
     /// <summary>Computes the digest of a value without parts; null for all others.</summary>
     public Func<object, ulong>? GetScalarDigest { get; private init; }
@@ -38,7 +32,22 @@ internal sealed class ValueShape
     /// <summary>Whether the order of the items is part of the value.</summary>
     public bool IsOrdered { get; private init; }
 
+    /// <summary>The kind of a collection; null for all other types.</summary>
+    public CollectionKind? Kind { get; private init; }
+
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
+
+    /// <summary>Returns the shape of a value. A read-only view is replaced by the collection behind it, which has the comparer.</summary>
+    public static (object Value, ValueShape Shape) Of(object value)
+    {
+        var shape = For(value.GetType());
+        return shape.Kind is { IsWrapper: true } kind ? Of(kind.Unwrap(value)) : (value, shape);
+    }
+
+    /// <summary>Explains why a value, without its parts, would behave differently on another machine; null if it would not.</summary>
+    public string? FindMachineDependence(object value) => value is DateTime { Kind: DateTimeKind.Local }
+        ? "is a local time, which depends on the time zone of the machine: use UTC, or a DateTimeOffset"
+        : Kind?.FindCultureDependence(value);
 
     public static bool IsInNamespace(Type type, string root) => type.Namespace?.Split('.')[0] == root;
 
@@ -71,34 +80,20 @@ internal sealed class ValueShape
         var unset = IsOneOf(type, typeof(ImmutableArray<>), typeof(ArraySegment<>)) ? Activator.CreateInstance(type) : null;
         IEnumerable GetItems(object value) => unset?.Equals(value) == true ? System.Array.Empty<byte>() : (IEnumerable)value;
 
-        var isOrdered = HasOrder(type);
-        if (isOrdered && type.IsAssignableTo(typeof(IEnumerable<byte>)))
+        var kind = CollectionKind.For(type);
+        if (kind is { IsOrdered: true, HasKeys: false } && type.IsAssignableTo(typeof(IEnumerable<byte>)))
             return new() { GetScalarDigest = value => StableHash.Compute(GetItems(value).Cast<byte>().ToArray()) };
-
-        // Serializers do not write comparers. A dictionary would stop finding its keys, or sort them differently.
-        if (IsLibraryType(type) && (type.GetProperty("KeyComparer") ?? type.GetProperty("Comparer")) is { } comparer)
-            return new()
-            {
-                GetItems = value => IsCustom(comparer.GetValue(value))
-                    ? GetItems(value).Cast<object>().Prepend(new CustomComparer())
-                    : GetItems(value),
-            };
 
         var ownMembers = DataMember.FindAll(type).Where(member =>
             !IsLibraryType(member.Field.DeclaringType!) && member is { IsAutoProperty: true, Property.GetMethod.IsPublic: true });
-        return new() { GetItems = GetItems, IsOrdered = isOrdered, Members = [.. ownMembers.Select(CreateMember)] };
-    }
-
-    /// <summary>An unknown collection counts as unordered: it may be a hash table.</summary>
-    private static bool HasOrder(Type type)
-    {
-        bool Implements(params Type[] interfaces) => type.GetInterfaces().Any(implemented => IsOneOf(implemented, interfaces));
-        bool IsNamed(params string[] words) => words.Any(word => type.Name.Contains(word, StringComparison.Ordinal));
-
-        if (IsInNamespace(type, nameof(LanguageExt)) && !type.IsArray) return !IsNamed("Map", "Set");
-        if (Implements(typeof(ISet<>), typeof(IReadOnlySet<>), typeof(IReadOnlyDictionary<,>))) return false;
-        return type.IsArray || Implements(typeof(IList<>), typeof(IReadOnlyList<>))
-            || (IsLibraryType(type) && IsNamed("Queue", "Stack", "LinkedList"));
+        return new()
+        {
+            Kind = kind,
+            TypeDigest = kind.IsPlainList ? 0 : StableHash.Compute(kind.Name),
+            GetItems = GetItems,
+            IsOrdered = kind.IsOrdered,
+            Members = [.. ownMembers.Select(CreateMember)],
+        };
     }
 
     private static (string, Type, Func<object, object?>) CreateMember(DataMember member)
@@ -116,7 +111,7 @@ internal sealed class ValueShape
             else if (hasSameType && !isRecursive) read = value => member.Field.GetValue(value) ?? ReadProperty(member, value);
         }
 
-        return (member.Name, type, DeclaredOrder.FindConversion(type) is { } convert ? value => convert(read(value)) : read);
+        return (member.Name, type, read);
     }
 
     /// <summary>Reads the property, which has the same value whether or not its field has been filled.</summary>
@@ -138,22 +133,9 @@ internal sealed class ValueShape
         var json = value is JsonElement element ? element : JsonSerializer.SerializeToElement((JsonNode)value);
         return json.ValueKind switch
         {
-            JsonValueKind.Object => new UnorderedItems(json.EnumerateObject().Select(property => (property.Name, property.Value))),
+            JsonValueKind.Object => ValueTuple.Create(json.EnumerateObject().Select(property => (property.Name, property.Value)).ToArray()),
             JsonValueKind.Array => json.EnumerateArray().ToArray(),
             _ => (json.ValueKind, json.ToString()),
         };
-    }
-
-    /// <summary>Returns whether a comparer ignores case, or runs code of the application.</summary>
-    private static bool IsCustom(object? comparer) => comparer is StringComparer strings
-        ? strings.Equals("a", "A")
-        : comparer?.GetType() is { } type && (!IsLibraryType(type) || IsOneOf(type, DelegateComparers));
-
-    /// <summary>An additional item of each collection that has a custom comparer.</summary>
-    internal sealed class CustomComparer;
-
-    internal sealed class UnorderedItems(IEnumerable items) : IEnumerable
-    {
-        public IEnumerator GetEnumerator() => items.GetEnumerator();
     }
 }

@@ -22,21 +22,29 @@ internal sealed class JsonContractCheck
         [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
     private readonly JsonSerializerOptions options;
+    private readonly bool refusesCultures;
     private readonly System.Collections.Generic.HashSet<Type> visited = [];
     private readonly List<string> problems = [];
 
-    private JsonContractCheck(JsonSerializerOptions options) => this.options = options;
+    private JsonContractCheck(JsonSerializerOptions options, bool refusesCultures) =>
+        (this.options, this.refusesCultures) = (options, refusesCultures);
 
     /// <summary>Returns one text for each problem, with the path of the member and the remedy.</summary>
     /// <param name="type">The type to check, with all types that it contains.</param>
     /// <param name="options">The options of the serializer.</param>
     /// <param name="path">The beginning of all paths, such as <c>state</c>.</param>
-    public static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions options, string path)
+    /// <param name="refusesCultures">Whether a collection that is read back with the order of a culture is a problem.</param>
+    public static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions options, string path, bool refusesCultures)
     {
-        var check = new JsonContractCheck(options);
+        var check = new JsonContractCheck(options, refusesCultures);
         check.CheckType(type, path);
         return check.problems;
     }
+
+    /// <summary>Returns whether a property is filled, instead of being replaced, when it is read.</summary>
+    public static bool IsPopulated(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
+            ?? contract.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate;
 
     private void CheckType(Type type, string path)
     {
@@ -50,8 +58,9 @@ internal sealed class JsonContractCheck
             else if (contract.Kind == JsonTypeInfoKind.Object) CheckObject(contract, path);
             else if (contract.Kind != JsonTypeInfoKind.None) CheckCollection(contract, path);
             else if (isBuiltIn && type.IsVariableBoundArray) problems.Add($"{path} has several dimensions: use an array of arrays");
-            else if (LanguageExtConverters.Contains(contract.Converter))
-                foreach (var item in type.GetGenericArguments()) CheckType(item, $"{path}[]");
+            else if (LanguageExtConverters.Contains(contract.Converter)) CheckLanguageExt(contract, path);
+            else if (CollectionConverters.Contains(contract.Converter))
+                CheckItems(contract, type.GenericTypeArguments is [var key, _] ? key : null, type.GenericTypeArguments[^1], path);
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
         {
@@ -61,17 +70,36 @@ internal sealed class JsonContractCheck
 
     private void CheckCollection(JsonTypeInfo contract, string path)
     {
-        JsonSerializer.Deserialize(contract.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]", contract);
         if (contract.Type.IsGenericType && Stacks.Contains(contract.Type.GetGenericTypeDefinition()))
             problems.Add($"{path} is a stack, which is read back in reverse order: use a list");
-        if (contract.KeyType is { } key && options.GetTypeInfo(key) is var keyContract
-            && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
-            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use a Map or HashMap of LanguageExt");
         problems.AddRange(DataMember.FindAll(contract.Type)
             .Where(member => member is { IsAutoProperty: true, Property.SetMethod.IsPublic: true }
                 && !ValueShape.IsLibraryType(member.Field.DeclaringType!))
             .Select(member => $"{path}.{member.Name} belongs to a collection, of which only the items are written: move it out{OrIgnore}"));
-        CheckType(contract.ElementType!, $"{path}[]");
+        CheckItems(contract, contract.KeyType, contract.ElementType!, path);
+    }
+
+    /// <param name="key">Null unless the collection is written as a JSON object.</param>
+    private void CheckItems(JsonTypeInfo contract, Type? key, Type item, string path)
+    {
+        CheckEmptyCollection(contract, key is null ? "[]" : "{}", path);
+        if (key is not null && options.GetTypeInfo(key) is var keyContract
+            && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
+            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use a Map or HashMap of LanguageExt");
+        CheckType(item, $"{path}[]");
+    }
+
+    private void CheckLanguageExt(JsonTypeInfo contract, string path)
+    {
+        CheckEmptyCollection(contract, "[]", path);
+        foreach (var item in LanguageExtConverters.GetItemTypes(contract.Type)) CheckType(item, $"{path}[]");
+    }
+
+    /// <summary>An empty collection shows whether one can be created at all, and with which comparer.</summary>
+    private void CheckEmptyCollection(JsonTypeInfo contract, string json, string path)
+    {
+        var empty = JsonSerializer.Deserialize(json, contract);
+        if (refusesCultures && ValueDigest.Inspect(empty, path).MachineDependence is { } dependence) problems.Add(dependence);
     }
 
     private void CheckObject(JsonTypeInfo contract, string path)
@@ -135,10 +163,9 @@ internal sealed class JsonContractCheck
                 : null;
     }
 
-    private bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>
-        property.Get is not null && (property.Set is not null || property.AssociatedParameter is not null
-            || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
-                ?? options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate);
+    private static bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        property.Get is not null
+        && (property.Set is not null || property.AssociatedParameter is not null || IsPopulated(contract, property));
 
     private static string GetName(JsonPropertyInfo property) =>
         (property.AttributeProvider as MemberInfo)?.Name.Trim('_') ?? property.Name;

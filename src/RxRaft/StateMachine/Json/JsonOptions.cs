@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -10,24 +11,53 @@ namespace RxRaft;
 internal static class JsonOptions
 {
     /// <summary>Options cache the contracts of their types, which are expensive to create.</summary>
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Extended = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> ForMessages = [], ForStates = [];
 
     /// <summary>Returns an extended copy. The converters of the given options take precedence.</summary>
-    public static JsonSerializerOptions Extend(JsonSerializerOptions options) =>
-        options.IsReadOnly ? Extended.GetValue(options, CreateCopy) : CreateCopy(options);
+    /// <param name="isForState">Whether to write all that a state machine can observe of a value, even if that needs unusual JSON.</param>
+    public static JsonSerializerOptions Extend(JsonSerializerOptions options, bool isForState) => options.IsReadOnly
+        ? (isForState ? ForStates : ForMessages).GetOrAdd(options, CreateCopy, isForState)
+        : CreateCopy(options, isForState);
 
-    private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options)
+    private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options, bool isForState)
     {
+        // A converter begins a new scope of references, and the JSON of references could not be told from that of labels.
+        var collections = new CollectionConverters(writesKinds: isForState && options.ReferenceHandler is null);
+
         // A source-generated resolver does not know the types that the extensions need.
-        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, JsonSerializerOptions.Default.TypeInfoResolver);
+        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, JsonSerializerOptions.Default.TypeInfoResolver)
+            .WithAddedModifier(IncludeTupleItems)
+            .WithAddedModifier(RejectUnknownDerivedTypes)
+            .WithAddedModifier(OmitEndlessProperties)
+            .WithAddedModifier(collections.AdaptProperties);
         var copy = new JsonSerializerOptions(options)
         {
-            TypeInfoResolver = resolver.WithAddedModifier(IncludeTupleItems).WithAddedModifier(RejectUnknownDerivedTypes)
-                .WithAddedModifier(OmitEndlessProperties),
-            Converters = { new LanguageExtConverters() },
+            TypeInfoResolver = isForState ? resolver.WithAddedModifier(OmitOnlyExactDefaults) : resolver,
+            Converters = { new LanguageExtConverters(), collections, new UtcDateTimeConverter() },
         };
+        if (isForState)
+        {
+            copy.Converters.Add(new RawJsonConverter());
+            copy.Converters.Add(new OptionalJsonConverter());
+        }
+
         copy.MakeReadOnly();
         return copy;
+    }
+
+    /// <summary>System.Text.Json also omits 0.00m and -0.0, which are equal to the default, but do not behave like it.</summary>
+    private static void OmitOnlyExactDefaults(JsonTypeInfo contract)
+    {
+        foreach (var property in contract.Properties)
+        {
+            var condition = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
+            if ((condition ?? contract.Options.DefaultIgnoreCondition) != JsonIgnoreCondition.WhenWritingDefault
+                || !property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null) continue;
+
+            var zero = RuntimeHelpers.GetUninitializedObject(property.PropertyType);
+            var zeroDigest = ValueDigest.Compute(zero);
+            property.ShouldSerialize = (_, value) => !zero.Equals(value) || ValueDigest.Compute(value) != zeroDigest;
+        }
     }
 
     /// <summary>Writes tuples exactly as <see cref="JsonSerializerOptions.IncludeFields"/> does, but changes no other type.</summary>

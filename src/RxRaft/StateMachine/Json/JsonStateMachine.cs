@@ -9,8 +9,9 @@ namespace RxRaft;
 /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
 /// <remarks>
 /// <see cref="SystemTextJsonSerializer{T}"/> supports tuples and the collections of LanguageExt. A node does not start if the declarations
-/// of the three types show that a member would be lost; the error names it. A command that cannot be read back is not proposed. A snapshot
-/// that is read back differently is discarded with an alarm. So is one that cannot be written, for example with a <c>NaN</c>.
+/// of the three types show that a member would be lost, or be sorted by a culture; the error names it. A command that cannot be read back
+/// is not proposed. A snapshot whose state is read back differently is discarded with an alarm. So is one whose state depends on a
+/// culture or time zone, or cannot be written, for example with a <c>NaN</c>.
 /// </remarks>
 public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializerOptions? options = null)
     : IStateMachine<TState, TCommand, TResult>
@@ -37,7 +38,7 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public virtual object? GetComparedValue(TState state) => state;
 
     /// <inheritdoc/>
-    public ISerializer<TState> StateSerializer { get; } = new SystemTextJsonSerializer<TState>(options);
+    public ISerializer<TState> StateSerializer { get; } = SystemTextJsonSerializer<TState>.ForState(options);
 
     /// <inheritdoc/>
     public ISerializer<TCommand> CommandSerializer { get; } = new SystemTextJsonSerializer<TCommand>(options);

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using LanguageExt.TypeClasses;
 
 namespace RxRaft;
 
@@ -16,13 +17,19 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
         [typeof(Arr<>)] = typeof(ArrConverter<>),
         [typeof(Lst<>)] = typeof(LstConverter<>),
         [typeof(Set<>)] = typeof(SetConverter<>),
+        [typeof(Set<,>)] = typeof(SetConverter<,>),
         [typeof(LanguageExt.HashSet<>)] = typeof(HashSetConverter<>),
         [typeof(Map<,>)] = typeof(MapConverter<,>),
+        [typeof(Map<,,>)] = typeof(MapConverter<,,>),
         [typeof(HashMap<,>)] = typeof(HashMapConverter<,>),
     };
 
     /// <summary>Returns whether a converter is one of these.</summary>
     public static bool Contains(JsonConverter converter) => converter.GetType().DeclaringType == typeof(LanguageExtConverters);
+
+    /// <summary>Returns the type arguments of a collection, without the type class that orders its keys.</summary>
+    public static Type[] GetItemTypes(Type type) =>
+        ValueShape.IsOneOf(type, typeof(Set<,>), typeof(Map<,,>)) ? type.GenericTypeArguments[1..] : type.GenericTypeArguments;
 
     public override bool CanConvert(Type typeToConvert) =>
         typeToConvert.IsGenericType && Converters.ContainsKey(typeToConvert.GetGenericTypeDefinition());
@@ -38,7 +45,15 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
             create(JsonSerializer.Deserialize<List<TItem>>(ref reader, options) ?? []);
 
         public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options) =>
-            JsonSerializer.Serialize(writer, getItems(value), options);
+            JsonSerializer.Serialize(writer, new Items<TItem>(getItems(value)), options);
+    }
+
+    /// <summary>Hides the class of the items, which <see cref="CollectionConverters"/> would write.</summary>
+    private sealed class Items<T>(IEnumerable<T> items) : IEnumerable<T>
+    {
+        public IEnumerator<T> GetEnumerator() => items.GetEnumerator();
+
+        System.Collections.IEnumerator System.Collections.IEnumerable.GetEnumerator() => GetEnumerator();
     }
 
     private sealed class OptionConverter<T>() : ArrayConverter<Option<T>, T>(option => option, items => items switch
@@ -56,11 +71,19 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
 
     private sealed class SetConverter<T>() : ArrayConverter<Set<T>, T>(items => items, items => toSet(items));
 
+    private sealed class SetConverter<TOrder, T>() : ArrayConverter<Set<TOrder, T>, T>(items => items, items => new(items))
+        where TOrder : struct, Ord<T>;
+
     private sealed class HashSetConverter<T>() : ArrayConverter<LanguageExt.HashSet<T>, T>(items => items, items => toHashSet(items));
 
     private sealed class MapConverter<TKey, TValue>() : ArrayConverter<Map<TKey, TValue>, Pair<TKey, TValue>>(
         map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
         pairs => toMap(pairs.Select(pair => (pair.Item1, pair.Item2))));
+
+    private sealed class MapConverter<TOrder, TKey, TValue>() : ArrayConverter<Map<TOrder, TKey, TValue>, Pair<TKey, TValue>>(
+        map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
+        pairs => new(pairs.Select(pair => (pair.Item1, pair.Item2))))
+        where TOrder : struct, Ord<TKey>;
 
     private sealed class HashMapConverter<TKey, TValue>() : ArrayConverter<HashMap<TKey, TValue>, Pair<TKey, TValue>>(
         map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),

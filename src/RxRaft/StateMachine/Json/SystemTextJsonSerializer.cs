@@ -1,19 +1,37 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 
 namespace RxRaft;
 
 /// <summary>Serializes values as JSON in UTF-8 with System.Text.Json.</summary>
-/// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
 /// <remarks>
 /// Uses a copy of the options that also supports tuples, and <c>Option</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>,
-/// <c>HashSet</c>, <c>Map</c> and <c>HashMap</c> of LanguageExt. Converters in the options take precedence. Thread-safe.
+/// <c>HashSet</c>, <c>Map</c> and <c>HashMap</c> of LanguageExt. So that all machines read the same value, the sorted collections of .NET
+/// get <see cref="StringComparer.Ordinal"/> for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options
+/// take precedence. Thread-safe.
 /// </remarks>
-public sealed class SystemTextJsonSerializer<T>(JsonSerializerOptions? options = null) : ISerializer<T>
+public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 {
-    internal JsonSerializerOptions Options { get; } = JsonOptions.Extend(options ?? JsonSerializerOptions.Default);
+    /// <summary>Creates a serializer for commands, results and queries. It writes the usual JSON.</summary>
+    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    public SystemTextJsonSerializer(JsonSerializerOptions? options = null) : this(options, isForState: false) { }
+
+    private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState) =>
+        Options = JsonOptions.Extend(options ?? JsonSerializerOptions.Default, isForState);
+
+    internal JsonSerializerOptions Options { get; }
 
     private JsonSerializerOptions ReadOptions => field ??= UnknownMembers.Reject(Options);
+
+    /// <summary>Creates a serializer for states, as <see cref="JsonStateMachine{TState, TCommand, TResult}"/> uses it.</summary>
+    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    /// <remarks>
+    /// It also restores the class of a collection behind an interface, <see cref="StringComparer.OrdinalIgnoreCase"/>, and JSON values
+    /// exactly. Its JSON has labels for that, which other readers do not understand. With a <c>ReferenceHandler</c> it writes no labels.
+    /// </remarks>
+    [SuppressMessage("Design", "CA1000", Justification = "It is a second constructor, with a name")]
+    public static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options = null) => new(options, isForState: true);
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Linq;
 using System.Reactive.Concurrency;
 
@@ -13,7 +16,7 @@ public sealed class DeterminismCheckTests
     [Fact]
     public void Clock_is_reported_with_command_and_field() => Assert.Matches(
         """^Determinism violated .* the command at #\d+ \("c"\) gives a different state\[\].Value.Created """,
-        Run(ImmutableSortedDictionary<string, Order>.Empty, (state, key) =>
+        Run(ImmutableSortedDictionary.Create<string, Order>(StringComparer.Ordinal), (state, key) =>
             (state.Add(key, new(default, key == "c" ? DateTime.UtcNow : default)), 0)));
 
     [Fact]
@@ -29,7 +32,7 @@ public sealed class DeterminismCheckTests
     {
         var calls = 0;
 
-        Assert.Matches(@"different state on S\d and S\d", Run(0, (_, _) => (calls++ / 2, 0)));
+        Assert.Matches(@"different state on S\d and S\d", Run(0, (_, _) => (calls++ / 3, 0)));
     }
 
     [Fact]
@@ -54,6 +57,38 @@ public sealed class DeterminismCheckTests
         ImmutableHashSet<string>.Empty, (state, key) => (state.Add(key), string.Concat(state))));
 
     [Fact]
+    public void Order_of_the_other_hash_collections_is_reported()
+    {
+        var table = "abcdefghijkl".ToDictionary(letter => $"{letter}", _ => 0);
+
+        Assert.Matches(OtherOrder, Run(table, (state, _) => (state, state.Keys.First())));
+        Assert.Matches(OtherOrder, Run(table.Keys.ToHashSet(), (state, _) => (state, state.First())));
+        Assert.Matches(OtherOrder, Run(table.ToFrozenDictionary(), (state, _) => (state, string.Concat(state.Keys))));
+        Assert.Matches(OtherOrder, Run(table.Keys.ToFrozenSet(), (state, _) => (state, string.Concat(state))));
+        Assert.Matches(OtherOrder, Run(new ConcurrentDictionary<string, int>(table), (state, _) => (state, string.Concat(state.Keys))));
+    }
+
+    [Fact]
+    public void Shape_of_a_tree_is_reported() => Assert.Matches("different result.* after the state is restored from a snapshot", Run(
+        Set(9, 8), (state, key) => (state.Add('h' - key[0]), NumberInOrderOfCalls(state))));
+
+    [Fact]
+    public void Number_that_is_formatted_by_the_culture_is_reported_in_the_state_only()
+    {
+        Assert.Matches("different state under another culture", Run("", (_, _) => (1.5.ToString(CultureInfo.CurrentCulture), 0)));
+        Assert.Null(Run("", (state, _) => (state, 1.5.ToString(CultureInfo.CurrentCulture))));
+    }
+
+    [Fact]
+    public void Strings_that_are_sorted_by_the_culture_are_reported() =>
+        Assert.Matches("different state under another culture", Run("", (_, _) => ("m x".Split().Order().First(), 0)));
+
+    [Fact]
+    public void Collection_that_a_command_creates_without_a_comparer_is_reported() => Assert.Matches(
+        """\("a"\) makes a state that no snapshot can have: state\[\] compares its keys by culture""",
+        Run(ImmutableList<ImmutableSortedSet<string>>.Empty, (state, key) => (state.Add([key]), 0)));
+
+    [Fact]
     public void Lookups_updates_and_sorted_items_of_hash_collections_pass() => Assert.Null(Run(
         HashMap(("x", ImmutableHashSet.Create("p", "q"))), (state, key) =>
             (state.Remove("absent").Add(key, state["x"].Add(key)).Remove("b"), string.Concat(state.Keys.Order(StringComparer.Ordinal)))));
@@ -72,7 +107,7 @@ public sealed class DeterminismCheckTests
 
         Assert.Null(Run(new int[2_500], (state, key) => { commands.Add(key); return (state, 0); }, nodes: 1));
 
-        Assert.Equal("aabcdd", string.Concat(commands));
+        Assert.Equal("aaabcddd", string.Concat(commands));
     }
 
     [Fact]
@@ -90,6 +125,12 @@ public sealed class DeterminismCheckTests
         var result = new SwarmTest<int, string, Guid>(isOn ? workload : workload with { ChecksDeterminism = false }).Run(1);
 
         Assert.Equal(property, result.Failure.Single().Property);
+    }
+
+    private static Map<int, int> NumberInOrderOfCalls(Set<int> items)
+    {
+        var count = 0;
+        return toMap(items.Select(item => (item, ++count)));
     }
 
     /// <returns>The message of the violation; null if there is none.</returns>

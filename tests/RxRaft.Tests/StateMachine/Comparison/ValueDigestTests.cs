@@ -11,19 +11,18 @@ public sealed class ValueDigestTests
 {
     [Fact]
     public void Digest_is_the_same_in_every_process() => Assert.Equal(       // each process enumerates these keys in another order
-        12998537454555626018,
+        10696767044646542399,
         ValueDigest.Compute(Enumerable.Range(0, 50).ToImmutableDictionary(n => $"{n}", n => HashSet($"{n}", "a"))));
 
     [Fact]
-    public void Equal_values_have_equal_digests_however_they_are_stored() => Assert.All<(object First, object Second)>(
+    public void Values_that_behave_alike_have_equal_digests() => Assert.All<(object First, object Second)>(
         [
             (new Dictionary<int, int> { [1] = 2, [3] = 4 }, new Dictionary<int, int> { [3] = 4, [1] = 2 }),
-            (ImmutableArray.Create(1, 2), new List<int>(100) { 1, 2 }),
+            (Enumerable.Range(1, 2), new List<int>(100) { 1, 2 }),
             (default(ImmutableArray<int>), ImmutableArray<int>.Empty),
             (new byte[] { 0, 1, 2 }.AsMemory(1), new List<byte> { 1, 2 }),
-            (new Bag(ImmutableHashSet.Create(1, 2)), new Bag([2, 1])),
-            (1.0m, 1.00m),
-            (JsonElement.Parse("""{ "a": ["å"], "b": 1 }"""), JsonNode.Parse("""{"b":1,"a":["\u00e5"]}""")!),
+            (new Bag(ImmutableHashSet.Create(1, 2)), new Bag(ImmutableHashSet.Create(2, 1))),
+            (JsonElement.Parse("""{ "a": ["å"], "b": 1 }"""), JsonNode.Parse("""{"a":["\u00e5"],"b":1}""")!),
             (Right<string, int>(1), Right<string, int>(1)),
         ],
         pair => Assert.Equal(ValueDigest.Compute(pair.First), ValueDigest.Compute(pair.Second)));
@@ -38,7 +37,10 @@ public sealed class ValueDigestTests
             new Withdrawal(1), new Hidden(1), new Hidden(2), JsonElement.Parse("1"), JsonElement.Parse("\"1\""), Left<int, int>(1),
             Right<int, int>(1), Right<int, int>(2), new Uri("http://a/"), new Uri("http://b/"), ImmutableStack.Create(5, 6),
             ImmutableStack.Create(6, 5), new DateOnly(2000, 1, 1), new DateOnly(2000, 1, 2), new System.Numerics.BigInteger(7),
-            new System.Numerics.BigInteger(8), new Login(1), new Login(2),
+            new System.Numerics.BigInteger(8), new Login(1), new Login(2), 1.0m, 1.00m, -0.0, new Bag([1, 2]), new Bag([2, 1]),
+            new Bag(ImmutableList.Create(1, 2)), new Bag(ImmutableSortedSet.Create(1, 2)), new Bag(ImmutableHashSet.Create(1, 2)),
+            DateTime.UnixEpoch, new DateTime(1970, 1, 1), DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.ToOffset(new(1, 0, 0)),
+            JsonElement.Parse("""{"a":1,"b":1}"""), JsonElement.Parse("""{"b":1,"a":1}"""),
         ];
 
         Assert.Distinct(values.Select(ValueDigest.Compute));
@@ -84,8 +86,17 @@ public sealed class ValueDigestTests
         new Dictionary<int, Deposit> { [1] = new(1), [2] = new(2) }, new Dictionary<int, Deposit> { [2] = new(0), [1] = new(0) }, "x"));
 
     [Fact]
-    public void Lost_comparer_is_a_difference() => Assert.Equal("x.Comparer", ValueDifference.Find(
-        ImmutableDictionary.Create<string, int>(StringComparer.OrdinalIgnoreCase), ImmutableDictionary<string, int>.Empty, "x"));
+    public void Lost_comparer_is_a_difference_also_behind_a_read_only_view() => Assert.Equal("x", ValueDifference.Find(
+        new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase).AsReadOnly(), new Dictionary<string, int>().AsReadOnly(), "x"));
+
+    [Fact]
+    public void Sorted_collections_are_digested_in_their_order()
+    {
+        Assert.NotEqual(Compute(1), Compute(-1));
+
+        static ulong Compute(int sign) =>
+            ValueDigest.Compute(ImmutableSortedSet.Create(Comparer<int>.Create((left, right) => sign * left.CompareTo(right)), 1, 2));
+    }
 
     [Fact]
     public void Schema_changes_exactly_when_a_declaration_changes()

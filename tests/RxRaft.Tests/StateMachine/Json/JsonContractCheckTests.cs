@@ -20,6 +20,9 @@ public sealed class JsonContractCheckTests
     [InlineData(typeof(Named), "(x as NamedCase).Price.Cents is set by")]
     [InlineData(typeof(ImmutableStack<int>), "x is a stack")]
     [InlineData(typeof(ImmutableDictionary<(int, int), int>), "x has keys of type")]
+    [InlineData(typeof(IReadOnlyDictionary<(int, int), int>), "x has keys of type")]
+    [InlineData(typeof(IReadOnlyList<PublicField>), "x[].Count is a field")]
+    [InlineData(typeof(ImmutableSortedDictionary<string, PublicField>), "x[].Count is a field")]
     [InlineData(typeof(Page), "x.Total belongs to a collection")]
     [InlineData(typeof(int[,]), "x has several dimensions")]
     [InlineData(typeof(Que<int>), "x cannot be read back")]
@@ -41,11 +44,12 @@ public sealed class JsonContractCheckTests
 
     [Fact]
     public void Start_names_the_lost_members_of_state_command_and_result() => Assert.Matches(
-        @"^Lossy would lose data in JSON: state\.Count .*; command\.Cents .*; result\.Count ",
+        @"^Lossy cannot be replicated as JSON: state\.Count .*; command\.Cents .*; result\.Count ",
         Assert.Throws<ArgumentException>(new Lossy().RequireSerializableState).Message);
 
     private static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions? options = null) =>
-        JsonContractCheck.FindProblems(type, JsonOptions.Extend(options ?? JsonSerializerOptions.Default), "x");
+        JsonContractCheck.FindProblems(
+            type, JsonOptions.Extend(options ?? JsonSerializerOptions.Default, isForState: true), "x", refusesCultures: true);
 
     private sealed class Lossy : JsonStateMachine<PrivateSetter, Money, PublicField>
     {

@@ -32,6 +32,9 @@ public sealed class JsonOptionsTests
 
         void AssertSurvives<T>(T value)
         {
+            var forState = SystemTextJsonSerializer<T>.ForState(options[variant]);
+            Assert.Equal(value, forState.Deserialize(forState.ToBytes(value)));
+
             var copy = Read<T>(Write(value, options[variant]), options[variant]);
             Assert.Equal(value, copy);
             Assert.Null(ValueDifference.Find(value, copy, "value"));

@@ -1,0 +1,171 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Collections.ObjectModel;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace RxRaft;
+
+/// <summary>What a state machine can observe of a collection besides its items: its class, its order and its comparers.</summary>
+/// <remarks>There is one instance for each type. Thread-safe.</remarks>
+internal sealed class CollectionKind
+{
+    public const string ListName = "List";
+
+    /// <summary>The name of the classes that no program can name: queries, iterators and collection expressions.</summary>
+    public const string SequenceName = "Sequence";
+
+    /// <summary>How <see cref="DescribeComparer"/> names <see cref="StringComparer.OrdinalIgnoreCase"/>.</summary>
+    public const string IgnoreCase = nameof(StringComparer.OrdinalIgnoreCase);
+
+    private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private static readonly ConcurrentDictionary<Type, CollectionKind> Kinds = new();
+
+    private readonly PropertyInfo? wrapped;
+    private readonly ComparerProperty? keyComparer;
+    private readonly ComparerProperty? valueComparer;
+
+    /// <summary>The class of .NET or LanguageExt that has the behaviour: the type itself, or one from which it is derived.</summary>
+    private readonly Type? libraryClass;
+
+    private CollectionKind(Type type)
+    {
+        libraryClass = FindLibraryClass(type);
+        IsLibraryClass = ValueShape.IsLibraryType(type) || type.IsDefined(typeof(CompilerGeneratedAttribute));
+        Name = type.IsArray ? nameof(System.Array)
+            : !IsLibraryClass ? GetName(type)
+            : libraryClass is null ? SequenceName
+            : GetName(libraryClass);
+        IsPlainList = IsLibraryClass && Name is nameof(System.Array) or ListName or nameof(ReadOnlyCollection<>) or SequenceName;
+
+        if (libraryClass is not null)
+        {
+            IsSorted = IsLanguageExt ? GetName(libraryClass) is "LanguageExt.Map" or "LanguageExt.Set" : IsNamed("Sorted");
+            keyComparer = ComparerProperty.Find(libraryClass, "KeyComparer") ?? ComparerProperty.Find(libraryClass, "Comparer");
+            valueComparer = ComparerProperty.Find(libraryClass, "ValueComparer");
+            if (ValueShape.IsOneOf(libraryClass, typeof(ReadOnlyDictionary<,>))) wrapped = libraryClass.GetProperty("Dictionary", Instance);
+            if (ValueShape.IsOneOf(libraryClass, typeof(ReadOnlySet<>))) wrapped = libraryClass.GetProperty("Set", Instance);
+        }
+
+        IsOrdered = IsSorted || IsPlainList || HasOrder(type);
+    }
+
+    /// <summary>The name of the class without its type arguments, such as <c>ImmutableList</c> or <c>LanguageExt.Seq</c>.</summary>
+    public string Name { get; }
+
+    /// <summary>Whether the class belongs to .NET, to LanguageExt or to the compiler.</summary>
+    public bool IsLibraryClass { get; }
+
+    /// <summary>Whether it is an array, a list or a read-only view of one. Behind an interface, these differ only in casts.</summary>
+    public bool IsPlainList { get; }
+
+    /// <summary>Whether a comparer determines the order.</summary>
+    public bool IsSorted { get; }
+
+    /// <summary>Whether the order of the items is part of the value. That of a hash table is not.</summary>
+    public bool IsOrdered { get; }
+
+    /// <summary>Whether the collection finds or sorts its items with a comparer.</summary>
+    public bool HasKeys => keyComparer is not null || (IsLanguageExt && IsNamed("Map", "Set"));
+
+    /// <summary>Whether it is the result of <c>AsReadOnly()</c> for a dictionary or a set.</summary>
+    public bool IsWrapper => wrapped is not null;
+
+    private bool IsLanguageExt => libraryClass is not null && ValueShape.IsInNamespace(libraryClass, nameof(LanguageExt));
+
+    public static CollectionKind For(Type type) => Kinds.GetOrAdd(type, static type => new(type));
+
+    /// <summary>Returns the collection behind one that <see cref="IsWrapper"/>.</summary>
+    public object Unwrap(object collection) => wrapped!.GetValue(collection)!;
+
+    /// <summary>Names the comparers of a collection; null if they are the default ones, or ordinal.</summary>
+    public string? DescribeComparer(object collection) =>
+        (keyComparer?.Describe(collection), valueComparer?.Describe(collection)) switch
+        {
+            (var keys, null) => keys,
+            (var keys, var values) => $"{keys ?? "default"} for keys and {values} for values",
+        };
+
+    /// <summary>Explains why a collection would behave differently under another culture, and what to write instead.</summary>
+    /// <returns>The rest of a sentence that begins with the name of the collection; null if it does not depend on a culture.</returns>
+    public string? FindCultureDependence(object collection)
+    {
+        if (IsLanguageExt && HasKeys) return FindCultureDependenceOfLanguageExt(libraryClass!.GenericTypeArguments);
+        if (keyComparer is null || !CultureDependence.IsFoundIn(keyComparer.Read(collection), keyComparer.ItemType)) return null;
+
+        return keyComparer.ItemType == typeof(string)
+            ? $"compares its keys by culture, which differs between machines: create the {Name} with StringComparer.Ordinal"
+            : DescribeCultureInKeys(keyComparer.ItemType);
+    }
+
+    /// <summary>These collections have no comparer. The first type argument can be a type class that replaces it.</summary>
+    private string? FindCultureDependenceOfLanguageExt(Type[] arguments)
+    {
+        var hasTypeClass = arguments.Length == (IsNamed("Map") ? 3 : 2);
+        var key = arguments[hasTypeClass ? 1 : 0];
+        var depends = hasTypeClass
+            ? CultureDependence.IsFoundInTypeClass(arguments[0], key)
+            : IsSorted && CultureDependence.IsFoundInDefaultOrder(key);
+        if (!depends) return null;
+
+        var replacement = IsNamed("Map") ? "ImmutableSortedDictionary" : "ImmutableSortedSet";
+        return key == typeof(string)
+            ? $"compares its keys by culture, which differs between machines: use an {replacement} with StringComparer.Ordinal"
+            : DescribeCultureInKeys(key);
+    }
+
+    private static string DescribeCultureInKeys(Type key) =>
+        $"compares the strings in its keys ({GetName(key)}) by culture, which differs between machines: "
+        + "use a record as the key, with a CompareTo that calls string.CompareOrdinal";
+
+    /// <summary>An unknown collection counts as unordered: it may be a hash table.</summary>
+    private bool HasOrder(Type type)
+    {
+        bool Implements(params Type[] interfaces) => type.GetInterfaces().Any(implemented => ValueShape.IsOneOf(implemented, interfaces));
+
+        if (IsLanguageExt) return !HasKeys;
+        if (IsNamed("Ordered", "Queue", "Stack", "LinkedList")) return true;
+        return Implements(typeof(IList<>), typeof(IReadOnlyList<>))
+            && !Implements(typeof(ISet<>), typeof(IReadOnlySet<>), typeof(IReadOnlyDictionary<,>));
+    }
+
+    private bool IsNamed(params string[] words) =>
+        libraryClass is not null && words.Any(word => libraryClass.Name.Contains(word, StringComparison.Ordinal));
+
+    /// <summary>Skips the classes of the application, and hidden ones such as those behind <c>FrozenSet</c>.</summary>
+    private static Type? FindLibraryClass(Type? type) =>
+        type is null || type.IsArray || !type.IsAssignableTo(typeof(IEnumerable)) ? null
+        : ValueShape.IsLibraryType(type) && (type.IsGenericType ? type.GetGenericTypeDefinition() : type).IsVisible ? type
+        : FindLibraryClass(type.BaseType);
+
+    private static string GetName(Type type) =>
+        (ValueShape.IsInNamespace(type, nameof(LanguageExt)) ? "LanguageExt." : "") + type.Name.Split('`')[0];
+
+    /// <summary>A property of a collection that returns an <c>IComparer</c> or an <c>IEqualityComparer</c>.</summary>
+    private sealed class ComparerProperty(PropertyInfo property)
+    {
+        private readonly object defaultComparer =
+            (ValueShape.IsOneOf(property.PropertyType, typeof(IComparer<>)) ? typeof(Comparer<>) : typeof(EqualityComparer<>))
+                .MakeGenericType(property.PropertyType.GenericTypeArguments).GetProperty(nameof(Comparer<>.Default))!.GetValue(null)!;
+
+        public Type ItemType { get; } = property.PropertyType.GenericTypeArguments[0];
+
+        public static ComparerProperty? Find(Type type, string name) =>
+            type.GetProperty(name) is { } property
+            && ValueShape.IsOneOf(property.PropertyType, typeof(IComparer<>), typeof(IEqualityComparer<>))
+                ? new(property)
+                : null;
+
+        public object Read(object collection) => property.GetValue(collection) ?? defaultComparer;
+
+        public string? Describe(object collection) => Read(collection) switch
+        {
+            var comparer when comparer.Equals(defaultComparer) || comparer.Equals(StringComparer.Ordinal) => null,
+            var comparer when comparer.Equals(StringComparer.OrdinalIgnoreCase) => IgnoreCase,
+            var comparer => comparer.GetType().Name.Split('`')[0] + " (custom)",
+        };
+    }
+}

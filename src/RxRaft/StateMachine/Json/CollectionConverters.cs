@@ -1,0 +1,229 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using System.Linq;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RxRaft;
+
+/// <summary>Restores the class and the comparer of the collections of .NET, which System.Text.Json loses.</summary>
+/// <param name="writesKinds">
+/// False: writes the usual JSON, and only reads sorted collections of strings with <see cref="StringComparer.Ordinal"/> instead of the
+/// culture's order. True: also restores the class behind an interface, and <see cref="StringComparer.OrdinalIgnoreCase"/>.
+/// </param>
+/// <remarks>
+/// A collection of another kind than its declared type implies is written with its <see cref="CollectionLabel"/>:
+/// <c>{"ImmutableList":[1,2]}</c> instead of an array, and <c>["SortedDictionary OrdinalIgnoreCase",{"a":1}]</c> instead of an object.
+/// One that cannot be restored is written as usual. The check of the snapshot finds it, unless a constructor restores it.
+/// </remarks>
+internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFactory
+{
+    /// <summary>For each declared type that does not say the class, the kind that needs no label.</summary>
+    private static readonly Dictionary<Type, CollectionLabel> Abstractions = new()
+    {
+        [typeof(IEnumerable<>)] = new(CollectionKind.ListName),
+        [typeof(ICollection<>)] = new(CollectionKind.ListName),
+        [typeof(IList<>)] = new(CollectionKind.ListName),
+        [typeof(IReadOnlyCollection<>)] = new(CollectionKind.ListName),
+        [typeof(IReadOnlyList<>)] = new(CollectionKind.ListName),
+        [typeof(IImmutableList<>)] = new(nameof(ImmutableList)),
+        [typeof(ISet<>)] = new("HashSet"),
+        [typeof(IReadOnlySet<>)] = new("HashSet"),
+        [typeof(ReadOnlySet<>)] = new("HashSet", IsReadOnlyView: true),
+        [typeof(IImmutableSet<>)] = new(nameof(ImmutableHashSet)),
+        [typeof(FrozenSet<>)] = new(nameof(FrozenSet)),
+        [typeof(IDictionary<,>)] = new(nameof(Dictionary<,>)),
+        [typeof(IReadOnlyDictionary<,>)] = new(nameof(Dictionary<,>)),
+        [typeof(ReadOnlyDictionary<,>)] = new(nameof(Dictionary<,>), IsReadOnlyView: true),
+        [typeof(IImmutableDictionary<,>)] = new(nameof(ImmutableDictionary)),
+        [typeof(FrozenDictionary<,>)] = new(nameof(FrozenDictionary)),
+    };
+
+    private static readonly Type[] SortedClasses =
+    [
+        typeof(SortedSet<>), typeof(ImmutableSortedSet<>), typeof(SortedDictionary<,>), typeof(SortedList<,>),
+        typeof(ImmutableSortedDictionary<,>),
+    ];
+
+    private static readonly Type[] HashClasses =
+    [
+        typeof(System.Collections.Generic.HashSet<>), typeof(ImmutableHashSet<>), typeof(Dictionary<,>), typeof(OrderedDictionary<,>),
+        typeof(ConcurrentDictionary<,>), typeof(ImmutableDictionary<,>),
+    ];
+
+    /// <summary>The types of <c>[JsonExtensionData]</c>, which does not work with a converter.</summary>
+    private static readonly Type[] ExtensionData =
+    [
+        typeof(IDictionary<string, JsonElement>), typeof(IDictionary<string, object>),
+        typeof(Dictionary<string, JsonElement>), typeof(Dictionary<string, object>),
+    ];
+
+    /// <summary>Returns whether a converter is one of these.</summary>
+    public static bool Contains(JsonConverter converter) => converter is ICollectionConverter;
+
+    public override bool CanConvert(Type typeToConvert)
+    {
+        if (!typeToConvert.IsGenericType || ExtensionData.Contains(typeToConvert)) return false;
+
+        var definition = typeToConvert.GetGenericTypeDefinition();
+        var hasStringKeys = typeToConvert.GenericTypeArguments[0] == typeof(string);
+        if (hasStringKeys && SortedClasses.Contains(definition)) return true;
+        return writesKinds && (Abstractions.ContainsKey(definition) || (hasStringKeys && HashClasses.Contains(definition)));
+    }
+
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+        CreateConverter(typeToConvert, options, numberHandling: null);
+
+    /// <summary>Keeps two settings of properties working, which System.Text.Json supports only with its own converters.</summary>
+    public void AdaptProperties(JsonTypeInfo contract)
+    {
+        var options = contract.Options;
+        foreach (var property in contract.Properties)
+        {
+            var type = property.PropertyType;
+            var selected = property.CustomConverter ?? options.Converters.FirstOrDefault(other => other.CanConvert(type));
+            if (selected != this) continue;
+
+            if ((property.NumberHandling ?? contract.NumberHandling) is { } numberHandling)
+            {
+                property.CustomConverter = CreateConverter(type, options, numberHandling);
+                property.NumberHandling = null;
+            }
+
+            if (JsonContractCheck.IsPopulated(contract, property) && property is { Get: { } get, Set: var set })
+            {
+                var converter = (ICollectionConverter)CreateConverter(type, options);
+                property.ObjectCreationHandling = JsonObjectCreationHandling.Replace;
+                property.Set = (owner, items) =>
+                {
+                    if (!converter.TryPopulate(get(owner), items)) set?.Invoke(owner, items);
+                };
+            }
+        }
+    }
+
+    private JsonConverter CreateConverter(Type type, JsonSerializerOptions options, JsonNumberHandling? numberHandling)
+    {
+        var usualLabel = Abstractions.GetValueOrDefault(type.GetGenericTypeDefinition()) ?? new(CollectionKind.For(type).Name);
+        var converter = type.GenericTypeArguments.Length == 1 ? typeof(SequenceConverter<,>) : typeof(DictionaryConverter<,,>);
+        var settings = new Settings(options, numberHandling, usualLabel, writesKinds);
+        return (JsonConverter)Activator.CreateInstance(converter.MakeGenericType([type, .. type.GenericTypeArguments]), settings)!;
+    }
+
+    private interface ICollectionConverter
+    {
+        /// <summary>Replaces the items of a collection; false if it cannot be changed.</summary>
+        bool TryPopulate(object? target, object? items);
+    }
+
+    private sealed record Settings(
+        JsonSerializerOptions Options, JsonNumberHandling? NumberHandling, CollectionLabel UsualLabel, bool WritesKinds)
+    {
+        public JsonTypeInfo<T> Configure<T>(JsonTypeInfo<T> contract)
+        {
+            contract.NumberHandling = NumberHandling;
+            return contract;
+        }
+    }
+
+    /// <param name="labelledToken">Begins a collection with a label. The usual JSON never begins with it.</param>
+    /// <remarks>The items are converted with contracts from <see cref="JsonMetadataServices"/>, which bypass this converter.</remarks>
+    private abstract class LabelConverter<TCollection, TItem>(Settings settings, JsonTokenType labelledToken)
+        : JsonConverter<TCollection>, ICollectionConverter
+        where TCollection : class, IEnumerable<TItem>
+    {
+        public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            if (!settings.WritesKinds || reader.TokenType != labelledToken) return (TCollection)ReadItems(ref reader, settings.UsualLabel);
+
+            reader.Read();
+            var text = reader.GetString() ?? "";
+            var label = CollectionLabel.Parse(text);
+            reader.Read();
+            var collection = CanCreate(label) ? ReadItems(ref reader, label) as TCollection : null;
+            reader.Read();
+            return collection ?? throw new JsonException($"A '{text}' cannot be read as {typeof(TCollection).Name}");
+        }
+
+        public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options)
+        {
+            var label = settings.WritesKinds ? CollectionLabel.Find(value) : null;
+            if (label is null || label == settings.UsualLabel || !CanCreate(label))
+            {
+                WriteItems(writer, value);
+            }
+            else if (labelledToken == JsonTokenType.StartObject)
+            {
+                writer.WriteStartObject();
+                writer.WritePropertyName(label.ToString());
+                WriteItems(writer, value);
+                writer.WriteEndObject();
+            }
+            else
+            {
+                writer.WriteStartArray();
+                writer.WriteStringValue(label.ToString());
+                WriteItems(writer, value);
+                writer.WriteEndArray();
+            }
+        }
+
+        public bool TryPopulate(object? target, object? items)
+        {
+            if (target is not ICollection<TItem> { IsReadOnly: false } collection || items is null) return false;
+
+            collection.Clear();
+            foreach (var item in (IEnumerable<TItem>)items) collection.Add(item);
+            return true;
+        }
+
+        protected abstract bool CanCreate(CollectionLabel label);
+
+        protected abstract object ReadItems(ref Utf8JsonReader reader, CollectionLabel label);
+
+        protected abstract void WriteItems(Utf8JsonWriter writer, TCollection value);
+    }
+
+    private sealed class SequenceConverter<TCollection, T>(Settings settings)
+        : LabelConverter<TCollection, T>(settings, JsonTokenType.StartObject)
+        where TCollection : class, IEnumerable<T>
+    {
+        private readonly JsonTypeInfo<List<T>> list = settings.Configure(
+            JsonMetadataServices.CreateListInfo<List<T>, T>(settings.Options, new() { ObjectCreator = () => [] }));
+
+        private readonly JsonTypeInfo<IEnumerable<T>> sequence = settings.Configure(
+            JsonMetadataServices.CreateIEnumerableInfo<IEnumerable<T>, T>(settings.Options, new()));
+
+        protected override bool CanCreate(CollectionLabel label) => SequenceFactory<T>.CanCreate(label);
+
+        protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label) =>
+            SequenceFactory<T>.Create(label, JsonSerializer.Deserialize(ref reader, list) ?? []);
+
+        protected override void WriteItems(Utf8JsonWriter writer, TCollection value) => JsonSerializer.Serialize(writer, value, sequence);
+    }
+
+    private sealed class DictionaryConverter<TCollection, TKey, TValue>(Settings settings)
+        : LabelConverter<TCollection, KeyValuePair<TKey, TValue>>(settings, JsonTokenType.StartArray)
+        where TCollection : class, IEnumerable<KeyValuePair<TKey, TValue>>
+        where TKey : notnull
+    {
+        private readonly JsonTypeInfo<Dictionary<TKey, TValue>> dictionary = settings.Configure(
+            JsonMetadataServices.CreateDictionaryInfo<Dictionary<TKey, TValue>, TKey, TValue>(
+                settings.Options, new() { ObjectCreator = () => [] }));
+
+        private readonly JsonTypeInfo<IReadOnlyDictionary<TKey, TValue>> readOnly = settings.Configure(
+            JsonMetadataServices.CreateIReadOnlyDictionaryInfo<IReadOnlyDictionary<TKey, TValue>, TKey, TValue>(settings.Options, new()));
+
+        protected override bool CanCreate(CollectionLabel label) => DictionaryFactory<TKey, TValue>.CanCreate(label);
+
+        protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label) =>
+            DictionaryFactory<TKey, TValue>.Create(label, JsonSerializer.Deserialize(ref reader, dictionary) ?? []);
+
+        protected override void WriteItems(Utf8JsonWriter writer, TCollection value) => JsonSerializer.Serialize(
+            writer, value as IReadOnlyDictionary<TKey, TValue> ?? ((IDictionary<TKey, TValue>)value).AsReadOnly(), readOnly);
+    }
+}

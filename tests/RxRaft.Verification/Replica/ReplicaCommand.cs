@@ -1,0 +1,68 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Threading.Tasks;
+using Jobs = System.Collections.Immutable.ImmutableSortedDictionary<string, RxRaft.Verification.ReplicaCommand.Job>;
+
+namespace RxRaft.Verification;
+
+/// <summary>Shows the state that one node finds in a directory, so that tests can compare processes with different cultures.</summary>
+internal static class ReplicaCommand
+{
+    private const string Description = """
+        Starts one node in a directory, and fills it with a snapshot and further commands if it is empty. For tests of cultures.
+        Prints how this process sorts and its time zone, then all that the state machine can observe of its state.
+        """;
+
+    public static Cli.Command Create()
+    {
+        var directory = new Cli.Argument<string>("directory") { Description = "The directory of the storage." };
+        var command = new Cli.Command("replica", Description) { directory };
+        command.SetAction((input, _) => RunAsync(input.GetRequiredValue(directory)));
+        return command;
+    }
+
+    private static async Task RunAsync(string directory)
+    {
+        var (id, cluster) = (new NodeId(1), ClusterConfiguration.Of(1));
+        using var storage = FileStorage.Open(directory, new ClusterId("jobs"), id);
+        await using var node = RaftNode.Start(
+            new()
+            {
+                Id = id,
+                InitialConfiguration = cluster,
+                Transport = new InMemoryNetwork(cluster).Connect(id),
+                Storage = storage,
+                Settings = ProtocolSettings.Paper,
+            },
+            new JobList());
+
+        if (await node.ReadAsync(jobs => jobs.IsEmpty))
+        {
+            // Only a culture finds the two spellings of é equal.
+            foreach (var name in (string[])["Backup", "archive", "zip", "\u00E9", "e\u0301"]) await node.ProposeAsync(CreateCommand(name));
+            var outcome = await node.TakeSnapshotAsync();
+            if (outcome is not RequestOutcome.Done) throw new InvalidOperationException($"{outcome}");
+            foreach (var name in (string[])["tidy", "Index", "index"]) await node.ProposeAsync(CreateCommand(name));
+        }
+
+        var offset = TimeZoneInfo.Local.GetUtcOffset(DateTime.UnixEpoch).Hours;
+        Console.WriteLine(FormattableString.Invariant($"{string.Join(' ', "z t a B".Split().Order())}, UTC{offset:+0;-0}"));
+        foreach (var (name, job) in await node.ReadAsync(jobs => jobs))
+            Console.WriteLine($"{name} {job.Due.Ticks} {job.Due.Kind} {job.Tags.Contains("INDEX")} {string.Join(',', job.Tags)}");
+    }
+
+    private static AddJob CreateCommand(string name) => new(name, DateTime.UnixEpoch.ToLocalTime(), ["zip", "Tidy", "index"]);
+
+    internal sealed record Job(DateTime Due, IReadOnlySet<string> Tags);
+
+    private sealed record AddJob(string Name, DateTime Due, SortedSet<string> Tags);
+
+    private sealed class JobList : JsonStateMachine<Jobs, AddJob, int>
+    {
+        public override Jobs InitialState => Jobs.Empty.WithComparers(StringComparer.Ordinal);
+
+        public override (Jobs State, int Result) Apply(Jobs jobs, AddJob add, ApplyContext context) =>
+            (jobs.Add(add.Name, new(add.Due, add.Tags.Take(2).ToImmutableSortedSet(StringComparer.OrdinalIgnoreCase))), jobs.Count);
+    }
+}
