@@ -53,6 +53,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private volatile int remainingReaderPause;
     private volatile bool isStopped;
     private bool isFlushInPool;
+    private int poolHelpers;        // work items that wait in the thread pool, each to run one continuation
 
     /// <param name="id">For the names of the threads.</param>
     /// <param name="requests">The requests that wait for a step.</param>
@@ -202,13 +203,26 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         if (!continuations.IsEmpty) continuationThread.Wake();
     }
 
-    /// <summary>Wakes each thread that has waiting work. Moves blocked continuations to the thread pool.</summary>
+    /// <summary>Wakes each thread that has waiting work. Lets the thread pool help with blocked continuations.</summary>
+    /// <remarks>They stay in their queue, because the continuation thread may only be late, and the pool may be blocked.</remarks>
     private void WakeThreads()
     {
         if (stateMachine.NeedsThread) stateMachineThread.Wake();
         if (!continuations.IsEmpty) continuationThread.Wake();
-        while (IsContinuationThreadBlocked && continuations.TryDequeue(out var continuation))
-            ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
+        if (!IsContinuationThreadBlocked) return;
+
+        for (var missing = continuations.Count - Volatile.Read(ref poolHelpers); missing > 0; missing--)
+        {
+            Interlocked.Increment(ref poolHelpers);
+            ThreadPool.UnsafeQueueUserWorkItem(static policy => policy.ContinueInPool(), this, preferLocal: false);
+        }
+    }
+
+    private void ContinueInPool()
+    {
+        // In this order, WakeThreads may queue too many helpers, but never too few.
+        Interlocked.Decrement(ref poolHelpers);
+        if (continuations.TryDequeue(out var continuation)) continuation.Execute();
     }
 
     /// <returns>Whether something is left to watch.</returns>
