@@ -12,7 +12,8 @@ public interface ILeaderService
     /// <summary>Runs while this node is the leader.</summary>
     /// <param name="leadership">
     /// This node and its term. The term is a fencing token: if an external store rejects tokens lower than the highest one it has
-    /// seen, a former leader cannot do harm even if the service ignores its cancellation.
+    /// seen, a former leader cannot do harm even if the service ignores its cancellation. Terms need 64 bits; for terms after a loss of
+    /// all data, see <see cref="ProtocolSettings.MinTerm"/>.
     /// </param>
     /// <param name="leadershipLost">
     /// Cancelled before the service starts on another node, provided that clocks drift at most by

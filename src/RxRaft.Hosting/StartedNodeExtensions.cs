@@ -7,7 +7,10 @@ public static class StartedNodeExtensions
 {
     /// <summary>Waits until the node has started, and then runs work with <see cref="RaftNode.WhileLeader"/>.</summary>
     /// <param name="startedNode">Emits the node.</param>
-    /// <param name="work">Gets the term, which is a fencing token, and returns the work. Called outside the node, for each lease.</param>
+    /// <param name="work">
+    /// Gets the term, which is a fencing token (see <see cref="ProtocolSettings.MinTerm"/>), and returns the work. Called outside the node,
+    /// for each lease.
+    /// </param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     /// <inheritdoc cref="RaftNode.WhileLeader"/>
     public static IObservable<T> WhileLeader<T>(this IObservable<RaftNode> startedNode, Func<Term, IObservable<T>> work)

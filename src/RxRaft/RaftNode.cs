@@ -223,7 +223,8 @@ public class RaftNode : IAsyncDisposable
     /// <param name="work">
     /// Gets the term and a token. The term is a fencing token: a store that remembers the highest one it has seen, and rejects lower ones,
     /// is safe even from work that ignores its cancellation. The token is cancelled before the work starts on another node, as long as
-    /// <see cref="ProtocolSettings.ClockDriftBound"/> holds, and when this node stops.
+    /// <see cref="ProtocolSettings.ClockDriftBound"/> holds, and when this node stops. Terms need 64 bits; for terms after a loss of all
+    /// data, see <see cref="ProtocolSettings.MinTerm"/>.
     /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
     /// <returns>
@@ -246,7 +247,10 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
     /// <typeparam name="T">The values of the work.</typeparam>
-    /// <param name="work">Gets the term, which is a fencing token, and returns the work. Called outside the node, for each lease.</param>
+    /// <param name="work">
+    /// Gets the term, which is a fencing token (see <see cref="ProtocolSettings.MinTerm"/>), and returns the work. Called outside the node,
+    /// for each lease.
+    /// </param>
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive on the thread on which the work emits them. Completes
     /// when the node is disposed. Fails when the work fails, which is then not started again, or with the reason when the node halts.

@@ -28,7 +28,7 @@ public sealed class HostingExamples
         builder.Services.AddSingleton(store);
         using var host = builder.Build();
         await host.StartAsync();
-        Assert.Equal(1ul, await store.FirstToken.Task.WaitAsync(Limit));
+        Assert.True(await store.FirstToken.Task.WaitAsync(Limit) > 0);
         await host.StopAsync();
     }
 

@@ -32,10 +32,10 @@ public sealed class ObservableExamples
 
         // example
         var leadership = await node.Leadership.FirstAsync(current => current.Leader.IsSome);
-        Console.WriteLine(leadership);          // for example "S1 leads T1"
+        Console.WriteLine(leadership);          // for example "S1 leads T1798200000000"
         // end
 
-        Assert.Equal("S1 leads T1", $"{leadership}");
+        Assert.Equal($"S1 leads {node.Status.Term}", $"{leadership}");
     }
 
     private static RaftNode StartNode(IScheduler? scheduler)

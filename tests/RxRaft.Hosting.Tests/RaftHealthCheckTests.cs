@@ -20,8 +20,9 @@ public sealed class RaftHealthCheckTests
         await hosts.GetNode().ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
         await hosts.WaitForApplied(new NodeId(1), 3);
         var entry = await CheckHealth(hosts);
-        Assert.Equal((HealthStatus.Healthy, "S1 leads T1"), GetStatus(entry));
-        Assert.Equal(("leader", 1ul, 1ul, 1ul), (entry.Data["role"], entry.Data["leader"], entry.Data["node"], entry.Data["term"]));
+        var term = hosts.GetNode().Status.Term;
+        Assert.Equal((HealthStatus.Healthy, $"S1 leads {term}"), GetStatus(entry));
+        Assert.Equal(("leader", 1ul, 1ul, term.Value), (entry.Data["role"], entry.Data["leader"], entry.Data["node"], entry.Data["term"]));
         Assert.True((ulong)entry.Data["commitIndex"] >= 3 && (ulong)entry.Data["appliedIndex"] >= 3);
         Assert.Contains("unappliedEntries", entry.Data.Keys);
 

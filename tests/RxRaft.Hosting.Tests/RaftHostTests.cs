@@ -128,8 +128,10 @@ public sealed class RaftHostTests : IDisposable
 
         await hosts.First.StartAsync();
 
-        Assert.Equal(new Term(1), await lease.WaitAsync(TestHosts.MaxWait));
-        Assert.Equal((new NodeId(1), new Term(1)), await work.WaitAsync(TestHosts.MaxWait));
+        var leased = await lease.WaitAsync(TestHosts.MaxWait);
+        var current = hosts.GetNode().Status.Term;
+        Assert.Equal(current, leased);
+        Assert.Equal((new NodeId(1), current), await work.WaitAsync(TestHosts.MaxWait));
     }
 
     [Fact]

@@ -59,6 +59,16 @@ public sealed record ProtocolSettings(
     /// <remarks>§6.3. It is measured in <see cref="ApplyContext.ElapsedTime"/>, so all nodes drop a session at the same entry.</remarks>
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>
+    /// The lowest term that this node uses for an election, until it has followed a leader since its start. From 1, below 2^62.
+    /// Default: null. Outside virtual time, the node raises it to the Unix time of its start, in milliseconds.
+    /// </summary>
+    /// <remarks>
+    /// That keeps the term a fencing token when all voters lose their data, or return to an older copy. It fails only if a clock is
+    /// behind the highest old term. Then stop all voters, and start them with a value above that term.
+    /// </remarks>
+    public ulong? MinTerm { get; init; }
+
     /// <summary>Whether a follower forwards its clients' proposals to the leader. Default: true.</summary>
     public bool ForwardProposals { get; init; } = true;
 
@@ -157,6 +167,7 @@ public sealed record ProtocolSettings(
             (ClockDriftBound is not (>= 0 and < 1),
                 TextFormat.Invariant($"{nameof(ClockDriftBound)} is {ClockDriftBound}: it must be at least 0 and below 1")),
             (FeatureLevelLimit < 1, TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {FeatureLevelLimit}: it must be at least 1")),
+            (MinTerm is 0 or >= 1ul << 62, TextFormat.Invariant($"{nameof(MinTerm)} is {MinTerm}: it must be at least 1 and below 2^62")),
             (IdempotencyKeyLifetime <= TimeSpan.Zero || IdempotencyKeyLifetime > MaxAllowedTimeout,
                 $"{Describe(nameof(IdempotencyKeyLifetime), IdempotencyKeyLifetime)}: it must be above 0 ms and at most one day"),
             (SessionLifetime <= TimeSpan.Zero || SessionLifetime > MaxAllowedTimeout,

@@ -10,9 +10,10 @@ namespace RxRaft;
 /// clocks, so it never goes back and never runs faster than those. It falls behind when leaders change or restart. A lock that ends at
 /// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early.
 /// </param>
-/// <param name="Index">The index of the command's entry. It grows with each command, so it can serve as a fencing token.</param>
+/// <param name="Index">The index of the command's entry. It grows with each command, but goes back when all voters lose data.</param>
 public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index)
 {
-    /// <summary>The term of the command's entry. Unlike an index, it does not repeat after a restore or a recovery.</summary>
+    /// <summary>The term of the command's entry. Together with the index, in this order, it can serve as a fencing token.</summary>
+    /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolSettings.MinTerm"/>.</remarks>
     public Term Term { get; init; }
 }

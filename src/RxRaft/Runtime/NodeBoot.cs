@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace RxRaft;
 
-/// <summary>Draws the random numbers of a node's start, which the pure algorithm cannot do, and boots it with them.</summary>
+/// <summary>Boots a node with what the pure algorithm cannot get by itself: random numbers, and the date.</summary>
 internal static class NodeBoot
 {
     /// <summary>Returns the options with a random seed, if they have none.</summary>
@@ -30,8 +30,14 @@ internal static class NodeBoot
     public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
+        var settings = options.Settings with { MinTerm = GetMinTerm(options) };
         return Raft.Boot(
-            options.Id, members, options.Settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
+            options.Id, members, settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
             options.Simulation.MaxLibraryLevel);
     }
+
+    /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>
+    private static ulong? GetMinTerm(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler }
+        ? Math.Max(options.Settings.MinTerm ?? 0, (ulong)Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
+        : options.Settings.MinTerm;
 }

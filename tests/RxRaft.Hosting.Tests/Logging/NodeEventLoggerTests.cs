@@ -20,9 +20,10 @@ public sealed class NodeEventLoggerTests
 
         var records = hosts.GetLogRecords().Where(record => record.Category == LogMessages.NodeCategory).ToList();
         var won = Assert.Single(records, record => record.GetStructuredStateValue("Kind") == "ElectionWon");
-        Assert.StartsWith("S1 T1 ElectionWon: Election won by S1 in T1: votes from S1 ", won.Message, StringComparison.Ordinal);
+        var term = $"{hosts.GetService<RaftNode>().Status.Term}";
+        Assert.StartsWith($"S1 {term} ElectionWon: Election won by S1 in {term}: votes from S1 ", won.Message, StringComparison.Ordinal);
         Assert.Equal(
-            (LogLevel.Information, "S1", "T1"), (won.Level, won.GetStructuredStateValue("Node"), won.GetStructuredStateValue("Term")));
+            (LogLevel.Information, "S1", term), (won.Level, won.GetStructuredStateValue("Node"), won.GetStructuredStateValue("Term")));
         Assert.Equal("Started", records[0].GetStructuredStateValue("Kind"));
         Assert.Contains(records, record =>
             record.GetStructuredStateValue("Kind") == "CommitAdvanced" && record.Level is LogLevel.Trace);

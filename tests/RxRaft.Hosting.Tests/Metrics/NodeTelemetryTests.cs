@@ -30,7 +30,7 @@ public sealed class NodeTelemetryTests
         Assert.Equal(2, activities.Count);
         var (applied, failed) = (activities.First(), activities.Last());
         Assert.Equal(("rxraft.propose", caller.SpanId), (applied.OperationName, applied.ParentSpanId));
-        Assert.Equal((1L, 1L, "applied"),
+        Assert.Equal((1L, (long)node.Status.Term.Value, "applied"),
             (applied.GetTagItem("rxraft.node.id"), applied.GetTagItem("rxraft.term"), applied.GetTagItem("rxraft.proposal.outcome")));
         Assert.Equal((ActivityStatusCode.Ok, ActivityStatusCode.Error), (applied.Status, failed.Status));
         Assert.Equal("failed", failed.GetTagItem("rxraft.proposal.outcome"));

@@ -39,6 +39,23 @@ internal static class Election
             .Then(now => SendVoteRequests(now, now.GetOtherVoters()));
     }
 
+    /// <summary>Returns the term of the node's next election.</summary>
+    /// <remarks>
+    /// An addition to §3.4, for fencing tokens: a node that knows no leader since its start cannot tell whether all voters have lost later
+    /// terms. So it skips to <see cref="ProtocolSettings.MinTerm"/>, plus the milliseconds since its start. Transfers and early elections
+    /// rely on consecutive terms, but they need a known leader.
+    /// </remarks>
+    public static Term GetElectionTerm(NodeState state)
+    {
+        var next = state.CurrentTerm.Next;
+        if (state.Settings.MinTerm is not { } atStart || state.LastLeaderTerm != Term.Zero) return next;
+
+        // Rounded, so that two candidates usually have the same term. Otherwise the loser would depose the winner.
+        var now = atStart + (ulong)state.Now.SinceStart.TotalMilliseconds;
+        var rounded = now - now % (ulong)Math.Ceiling(state.Settings.MinElectionTimeout.TotalMilliseconds);
+        return new(Math.Max(next.Value, Math.Max(atStart, rounded)));
+    }
+
     /// <summary>Counts the candidate's own vote as soon as it is durable.</summary>
     /// <remarks>
     /// §3.8. Waiting for the write matters only if no other vote is needed, as in a cluster of one node. Otherwise the other
@@ -131,7 +148,7 @@ internal static class Election
 
         return LeaseHandover.ClearReports(state).ResetElectionDeadline() with
         {
-            CurrentTerm = state.CurrentTerm.Next,
+            CurrentTerm = GetElectionTerm(state),
             VotedFor = state.Self,
             Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound) { IsEarly = isEarly },
         };

@@ -29,7 +29,7 @@ internal static class PreVotePhase
 
         return (waiting with { Round = round, Role = preCandidate })
             .WithReason(GetCampaignReason(state))
-            .WithReason(new Reason.PreVoteStarted(state.Self, state.CurrentTerm.Next))
+            .WithReason(new Reason.PreVoteStarted(state.Self, Election.GetElectionTerm(state)))
             .Then(now => now.SendToAll(now.GetOtherVoters(), new PreVote(now.CurrentTerm, round, now.LastLog)))
             .Then(StartElectionIfWon);              // a cluster of one node has already won
     }
