@@ -6,32 +6,39 @@ namespace RxRaft.DistributedLock;
 /// <summary>Renews the leases of one provider, observes its grants, and reports the loss of a lock before the cluster frees it.</summary>
 /// <remarks>
 /// §6.4.1: a lease counts from the time when its command was sent, because the cluster has received it later. Nothing depends on the
-/// state of a connection. Thread-safe; tasks are completed and commands are sent outside the lock.
+/// state of a connection. Thread-safe; tasks are completed and commands are sent outside the lock. Renewals and their replies run
+/// on the scheduler, so a holder may block the thread pool.
 /// </remarks>
 internal sealed class LeaseKeeper : IDisposable
 {
-    private const int RoundsPerLease = 20, NumbersPerCommand = 1_000;
+    private const int RoundsPerLease = 20, RequestsPerCommand = 1_000;
 
     private readonly Lock gate = new();
     private readonly Dictionary<long, Lease> leases = [];
     private readonly SerialDisposable observation = new();
     private readonly LockConnection connection;
     private readonly IScheduler scheduler;
+    private readonly TaskScheduler replies;
     private readonly IStopwatch clock;
     private readonly LockMetrics metrics;
-    private long lastNumber;
+    private long lastNumber, highestToken;
+    private ulong? groupIdentity;
     private bool isScheduled, isObserving, isDisposed;
 
     /// <param name="scheduler">A <see cref="LeaseScheduler"/>, or one with virtual time.</param>
     public LeaseKeeper(LockConnection connection, TimeSpan expiry, double clockDriftBound, IScheduler scheduler, LockMetrics metrics)
     {
         (this.connection, this.scheduler, this.metrics, clock) = (connection, scheduler, metrics, scheduler.StartStopwatch());
+        replies = new SchedulerTasks(scheduler);
 
         // The drift counts twice. The second time is the margin for a late timer, and for work that needs a moment to stop.
         Duration = expiry * (1 - clockDriftBound) * (1 - clockDriftBound);
     }
 
     public TimeSpan Now => clock.Elapsed;
+
+    /// <inheritdoc cref="LockCommand.SeenToken"/>
+    public long SeenToken => Volatile.Read(ref highestToken);
 
     /// <summary>Asynchronous, except in virtual time, where all must run on the thread of the scheduler.</summary>
     public TaskCreationOptions Continuations =>
@@ -77,12 +84,25 @@ internal sealed class LeaseKeeper : IDisposable
         _ = lease.Lost.CancelAsync();           // another thread may have ended the lease, but not cancelled its token yet
     }
 
-    public async Task RenewAsync(long[] numbers, CancellationToken cancellationToken)
+    public async Task RenewAsync(Lease lease, CancellationToken cancellationToken)
     {
-        var (sent, command) = (Now, new LockCommand.Renew(connection.Client, new(numbers)));
-        var result = await connection.Propose(command, cancellationToken).ConfigureAwait(false);
-        End(((LockResult.Renewed)result).Missing, "the cluster has ended it");
-        Update(numbers, lease => lease.ValidUntil = lease.ValidUntil > sent + Duration ? lease.ValidUntil : sent + Duration);
+        var (sent, command) = (Now, CreateRenewal([new(lease.Number, lease.Token)]));
+        OnRenewed(command, sent, await connection.Propose(command, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Ends all confirmed requests if an answer is from a new, restored or recovered group. Waiters then ask again.</summary>
+    public void CheckIdentity(ulong identity)
+    {
+        long[] confirmed;
+        lock (gate)
+        {
+            (var previous, groupIdentity) = (groupIdentity, identity);
+            if (previous is null || previous == identity) return;
+
+            confirmed = [.. leases.Values.Where(lease => lease.ValidUntil is not null).Select(lease => lease.Number)];
+        }
+
+        End(confirmed, "the group was replaced by a new, restored or recovered one");
     }
 
     /// <summary>Loses all locks and ends all waits. The locks are left to expire, because their holders may still be at work.</summary>
@@ -96,7 +116,8 @@ internal sealed class LeaseKeeper : IDisposable
 
     private void RunRound()
     {
-        long[] overdue, abandoned, renewed;
+        long[] overdue, abandoned;
+        Grant[] renewed;
         bool hasWaiters, stopsObserving;
         lock (gate)
         {
@@ -112,7 +133,7 @@ internal sealed class LeaseKeeper : IDisposable
         End(abandoned, "its handle was collected as garbage without being disposed");
         lock (gate)
         {
-            renewed = Find(lease => lease.ValidUntil is not null);
+            renewed = [.. leases.Values.Where(lease => lease.ValidUntil is not null).Select(lease => new Grant(lease.Number, lease.Token))];
             hasWaiters = leases.Values.Any(lease => lease is { ValidUntil: not null, Token: 0 });
             stopsObserving = isObserving && !hasWaiters;
         }
@@ -121,16 +142,33 @@ internal sealed class LeaseKeeper : IDisposable
         if (hasWaiters || stopsObserving) ObserveGrants();
 
         // Earlier renewals continue: if the group is slow, one of them is the first to be answered.
-        foreach (var numbers in renewed.Chunk(NumbersPerCommand)) _ = TryRenewAsync(numbers);
+        foreach (var requests in renewed.Chunk(RequestsPerCommand)) StartRenewal(requests);
 
         long[] Find(Func<Lease, bool> condition) => [.. leases.Values.Where(condition).Select(lease => lease.Number)];
     }
 
-    private async Task TryRenewAsync(long[] numbers)
+    private LockCommand.Renew CreateRenewal(Grant[] requests) => new(connection.Client, new(requests)) { SeenToken = SeenToken };
+
+    private void StartRenewal(Grant[] requests)
     {
-        var timeout = new CancellationTokenSource();
-        using (scheduler.Schedule(Duration, timeout.Cancel))
-            await RenewAsync(numbers, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var (sent, command, timeout) = (Now, CreateRenewal(requests), new CancellationTokenSource());
+        var timer = scheduler.Schedule(Duration, timeout.Cancel);
+        _ = connection.Propose(command, timeout.Token)
+            .ContinueWith(OnReply, CancellationToken.None, TaskContinuationOptions.HideScheduler, replies);
+
+        void OnReply(Task<LockResult> reply)
+        {
+            timer.Dispose();
+            if (reply.Exception is null && !reply.IsCanceled) OnRenewed(command, sent, reply.Result);
+        }
+    }
+
+    private void OnRenewed(LockCommand.Renew command, TimeSpan sent, LockResult result)
+    {
+        End(((LockResult.Renewed)result).Missing, "the group has ended it");
+        Update(
+            command.Requests.AsEnumerable().Select(request => request.Number),
+            lease => lease.ValidUntil = lease.ValidUntil > sent + Duration ? lease.ValidUntil : sent + Duration);
     }
 
     /// <summary>Starts the observation if there are waiters. It costs the node a query for each change, so it ends without them.</summary>
@@ -167,6 +205,7 @@ internal sealed class LeaseKeeper : IDisposable
             foreach (var lease in numbers.Select(leases.GetValueOrDefault).OfType<Lease>())
             {
                 change(lease);
+                Volatile.Write(ref highestToken, Math.Max(highestToken, lease.Token));
                 if (lease.IsHeld || lease.Token == 0 || !(lease.ValidUntil >= Now + Duration / 2)) continue;
 
                 lease.IsHeld = true;
@@ -192,6 +231,16 @@ internal sealed class LeaseKeeper : IDisposable
             lease.WaitEnded.TrySetResult(false);
             if (lease.IsHeld) metrics.RecordLost(lease, reason);
         }
+    }
+
+    /// <summary>Runs continuations on a scheduler of Rx. After an <c>await</c> they would wait for the thread pool.</summary>
+    private sealed class SchedulerTasks(IScheduler scheduler) : TaskScheduler
+    {
+        protected override void QueueTask(Task task) => scheduler.Schedule(() => TryExecuteTask(task));
+
+        protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
+
+        protected override IEnumerable<Task>? GetScheduledTasks() => null;
     }
 }
 

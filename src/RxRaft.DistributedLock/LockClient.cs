@@ -32,6 +32,9 @@ internal sealed class LockClient(
 
     public void EndIfOverdue(Lease lease) => keeper.EndIfOverdue(lease);
 
+    /// <inheritdoc cref="LeaseKeeper.CheckIdentity"/>
+    public void CheckIdentity(ulong identity) => keeper.CheckIdentity(identity);
+
     public Task ReleaseAsync(Lease lease)
     {
         metrics.AddHeld(-1);
@@ -108,7 +111,10 @@ internal sealed class LockClient(
         var (lease, sent, needsRelease) = (keeper.Add(target), keeper.Now, true);
         try
         {
-            var command = new LockCommand.Acquire(new(connection.Client, lease.Number), target, expiry, Waits: HasTime(deadline));
+            var command = new LockCommand.Acquire(new(connection.Client, lease.Number), target, expiry, Waits: HasTime(deadline))
+            {
+                SeenToken = keeper.SeenToken,
+            };
             var result = await connection.Propose(command, cancellationToken).ConfigureAwait(false);
             if (result is not (LockResult.Granted or LockResult.Queued))
             {
@@ -123,7 +129,7 @@ internal sealed class LockClient(
 
             // The answer was so late that little is left of the lease.
             if (result is LockResult.Granted && !lease.WaitEnded.Task.IsCompleted)
-                await keeper.RenewAsync([lease.Number], cancellationToken).ConfigureAwait(false);
+                await keeper.RenewAsync(lease, cancellationToken).ConfigureAwait(false);
 
             needsRelease = !await WaitAsync(lease, deadline, cancellationToken).ConfigureAwait(false);
             return needsRelease ? null : lease;
@@ -164,7 +170,8 @@ internal sealed class LockClient(
 
         async Task SendAsync()
         {
-            var (command, expired) = (new LockCommand.Release(new(connection.Client, lease.Number), expiry), new CancellationTokenSource());
+            var command = new LockCommand.Release(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
+            var expired = new CancellationTokenSource();
             using var timer = scheduler.Schedule(expiry, expired.Cancel);
             Task release;
             do

@@ -15,10 +15,12 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     /// <summary>Lets the lock expire.</summary>
     ~RaftLockHandle() => lease.IsAbandoned = true;
 
-    /// <summary>A number above those of all earlier holders, also after a restore of the group. Store it in 64 bits.</summary>
+    /// <summary>A number above those of all earlier holders. Store it in 64 bits.</summary>
     /// <remarks>
     /// A process can be paused between a check of <see cref="HandleLostToken"/> and a write. So send this token with each write, and let
     /// the store reject it if it has seen a higher one. Readers and holders of a semaphore each have their own token.
+    /// After all voters have lost data, tokens continue from the date: see <see cref="ProtocolSettings.MinTerm"/>. If a wrong clock takes
+    /// them back, the group grants nothing from the moment at which a process that has seen a higher token sends a request.
     /// </remarks>
     public long FencingToken { get; }
 

@@ -6,7 +6,7 @@ using RxRaft.Client;
 namespace RxRaft.DistributedLock;
 
 /// <summary>Creates the locks, reader-writer locks and semaphores of a Raft group. It is thread-safe: use one for the process.</summary>
-/// <remarks>In a host, inject it after <c>AddRxRaftLocks</c>. Names have 1 to 256 characters, and are compared ordinally.</remarks>
+/// <remarks>In a host, inject it after <c>AddRxRaftLocks</c>. Any text is a name. Names are compared ordinally.</remarks>
 public sealed class RaftLockProvider
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider, IDisposable, IAsyncDisposable
 {
@@ -35,20 +35,20 @@ public sealed class RaftLockProvider
     }
 
     /// <summary>Creates a lock. That costs nothing: the group knows a lock only while it has holders or waiters.</summary>
-    /// <exception cref="ArgumentException">The name is empty, or has more than 256 characters.</exception>
-    public RaftLock CreateLock(string name) => new(client, RequireName(name));
+    /// <exception cref="ArgumentNullException">The name is null.</exception>
+    public RaftLock CreateLock(string name) => new(client, name, LockMode.Exclusive);
 
     /// <inheritdoc cref="CreateLock"/>
-    public RaftReaderWriterLock CreateReaderWriterLock(string name) => new(client, RequireName(name));
+    public RaftReaderWriterLock CreateReaderWriterLock(string name) => new(client, name);
 
     /// <summary>Creates a semaphore. It is independent of a lock with the same name.</summary>
-    /// <param name="name">1 to 256 characters.</param>
+    /// <param name="name">Any text.</param>
     /// <param name="maxCount">The number of tickets: at least 1, and the same in all processes.</param>
-    /// <exception cref="ArgumentException">The name or the count is out of range.</exception>
+    /// <exception cref="ArgumentException">The name is null, or the count is below 1.</exception>
     public RaftSemaphore CreateSemaphore(string name, int maxCount)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxCount);
-        return new(client, RequireName(name), maxCount);
+        return new(client, name, maxCount);
     }
 
     /// <inheritdoc cref="DisposeAsync"/>
@@ -74,17 +74,12 @@ public sealed class RaftLockProvider
         var grants = remote.Observe(LockStateMachine.Grants, id).Select(value => value.Result);
         var connection = new LockConnection(id, remote.ProposeAsync, grants);
         var timers = new LeaseScheduler("RxRaft locks");
-        return new(new(connection, options.Expiry, options.Settings.ClockDriftBound, timers, metrics), () =>
+        var client = new LockClient(connection, options.Expiry, options.Settings.ClockDriftBound, timers, metrics);
+        remote.CheckClusterIdentity = client.CheckIdentity;
+        return new(client, () =>
         {
             timers.Dispose();
             return ownsRemote ? remote.DisposeAsync() : default;
         });
-    }
-
-    private static string RequireName(string name)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        return name.Length <= LockTarget.MaxNameLength ? name : throw new ArgumentException(
-            $"The name has {name.Length} characters, but at most {LockTarget.MaxNameLength} are allowed: use a hash of it", nameof(name));
     }
 }

@@ -6,46 +6,45 @@ namespace RxRaft.DistributedLock;
 /// <remarks>Waiters are served in the order of arrival: a reader waits behind a writer, so neither kind starves.</remarks>
 public sealed class RaftReaderWriterLock : IDistributedReaderWriterLock
 {
-    private readonly LockClient client;
-    private readonly LockTarget read, write;
+    private readonly RaftLock read, write;
 
     internal RaftReaderWriterLock(LockClient client, string name) =>
-        (this.client, read, write) = (client, new(name, LockMode.Shared), new(name, LockMode.Exclusive));
+        (read, write) = (new(client, name, LockMode.Shared), new(client, name, LockMode.Exclusive));
 
     /// <inheritdoc/>
     public string Name => read.Name;
 
-    /// <inheritdoc cref="RaftLock.TryAcquire"/>
+    /// <inheritdoc cref="RaftLockBase.TryAcquire"/>
     public RaftLockHandle? TryAcquireReadLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        LockClient.Wait(TryAcquireReadLockAsync(timeout, cancellationToken));
+        read.TryAcquire(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.TryAcquire"/>
+    /// <inheritdoc cref="RaftLockBase.TryAcquire"/>
     public ValueTask<RaftLockHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        client.TryAcquireAsync(read, timeout, cancellationToken);
+        read.TryAcquireAsync(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.Acquire"/>
+    /// <inheritdoc cref="RaftLockBase.Acquire"/>
     public RaftLockHandle AcquireReadLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        LockClient.Wait(AcquireReadLockAsync(timeout, cancellationToken));
+        read.Acquire(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.Acquire"/>
+    /// <inheritdoc cref="RaftLockBase.Acquire"/>
     public ValueTask<RaftLockHandle> AcquireReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        client.AcquireAsync(read, timeout, cancellationToken);
+        read.AcquireAsync(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.TryAcquire"/>
+    /// <inheritdoc cref="RaftLockBase.TryAcquire"/>
     public RaftLockHandle? TryAcquireWriteLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        LockClient.Wait(TryAcquireWriteLockAsync(timeout, cancellationToken));
+        write.TryAcquire(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.TryAcquire"/>
+    /// <inheritdoc cref="RaftLockBase.TryAcquire"/>
     public ValueTask<RaftLockHandle?> TryAcquireWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        client.TryAcquireAsync(write, timeout, cancellationToken);
+        write.TryAcquireAsync(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.Acquire"/>
+    /// <inheritdoc cref="RaftLockBase.Acquire"/>
     public RaftLockHandle AcquireWriteLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        LockClient.Wait(AcquireWriteLockAsync(timeout, cancellationToken));
+        write.Acquire(timeout, cancellationToken);
 
-    /// <inheritdoc cref="RaftLock.Acquire"/>
+    /// <inheritdoc cref="RaftLockBase.Acquire"/>
     public ValueTask<RaftLockHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        client.AcquireAsync(write, timeout, cancellationToken);
+        write.AcquireAsync(timeout, cancellationToken);
 
     IDistributedSynchronizationHandle? IDistributedReaderWriterLock.TryAcquireReadLock(
         TimeSpan timeout, CancellationToken cancellationToken) =>

@@ -155,7 +155,24 @@ public sealed class FailureTests
 
         var handle = group.Await(group.AddProcess().Acquire());
 
-        Assert.Equal(group.Cluster[group.Leader].Status.Term.Value * 1_000_000 + 1, (ulong)handle.FencingToken);
+        Assert.Equal(group.Cluster[group.Leader].Status.Term.Value * 1_000 + 1, (ulong)handle.FencingToken);
+    }
+
+    [Fact]
+    public void Holder_loses_its_lock_when_another_group_answers_even_if_that_has_its_request()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        process.Client.CheckIdentity(1);
+        var (holder, waiter) = (group.Await(process.Acquire()), process.Acquire());
+        group.RunFor(Seconds(1));
+        process.Client.CheckIdentity(1);
+        Assert.False(holder.HandleLostToken.IsCancellationRequested);
+
+        process.Client.CheckIdentity(2);
+
+        Assert.True(holder.HandleLostToken.IsCancellationRequested);
+        Assert.True(group.Await(waiter, Expiry.TotalSeconds + 1).FencingToken > holder.FencingToken);
     }
 
     [Fact]

@@ -1,35 +1,27 @@
-using System.Collections.Generic;
 using System.Diagnostics.Metrics;
-using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
 using Medallion.Threading;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using static RxRaft.DistributedLock.LockHosts;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>Real hosts with TCP and files. Nothing here depends on how fast the machine is.</summary>
-public sealed class HostingTests : IDisposable
+public sealed class HostingTests
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
-
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
-    private readonly string[] addresses = [.. FreePorts.GetPorts(3).Select(port => $"127.0.0.1:{port}")];
-
-    public void Dispose() => directory.Delete(recursive: true);
-
     [Fact]
     [Trait(Category.Name, Category.Slow)]
     public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
     {
-        var voters = Enumerable.Range(1, 3).Select(id => CreateHost($"voter-{id}", voters: 3)).ToArray();
-        using var other = CreateHost("other", voters: 3);
+        using var hosts = new LockHosts(voters: 3);
+        var voters = Enumerable.Range(1, 3).Select(id => hosts.CreateHost($"voter-{id}")).ToArray();
+        using var other = hosts.CreateHost("other");
         await Task.WhenAll(voters.Append(other).Select(host => host.StartAsync()));
-        await using var withoutHost = Connect(voters: 3, TimeSpan.FromHours(1));
+        await using var withoutHost = hosts.Connect(TimeSpan.FromHours(1));
         var first = await withoutHost.CreateLock("a").AcquireAsync(MaxWait);
         var waiter = other.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").AcquireAsync(MaxWait * 2).AsTask();
 
@@ -37,7 +29,7 @@ public sealed class HostingTests : IDisposable
         {
             await voters[i].StopAsync();
             voters[i].Dispose();
-            await (voters[i] = CreateHost($"voter-{i + 1}", voters: 3)).StartAsync();
+            await (voters[i] = hosts.CreateHost($"voter-{i + 1}")).StartAsync();
             Assert.Null(await withoutHost.CreateLock("a").TryAcquireAsync());
         }
 
@@ -52,9 +44,10 @@ public sealed class HostingTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public async Task Leader_frees_the_lock_of_a_silent_holder()
     {
-        using var host = CreateHost("voter-1");
+        using var hosts = new LockHosts(voters: 1);
+        using var host = hosts.CreateHost("voter-1");
         await host.StartAsync();
-        var silent = Connect(voters: 1, TimeSpan.FromSeconds(2));
+        var silent = hosts.Connect(TimeSpan.FromSeconds(2));
         var first = await silent.CreateLock("a").AcquireAsync(MaxWait);
 
         await silent.DisposeAsync();
@@ -67,7 +60,8 @@ public sealed class HostingTests : IDisposable
     [Fact]
     public async Task Interfaces_work_synchronously_and_are_measured()
     {
-        using var host = CreateHost("voter-1");
+        using var hosts = new LockHosts(voters: 1);
+        using var host = hosts.CreateHost("voter-1");
         await host.StartAsync();
         using var durations = Collect<double>(host, "rxraft.lock.acquire.duration");
         using var held = Collect<long>(host, "rxraft.lock.held");
@@ -94,7 +88,8 @@ public sealed class HostingTests : IDisposable
     [Fact]
     public async Task Process_has_more_waiters_than_a_client_has_observations()
     {
-        using var host = CreateHost("voter-1");
+        using var hosts = new LockHosts(voters: 1);
+        using var host = hosts.CreateHost("voter-1");
         await host.StartAsync();
         var shared = host.Services.GetRequiredService<RaftLockProvider>().CreateReaderWriterLock("a");
         var writer = await shared.AcquireWriteLockAsync(MaxWait);
@@ -110,10 +105,12 @@ public sealed class HostingTests : IDisposable
     [InlineData("Expiry", "00:00:00.500", "Expiry is 00:00:00.5000000: set it to between 1 s and 1 h")]
     [InlineData("Expiry", "30", "Expiry is '30', which would mean days")]
     [InlineData("ClockDriftBound", "0", "ClockDriftBound is 0: set it")]
+    [InlineData("MinTerm", "9000000000000001", "MinTerm is 9000000000000001: set it to a thousandth")]
     [InlineData("Timeout", "00:00:30", "Timeout is not a known option")]
     public async Task Invalid_option_stops_the_host(string name, string value, string error)
     {
-        using var host = CreateHost("other", change: (name, value));
+        using var hosts = new LockHosts(voters: 1) { Settings = { [name] = value } };
+        using var host = hosts.CreateHost("other");
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
 
@@ -125,7 +122,9 @@ public sealed class HostingTests : IDisposable
     [InlineData(3, "The voters 1 and 2 have the same name, 'voter-1': give each its own")]
     public async Task Invalid_voters_stop_the_host(int voters, string error)
     {
-        using var host = CreateHost("voter-1", voters, voters == 0 ? null : ("Voters:2:Name", "voter-1"));
+        using var hosts = new LockHosts(voters);
+        if (voters > 0) hosts.Settings["Voters:2:Name"] = "voter-1";
+        using var host = hosts.CreateHost("voter-1");
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
 
@@ -139,28 +138,5 @@ public sealed class HostingTests : IDisposable
     {
         collector.RecordObservableInstruments();
         return collector.LastMeasurement!.Value;
-    }
-
-    private RaftLockProvider Connect(int voters, TimeSpan expiry) =>
-        RaftLockProvider.Connect(new() { Cluster = new("test"), Addresses = addresses[..voters], RequestTimeout = MaxWait }, expiry);
-
-    private IHost CreateHost(string name, int voters = 1, (string Name, string Value)? change = null)
-    {
-        var settings = new Dictionary<string, string?>
-        {
-            ["Cluster"] = "test",
-            ["Name"] = name,
-            ["DataDirectory"] = Path.Combine(directory.FullName, name),
-            ["Expiry"] = "01:00:00",
-            ["RequestTimeout"] = $"{MaxWait}",
-            ["Storage:SegmentBytes"] = "4194304",
-        };
-        for (var id = 1; id <= voters; id++)
-            (settings[$"Voters:{id}:Name"], settings[$"Voters:{id}:Address"]) = ($"voter-{id}", addresses[id - 1]);
-        if (change is var (key, value)) settings[key] = value;
-
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddRxRaftLocks(new ConfigurationBuilder().AddInMemoryCollection(settings).Build());
-        return builder.Build();
     }
 }

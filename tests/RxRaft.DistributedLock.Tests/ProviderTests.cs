@@ -178,13 +178,38 @@ public sealed class ProviderTests
     }
 
     [Fact]
+    public void Every_text_is_the_name_of_a_lock_of_its_own()
+    {
+        using var group = new SimulatedLocks();
+        var (one, other, longest) = (group.AddProcess(), group.AddProcess(), new string('a', 256));
+        string[] names =
+        [
+            "", " ", "\0", "\uD800", "\uD801", "\uDC00\uD800", "\uFFFD", "\uFFFF", "\u00E9", "e\u0301", "\"\\", longest, longest + "a",
+            longest + "A", longest[..63] + "\U0001F600" + longest, new('\\', 2_000_000), LockNames.Map(""), LockNames.Map(longest + "a"),
+        ];
+
+        Assert.All(names, name => Assert.NotNull(group.Await(one.TryAcquire(name))));
+
+        Assert.All(names, name => Assert.Null(group.Await(other.Locks.CreateReaderWriterLock(name).TryAcquireReadLockAsync().AsTask())));
+        Assert.All(names, name => Assert.NotNull(group.Await(other.Track(other.Locks.CreateSemaphore(name, 1).TryAcquireAsync()))));
+        Assert.All(names, name => Assert.Equal(name, one.Locks.CreateLock(name).Name));
+    }
+
+    /// <remarks>Otherwise processes of two versions would hold one lock at the same time.</remarks>
+    [Fact]
+    public void Names_are_mapped_in_the_same_way_in_every_version()
+    {
+        Assert.Equal("orders/\U0001F600", LockNames.Map("orders/\U0001F600"));
+        Assert.Equal("a#sha256:2eb7307d8e858515ef3695793100f42d528fa3e6e614f94c0b124258c71463fb", LockNames.Map("a\uD800"));
+    }
+
+    [Fact]
     public void Invalid_arguments_are_refused_at_once()
     {
         using var group = new SimulatedLocks();
         var locks = group.AddProcess().Locks;
 
-        Assert.Throws<ArgumentException>(() => locks.CreateLock(""));
-        Assert.Throws<ArgumentException>(() => locks.CreateReaderWriterLock(new('x', 257)));
+        Assert.Throws<ArgumentNullException>(() => locks.CreateLock(null!));
         Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateSemaphore("a", 0));
         Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateLock("a").TryAcquire(Seconds(-1)));
         Assert.ThrowsAny<OperationCanceledException>(() => locks.CreateLock("a").Acquire(cancellationToken: new(canceled: true)));

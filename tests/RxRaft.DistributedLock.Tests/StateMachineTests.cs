@@ -63,6 +63,35 @@ public sealed class StateMachineTests
     }
 
     [Fact]
+    public void Holder_from_a_lost_history_renews_neither_its_old_place_in_the_queue_nor_its_new_grant()
+    {
+        var backup = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
+        var release = new LockCommand.Release(new(Guid.Empty, 1), Expiry);
+        var renew = new LockCommand.Renew(Guid.Empty, new(Apply(backup, release).GetGrants(Guid.Empty)));
+        var restored = new ApplyContext { Term = new(7) };
+
+        Assert.Empty(GetMissing(Apply(backup, release), renew));
+        Assert.Equal([2], GetMissing(backup, renew, restored));
+        Assert.Equal([2], GetMissing(Machine.Apply(backup, release, restored).State, renew, restored));
+    }
+
+    [Fact]
+    public void Token_above_the_counter_ends_all_grants_and_renewals_until_the_term_has_passed_it()
+    {
+        var table = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
+        var renew = new LockCommand.Renew(Guid.Empty, Prelude.Array(new Grant(1, 1), new Grant(2, 0)));
+        Assert.Empty(GetMissing(table, renew with { SeenToken = table.Counter }));
+
+        table = CopyBySnapshot(Apply(table, new LockCommand.Renew(GetClient(1), []) { SeenToken = 5_500 }));
+
+        Assert.Equal([1, 2], GetMissing(table, renew));
+        Assert.Empty(Apply(table, new LockCommand.Release(new(Guid.Empty, 1), Expiry)).Requests);
+        var rejected = Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(3, "b"), new() { Term = new(5) }).Result);
+        Assert.EndsWith("at least 6", rejected.Reason, StringComparison.Ordinal);
+        Assert.Equal(new LockResult.Granted(6_001), Machine.Apply(table, Acquire(3, "b"), new() { Term = new(6) }).Result);
+    }
+
+    [Fact]
     public void State_is_bounded_and_forgets_free_locks()
     {
         var small = new LockStateMachine(maxRequests: 2);
@@ -79,6 +108,12 @@ public sealed class StateMachineTests
         (table, _) = small.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = Expiry });
         Assert.Equal((0, 0, 0), (table.Requests.Count, table.Queues.Count, table.Deadlines.Count));
     }
+
+    private static LockTable Apply(LockTable table, params LockCommand[] commands) =>
+        commands.Aggregate(table, (current, command) => Machine.Apply(current, command, default).State);
+
+    private static long[] GetMissing(LockTable table, LockCommand.Renew renew, ApplyContext context = default) =>
+        [.. Assert.IsType<LockResult.Renewed>(Machine.Apply(table, renew, context).Result).Missing];
 
     private static Guid GetClient(int number) => new(number % 3, 0, 0, new byte[8]);
 
@@ -103,7 +138,7 @@ public sealed class StateMachineTests
         {
             < 5 => new LockCommand.Acquire(new(GetClient(number), number), target, Expiry, Waits: random.NextBool(0.7)),
             < 8 => new LockCommand.Release(known, Expiry),
-            < 9 => new LockCommand.Renew(known.Client, Prelude.Array(known.Number, known.Number - 3)),
+            < 9 => new LockCommand.Renew(known.Client, Prelude.Array(new Grant(known.Number, 0), new Grant(known.Number - 3, 0))),
             _ => new LockCommand.Expire(),
         };
     }
@@ -163,8 +198,8 @@ public sealed class StateMachineTests
             {
                 LockCommand.Acquire acquire => Acquire(acquire),
                 LockCommand.Release(var key, _) => Release(key),
-                LockCommand.Renew(var client, var numbers) =>
-                    new LockResult.Renewed(new(numbers.ToList().Where(number => !Renew(new(client, number))).ToList())),
+                LockCommand.Renew(var client, var requests) => new LockResult.Renewed(
+                    new(requests.ToList().Select(request => request.Number).Where(number => !Renew(new(client, number))).ToList())),
                 _ => Expire(),
             };
             return (LockTable.FromSnapshot(new(counter, [.. all])), result);

@@ -10,11 +10,17 @@ internal abstract record LockCommand
 {
     private LockCommand() { }
 
+    /// <summary>The highest fencing token that the sender has got, or 0. It shows the group if its tokens have gone back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long SeenToken { get; init; }
+
     /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the expiry, unless renewed.</summary>
     public sealed record Acquire(RequestKey Key, LockTarget Target, TimeSpan Expiry, bool Waits) : LockCommand;
 
     /// <summary>Starts the expiry of some requests of one client again.</summary>
-    public sealed record Renew(Guid Client, Arr<long> Numbers) : LockCommand;
+    /// <param name="Client">The first part of their keys.</param>
+    /// <param name="Requests">Each with the token that the client knows, or 0. After a restore, the group may know another one.</param>
+    public sealed record Renew(Guid Client, Arr<Grant> Requests) : LockCommand;
 
     /// <summary>Ends a request. If its <see cref="Acquire"/> has not arrived yet, that is refused during the expiry.</summary>
     public sealed record Release(RequestKey Key, TimeSpan Expiry) : LockCommand;
@@ -41,7 +47,7 @@ internal abstract record LockResult
     /// <summary>The request is wrong, or exceeds a limit.</summary>
     public sealed record Rejected(string Reason) : LockResult;
 
-    /// <param name="Missing">The numbers of the requests that have already ended.</param>
+    /// <param name="Missing">The numbers of the requests that were not renewed, and are lost.</param>
     public sealed record Renewed(Arr<long> Missing) : LockResult;
 
     public sealed record Released : LockResult;

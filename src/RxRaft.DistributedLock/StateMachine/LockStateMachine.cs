@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using RxRaft.Client;
 
 namespace RxRaft.DistributedLock;
@@ -18,10 +19,11 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     public static readonly RemoteQuery<LockTable, Guid, Grant[]> Grants = new("grants", (table, client) => table.GetGrants(client));
 
     /// <summary>
-    /// A restore takes the counter back, but sets the term to the Unix time in milliseconds. The counter is at least the term times this
-    /// factor, so it passes all earlier values unless a million were used per millisecond. It fits into 63 bits until the year 2262.
+    /// A loss of data takes the counter back, but the next term is the Unix time in milliseconds. The counter is at least the term times
+    /// this factor, so it passes all earlier values unless a million were used per second. It is below 2^53 until the year 2255, so
+    /// stores that keep numbers as doubles compare tokens correctly.
     /// </summary>
-    private const long NumbersPerTerm = 1_000_000;
+    public const long NumbersPerTerm = 1_000;
 
     public LockTable InitialState => LockTable.Empty;
 
@@ -36,6 +38,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
     {
         var table = state with { Counter = Math.Max(state.Counter, checked((long)context.Term.Value * NumbersPerTerm)) };
+        if (command.SeenToken > Math.Max(table.Counter, table.ForgottenToken)) table = RecordForgottenToken(table, command.SeenToken);
         return command switch
         {
             LockCommand.Acquire acquire => Acquire(table, acquire, context.ElapsedTime),
@@ -48,12 +51,24 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
 
     private static bool IsValid(TimeSpan expiry) => expiry >= MinExpiry && expiry <= MaxExpiry;
 
+    /// <summary>Ends all waits, so that nothing is granted. Holders stay until they expire, because they may still be at work.</summary>
+    /// <remarks>It would not help to continue above this token: other processes may have got higher ones.</remarks>
+    private static LockTable RecordForgottenToken(LockTable table, long token) => table.Requests.Values
+        .Where(request => request is { Target: not null, Token: 0 })
+        .Aggregate(table with { ForgottenToken = token }, (current, waiter) => current.Remove(waiter));
+
+    private static string DescribeForgottenToken(LockTable table) => string.Create(CultureInfo.InvariantCulture,
+        $"The group has lost data, and its fencing tokens have gone back: a process has seen {table.ForgottenToken}, but the next would be "
+        + $"{table.Counter + 1}. Stop all voters, and start them with a MinTerm above a thousandth of the highest token in your stores: "
+        + $"at least {table.ForgottenToken / NumbersPerTerm + 1}");
+
     private static (LockTable, LockResult) Renew(LockTable table, LockCommand.Renew renew, TimeSpan now)
     {
         var missing = new List<long>();
-        foreach (var number in renew.Numbers)
+        foreach (var (number, token) in renew.Requests)
         {
-            if (table.Requests.GetValueOrDefault(new(renew.Client, number)) is { Target: not null } request)
+            var request = table.Requests.GetValueOrDefault(new(renew.Client, number));
+            if (request is { Target: not null } && (token == 0 || token == request.Token) && !table.HasGoneBack)
                 table = table.SetDeadline(request, now + request.Expiry);
             else missing.Add(number);
         }
@@ -83,6 +98,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     {
         var (key, target, expiry, waits) = acquire;
         if (target?.IsValid() != true || !IsValid(expiry)) return Reject("Its name, mode, count or expiry is out of range");
+        if (table.HasGoneBack) return Reject(DescribeForgottenToken(table));
         if (table.Requests.ContainsKey(key)) return (table, new LockResult.Refused());
 
         var queue = table.Queues.GetValueOrDefault(target.GetQueueName());

@@ -10,6 +10,12 @@ internal sealed record LockTable
     /// <summary>The highest number that was used, as a fencing token or as an arrival.</summary>
     public long Counter { get; init; }
 
+    /// <summary>The highest token that a client has reported while the counter was below it; 0 if that has never happened.</summary>
+    public long ForgottenToken { get; init; }
+
+    /// <summary>Whether a new token could be below one from before a loss of data.</summary>
+    public bool HasGoneBack => Counter < ForgottenToken;
+
     public ImmutableSortedDictionary<RequestKey, LockRequest> Requests { get; private init; } =
         ImmutableSortedDictionary<RequestKey, LockRequest>.Empty;
 
@@ -22,10 +28,10 @@ internal sealed record LockTable
     /// <summary>The holders that have waited, so that those of one client are found without a search through all requests.</summary>
     private ImmutableSortedSet<RequestKey> FormerWaiters { get; init; } = [];
 
-    public static LockTable FromSnapshot(LockSnapshot snapshot) =>
-        snapshot.Requests.Aggregate(Empty with { Counter = snapshot.Counter }, (table, request) => table.Add(request));
+    public static LockTable FromSnapshot(LockSnapshot snapshot) => snapshot.Requests.Aggregate(
+        Empty with { Counter = snapshot.Counter, ForgottenToken = snapshot.ForgottenToken }, (table, request) => table.Add(request));
 
-    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values]);
+    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
     public Grant[] GetGrants(Guid client)
@@ -83,7 +89,7 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
 }
 
 /// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
-internal sealed record LockSnapshot(long Counter, LockRequest[] Requests);
+internal sealed record LockSnapshot(long Counter, LockRequest[] Requests, long ForgottenToken = 0);
 
 /// <summary>The fencing token that the request with a number has got.</summary>
 internal readonly record struct Grant(long Number, long Token);

@@ -22,8 +22,11 @@ internal sealed class SimulatedProcess
         var grants = Observable.Generate(0, _ => true, tick => tick, tick => tick, _ => TimeSpan.FromMilliseconds(10), scheduler)
             .Where(_ => !LosesReplies).Select(_ => group.Latest.State.GetGrants(id));
         var connection = new LockConnection(id, ProposeAsync, grants);
-        Locks = new(new(connection, SimulatedLocks.Expiry, clockDriftBound: 0.05, scheduler, group.Metrics), () => default);
+        Client = new(connection, SimulatedLocks.Expiry, clockDriftBound: 0.05, scheduler, group.Metrics);
+        Locks = new(Client, () => default);
     }
+
+    public LockClient Client { get; }
 
     public RaftLockProvider Locks { get; }
 

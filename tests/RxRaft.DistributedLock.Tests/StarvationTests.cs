@@ -1,0 +1,99 @@
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>A holder in another process, in which no work item of the thread pool ever runs again. All connections use TLS.</summary>
+[Trait(Category.Name, Category.Slow)]
+public sealed class StarvationTests
+{
+    [Fact]
+    public async Task Client_without_a_thread_pool_renews_its_lock_and_connects_again()
+    {
+        using var hosts = CreateHosts(voters: 1);
+        hosts.Addresses[0] = hosts.Addresses[0].Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
+        using var holder = StartHolder(hosts, "client");
+        using (var voter = await Start(hosts, "voter-1"))
+        {
+            Assert.Equal("held", await holder.ReadLineAsync());
+            await voter.StopAsync();
+        }
+
+        using var restarted = await Start(hosts, "voter-1");
+
+        Assert.Equal("renewed", await AskAsync(holder));
+    }
+
+    /// <remarks>With two voters, nothing is committed unless the starved one has connections in both directions.</remarks>
+    [Fact]
+    public async Task Voter_without_a_thread_pool_renews_its_lock_while_it_takes_over_from_a_leader_that_restarts()
+    {
+        using var hosts = CreateHosts(voters: 2);
+        using var holder = StartHolder(hosts, "voter-1");
+        using (var other = await Start(hosts, "voter-2"))
+        {
+            Assert.Equal("held", await holder.ReadLineAsync());
+            await other.StopAsync();
+        }
+
+        using var restarted = await Start(hosts, "voter-2");
+
+        Assert.Equal("renewed", await AskAsync(holder));
+        Assert.Null(await restarted.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").TryAcquireAsync());
+    }
+
+    [Fact]
+    public async Task Voter_without_a_thread_pool_serves_new_clients_and_their_waiters()
+    {
+        using var hosts = CreateHosts(voters: 1);
+        using var holder = StartHolder(hosts, "voter-1");
+        Assert.Equal("held", await holder.ReadLineAsync());
+        using var client = await Start(hosts, "client");
+        var other = client.Services.GetRequiredService<RaftLockProvider>().CreateLock("b");
+
+        var first = await other.AcquireAsync(LockHosts.MaxWait);
+        var waiter = other.AcquireAsync(LockHosts.MaxWait);
+        Assert.Null(await other.TryAcquireAsync());
+        await first.DisposeAsync();
+
+        await using var second = await waiter;
+    }
+
+    [Fact]
+    public async Task Holder_without_a_thread_pool_learns_that_its_lock_is_lost()
+    {
+        using var hosts = CreateHosts(voters: 1);
+        hosts.Settings["Expiry"] = "00:00:01";
+        using var holder = StartHolder(hosts, "client");
+        using var voter = await Start(hosts, "voter-1");
+        Assert.Equal("held", await holder.ReadLineAsync());
+
+        await voter.StopAsync();
+
+        Assert.Equal("lost", await AskAsync(holder));
+    }
+
+    private static LockHosts CreateHosts(int voters)
+    {
+        var hosts = new LockHosts(voters) { Settings = { ["Expiry"] = "00:00:10", ["MinElectionTimeout"] = "00:00:00.300" } };
+        hosts.UseTls();
+        return hosts;
+    }
+
+    private static TestProcess StartHolder(LockHosts hosts, string name) =>
+        new(Programs.Dotnet([typeof(StarvedHolder).Assembly.Location, .. hosts.GetArguments(name)]));
+
+    private static async Task<IHost> Start(LockHosts hosts, string name)
+    {
+        var host = hosts.CreateHost(name);
+        await host.StartAsync();
+        return host;
+    }
+
+    private static Task<string?> AskAsync(TestProcess holder)
+    {
+        holder.SendLine("");
+        return holder.ReadLineAsync();
+    }
+}
