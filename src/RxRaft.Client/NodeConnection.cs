@@ -16,9 +16,13 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
     private readonly Channel<Request> requests = Channel.CreateUnbounded<Request>(new() { SingleReader = true });
     private readonly ConcurrentDictionary<ulong, Action<Reply>> receivers = new();
     private ulong lastId;
+    private long elapsedTicks;
     private int unansweredPings;
 
     public NodeId Node => new(welcome.Node);
+
+    /// <summary>The latest <see cref="ApplyContext.ElapsedTime"/> that the node has reported.</summary>
+    public long ElapsedTicks => Volatile.Read(ref elapsedTicks);
 
     private int MaxFrameBytes => (int)Math.Min(welcome.MaxFrameBytes, int.MaxValue);
 
@@ -119,6 +123,7 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
         {
             var reply = await messages.ReadAsync(MaxFrameBytes, static (header, bytes) =>
                 header.Kind == Proto.Kind.ClientReply ? Handshake.Parse(Reply.Parser, bytes) : null, ended).ConfigureAwait(false);
+            if (reply?.ElapsedTime > 0) Volatile.Write(ref elapsedTicks, reply.ElapsedTime);
             if (reply?.Status is { } status) onStatus(status);
             else if (reply is not null && receivers.TryGetValue(reply.Id, out var onReply)) onReply(reply);
         }

@@ -1,3 +1,4 @@
+using System.Reactive.Concurrency;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
 
@@ -13,6 +14,7 @@ internal sealed class RemoteChannel<TCommand, TResult>(
     : ICommandChannel<TCommand, TResult>
 {
     private readonly Func<Reply, TResult> decodeResult = reply => results.Deserialize(reply.Value.Value_.Memory);
+    private readonly IStopwatch clock = NodeClock.Start(DefaultScheduler.Instance);
 
     public IRequestChannel Requests { get; } = isInline ? new InlineRequests(sender) : sender;
 
@@ -21,9 +23,11 @@ internal sealed class RemoteChannel<TCommand, TResult>(
 
     public MonotonicTime CoarseTime => MonotonicTime.Zero + TimeSpan.FromMilliseconds(Environment.TickCount64);
 
+    private MonotonicTime Now => MonotonicTime.Zero + clock.Elapsed;
+
     /// <remarks>The node that receives the command checks its feature level.</remarks>
     public PreparedCommand Prepare(TCommand command, string? idempotencyKey) =>
-        new(commands.ToByteString(command).Memory, FeatureLevel: 1) { Key = idempotencyKey is null ? null : new(idempotencyKey) };
+        new(commands.ToByteString(command).Memory, FeatureLevel: 1) { Key = idempotencyKey is null ? null : new(idempotencyKey, Now) };
 
     public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken) =>
         sender.SendAsync(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, deadline, isInline, cancellationToken);
@@ -37,10 +41,16 @@ internal sealed class RemoteChannel<TCommand, TResult>(
             Sequence = command.GetOrCreateRequest().Sequence,
             FirstUnanswered = session.FirstUnanswered,
             Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
-            IdempotencyKey = command.Prepared.Key?.Text ?? "",
+            Key = command.Prepared.Key is { } key ? Encode(key) : null,
         };
         var attempt = sender.SendAsync(new() { Command = message }, decodeResult, command.Deadline, isInline, command.CancellationToken);
         command.ContinueAfter(attempt, outcome => command.OnOutcome(outcome));
+    }
+
+    private Key Encode(CommandKey key)
+    {
+        var knownTime = sender.Route.Connection?.ElapsedTicks ?? 0;
+        return new() { Text = key.Text, KnownTime = knownTime, CallAge = (Now - key.CallStart).Ticks };
     }
 
     private ClientSession DecodeSession(Reply reply) =>

@@ -109,7 +109,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
     /// <param name="idempotencyKey">
-    /// Not empty. The cluster remembers it for <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>: end all retries before.
+    /// Not empty. Another call may repeat the request if it begins within half of <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>
+    /// after the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>

@@ -12,14 +12,14 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     private readonly RaftClient<TCommand, TResult> client;
     private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
     private readonly StateStream<(LogIndex Index, TState State)> statesForUsers;
+    private readonly StateMachineProgress progress = new();
 
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
     {
         StateMachine = stateMachine;
-        var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, stateMachine);
+        var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, stateMachine, () => ElapsedTime);
         client = new(channel);
         Streams = new(channel, MeasureAttempt);
-        var progress = new StateMachineProgress();
         var initial = (LogIndex.Zero, stateMachine.InitialState);
         statesForUsers = runtime.Observers.CreateStream<(LogIndex, TState)>(initial, new() { IsFrequent = true });
         states = new(initial, statesForUsers);
@@ -53,6 +53,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
     internal (LogIndex Index, TState State) LatestState => states.Latest;
+
+    /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
+    internal TimeSpan ElapsedTime => progress.ElapsedTime;
 
     /// <summary>Every state, on the thread that applies commands, for RxRaft itself: an observer that throws halts the node.</summary>
     internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();
@@ -95,7 +98,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
     /// <param name="idempotencyKey">
     /// The client's id of the request, such as a GUID; not empty. All clients share one set of keys, so add the user's name to a key from
-    /// outside. The cluster remembers it for <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>.
+    /// outside. Another call may repeat the request if it begins within half of <see cref="ProtocolSettings.IdempotencyKeyLifetime"/> after
+    /// the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>

@@ -39,7 +39,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
         foreach (var (id, address) in transport.PeerAddresses)
             if (state.Configuration.MemberSet.Contains(id)) status.Members[id.Value] = address;
-        return new() { Status = status };
+        return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };
     }
 
     public async Task<DeferredReply> ExecuteAsync(Request request, CancellationToken cancellationToken)
@@ -87,6 +87,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
             throw Reject($"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
                 + "it must hold that 1 <= first_unanswered <= sequence < 2^63");
+        if (command.Key is { Text: "" } or { KnownTime: < 0 } or { CallAge: < 0 })
+            throw Reject("the idempotency key is empty, or one of its times is negative");
 
         // The leader checks the size, too. But a follower may be unable to forward the command, and its outcome would stay unknown.
         var prepared = Prepare(command);
@@ -105,7 +107,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
 
         var request = new RequestId(new(session.Id), command.Sequence);
-        var key = command.IdempotencyKey.Length == 0 ? null : PreparedCommand.CreateKey(command.IdempotencyKey, node.State.Settings);
+        var key = command.Key is { } sent
+            ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, new(sent.KnownTime), new(sent.CallAge))
+            : null;
         var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key };
         var outcome = await node.Telemetry
             .MeasureAttempt(() => Requests.Propose<TResult>(payload, Requests.CreateDeadline(), cancellationToken))
@@ -205,7 +209,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         RequestOutcome<T>.SessionExpired => new() { SessionExpired = new() },
         RequestOutcome<T>.Busy(var limit) => new() { Retry = $"{node.Id} is busy: {limit}" },
         RequestOutcome<T>.NotLeader => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" },
-        RequestOutcome<T>.Unknown unknown => new() { Unknown = $"{node.Id}: {unknown.TimeoutCause ?? node.DescribeDelay()}" },
+        RequestOutcome<T>.Unknown unknown =>
+            new() { Unknown = $"{node.Id}: {unknown.TimeoutCause ?? node.DescribeDelay()}", ElapsedTime = node.ElapsedTime.Ticks },
         _ => throw Unreachable.Case(outcome),
     };
 }

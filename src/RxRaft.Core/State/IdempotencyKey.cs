@@ -4,6 +4,16 @@ namespace RxRaft.Protocol;
 /// <param name="Hash">The first 128 bits of the SHA-256 hash of the caller's text.</param>
 /// <param name="Lifetime">The <see cref="ProtocolSettings.IdempotencyKeyLifetime"/> of the proposing node.</param>
 /// <param name="MaxKeys">The <see cref="Limits.MaxIdempotencyKeys"/> of the proposing node.</param>
-/// <remarks>§6.3. The limits are part of the entry, so that all state machines remember the same keys.</remarks>
+/// <remarks>
+/// §6.3. The limits are part of the entry, so that all state machines remember the same keys. An attempt can be delayed anywhere, until the
+/// cluster has forgotten its key. So it also says when its call began: not before <see cref="KnownTime"/> minus <see cref="CallAge"/>.
+/// </remarks>
 [Experimental("RXRAFT001")]
-public sealed record IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, int MaxKeys);
+public sealed record IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, int MaxKeys)
+{
+    /// <summary>The latest <see cref="ApplyContext.ElapsedTime"/> that the client knew when it sent this attempt. Not negative.</summary>
+    public TimeSpan KnownTime { get; init; }
+
+    /// <summary>An upper bound for the time from the start of the call to the moment when this attempt was sent. Not negative.</summary>
+    public TimeSpan CallAge { get; init; }
+}

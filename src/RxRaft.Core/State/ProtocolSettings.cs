@@ -46,8 +46,8 @@ public sealed record ProtocolSettings(
     public int? FeatureLevelLimit { get; init; }
 
     /// <summary>
-    /// The minimum time for which the cluster remembers an idempotency key that is proposed at this node. It must be at least twice the
-    /// time for which clients repeat a request. Above 0, at most one day. Default: 5 minutes.
+    /// The minimum time for which the cluster remembers an idempotency key that is proposed at this node. Callers may begin to repeat
+    /// the request for half of this time. Above 0, at most one day. Default: 5 minutes.
     /// </summary>
     public TimeSpan IdempotencyKeyLifetime { get; init; } = TimeSpan.FromMinutes(5);
 

@@ -11,20 +11,37 @@ internal sealed record KeyedResults<TResult>(Map<UInt128, RequestOutcome<TResult
 
     public static readonly KeyedResults<TResult> Empty = new([], []);
 
-    public KeyedResults<TResult> Add(UInt128 key, TimeSpan expiresAt, RequestOutcome<TResult> outcome) =>
-        new(ByKey.Add(key, outcome), Expirations.Add(new(expiresAt, key)));
+    /// <summary>The latest <see cref="KeyExpiration.RepeatsEnd"/> of all removed keys. A call that began later repeats none of them.</summary>
+    public TimeSpan ForgottenUntil { get; init; }
+
+    public KeyedResults<TResult> Add(KeyExpiration expiration, RequestOutcome<TResult> outcome) =>
+        this with { ByKey = ByKey.Add(expiration.Key, outcome), Expirations = Expirations.Add(expiration) };
+
+    /// <summary>Whether a key is unknown, but a call that had begun at this elapsed time could be the repetition of a removed one.</summary>
+    public bool MayHaveForgotten(UInt128 key, TimeSpan callStart) =>
+        ForgottenUntil > TimeSpan.Zero && callStart <= ForgottenUntil && !ByKey.ContainsKey(key);
 
     public KeyedResults<TResult> RemoveExpired(TimeSpan now)
     {
         var results = this;
         for (var i = 0; i < MaxRemovalsPerCommand && results.Expirations.Min.Case is KeyExpiration next && next.At < now; i++)
-            results = new(results.ByKey.Remove(next.Key), results.Expirations.Remove(next));
+            results = results.Remove(next);
         return results;
     }
+
+    private KeyedResults<TResult> Remove(KeyExpiration expired) => new(ByKey.Remove(expired.Key), Expirations.Remove(expired))
+    {
+        ForgottenUntil = expired.RepeatsEnd > ForgottenUntil ? expired.RepeatsEnd : ForgottenUntil,
+    };
 }
 
 /// <summary>The elapsed time after which a key may be removed.</summary>
-internal readonly record struct KeyExpiration(TimeSpan At, UInt128 Key) : IComparable<KeyExpiration>
+/// <param name="RepeatsEnd">The elapsed time until which callers may begin to repeat the request.</param>
+internal readonly record struct KeyExpiration(TimeSpan At, UInt128 Key, TimeSpan RepeatsEnd) : IComparable<KeyExpiration>
 {
+    /// <remarks>Callers may repeat for half the lifetime. A tenth is added, because their clocks may be slower than the leader's.</remarks>
+    public static KeyExpiration Create(IdempotencyKey key, TimeSpan now) =>
+        new(now + key.Lifetime, key.Hash, RepeatsEnd: now + new TimeSpan(key.Lifetime.Ticks * 6 / 10));
+
     public int CompareTo(KeyExpiration other) => At != other.At ? At.CompareTo(other.At) : Key.CompareTo(other.Key);
 }

@@ -60,4 +60,10 @@ public enum RejectionCause
 
     /// <summary>The cluster has dropped the session of a stream of commands, and the stream cannot continue in a new one.</summary>
     SessionExpired = 18,
+
+    /// <summary>
+    /// An attempt came so late that the cluster may have forgotten an earlier request with its idempotency key. That request may have been
+    /// applied, so <c>ProposeAsync</c> reports <see cref="RequestOutcome.Unknown"/> instead. Do not repeat it.
+    /// </summary>
+    IdempotencyKeyExpired = 19,
 }

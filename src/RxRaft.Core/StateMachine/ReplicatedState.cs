@@ -145,6 +145,10 @@ public static class ReplicatedState
             if (session.IsEarly(sequence)) return new RequestOutcome<TResult>.Unknown();
         }
 
+        // Not final: the client may only have known an old time. It learns the current one from this entry.
+        if (key is not null && IsTooLate(builder, key, key.KnownTime) && !IsTooLate(builder, key, builder.ElapsedTime))
+            return new RequestOutcome<TResult>.Unknown();
+
         var outcome = key is null ? ApplyCommand(stateMachine, builder, command) : ApplyOncePerKey(stateMachine, builder, key, command);
         session?.Add(builder.LastApplied, sequence, firstUnanswered, outcome.WithoutException());
         return outcome;
@@ -156,6 +160,10 @@ public static class ReplicatedState
     {
         if (builder.KeyedResults.ByKey.Find(key.Hash).Case is RequestOutcome<TResult> first) return first;
 
+        if (IsTooLate(builder, key, key.KnownTime))
+            return new RequestOutcome<TResult>.Rejected(RejectionCause.IdempotencyKeyExpired,
+                "the cluster may have forgotten the idempotency key since the call began: do not repeat the request");
+
         // To make room, an old key would have to be removed early, and its command could then be applied twice.
         if (builder.KeyedResults.ByKey.Count >= key.MaxKeys)
             return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys, TextFormat.Invariant(
@@ -163,9 +171,13 @@ public static class ReplicatedState
 
         var outcome = ApplyCommand(stateMachine, builder, command);
         builder.KeyedResults = builder.KeyedResults.Add(
-            key.Hash, builder.ElapsedTime + key.Lifetime, outcome.WithoutException().ToStored(builder.FeatureLevel));
+            KeyExpiration.Create(key, builder.ElapsedTime), outcome.WithoutException().ToStored(builder.FeatureLevel));
         return outcome;
     }
+
+    /// <summary>Whether an attempt that was sent at this elapsed time could apply its request a second time.</summary>
+    private static bool IsTooLate<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, IdempotencyKey key, TimeSpan sentAt) =>
+        builder.KeyedResults.MayHaveForgotten(key.Hash, callStart: sentAt - key.CallAge);
 
     private static CommandOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,

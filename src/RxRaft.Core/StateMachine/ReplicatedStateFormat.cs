@@ -8,8 +8,8 @@ namespace RxRaft.Protocol;
 /// All numbers have 8 bytes, little-endian; times are in units of 100 ns; a block is a length and as many bytes.
 /// <code>
 /// version, last applied index
-/// feature level, elapsed time, number of idempotency keys
-/// for each key:      upper and lower half of the hash, expiration time, outcome
+/// feature level, elapsed time, end of the repetitions of forgotten idempotency keys, number of keys
+/// for each key:      upper and lower half of the hash, expiration time, end of its repetitions, outcome
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
 ///                    next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
@@ -45,12 +45,14 @@ internal static class ReplicatedStateFormat
         WriteNumber(writer, (ulong)replica.FeatureLevel);
         WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
 
+        WriteNumber(writer, (ulong)replica.KeyedResults.ForgottenUntil.Ticks);
         WriteNumber(writer, (ulong)replica.KeyedResults.ByKey.Count);
-        foreach (var (expiresAt, key) in replica.KeyedResults.Expirations)
+        foreach (var (expiresAt, key, repeatsEnd) in replica.KeyedResults.Expirations)
         {
             WriteNumber(writer, (ulong)(key >> 64));
             WriteNumber(writer, unchecked((ulong)key));
             WriteNumber(writer, (ulong)expiresAt.Ticks);
+            WriteNumber(writer, (ulong)repeatsEnd.Ticks);
             outcomes.Write(writer, replica.KeyedResults.ByKey[key]);
         }
 
@@ -83,11 +85,12 @@ internal static class ReplicatedStateFormat
         stateMachine.RequireFeatureLevel(level);
 
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
-        var keyed = KeyedResults<TResult>.Empty;
+        var keyed = KeyedResults<TResult>.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
             var key = new UInt128(ReadNumber(ref bytes), ReadNumber(ref bytes));
-            keyed = keyed.Add(key, new((long)ReadNumber(ref bytes)), outcomes.Read(ref bytes));
+            var expiration = new KeyExpiration(new((long)ReadNumber(ref bytes)), key, RepeatsEnd: new((long)ReadNumber(ref bytes)));
+            keyed = keyed.Add(expiration, outcomes.Read(ref bytes));
         }
 
         var sessions = Map<SessionId, Session<TResult>>();

@@ -21,6 +21,8 @@ internal static class CommandOutcomes
     {
         RequestOutcome<T>.ResultLost(var reason) => new ResultLostException(reason),
         RequestOutcome<T>.Failed failed => new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
+        RequestOutcome<T>.Rejected(RejectionCause.IdempotencyKeyExpired, var reason) =>
+            new RaftRequestException(new RequestOutcome.Unknown { TimeoutCause = reason }),
         RequestOutcome<T>.Rejected rejected => new RaftRequestException(rejected.WithoutResultType()),
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.SessionExpired,

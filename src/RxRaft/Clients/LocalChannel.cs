@@ -4,8 +4,9 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Carries the attempts of callers in this process to their node.</summary>
+/// <param name="getElapsedTime">Returns the <see cref="ApplyContext.ElapsedTime"/> of the last entry that the node has applied.</param>
 internal sealed class LocalChannel<TState, TCommand, TResult>(
-    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine)
+    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime)
     : ICommandChannel<TCommand, TResult>
 {
     public IRequestChannel Requests => requests;
@@ -19,9 +20,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
-        return idempotencyKey is null
-            ? prepared
-            : prepared with { Key = new(idempotencyKey, RetryEnd: node.Now + node.State.Settings.IdempotencyKeyLifetime / 2) };
+        return idempotencyKey is null ? prepared : prepared with { Key = new(idempotencyKey, CallStart: node.Now) };
     }
 
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
@@ -36,13 +35,9 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
         else CheckLevelAndSubmit(command);
     }
 
-    private void Submit(ClientCommand<TResult> command)
-    {
-        var key = command.Prepared.Key;
-        if (key is not null && node.Now > key.RetryEnd) throw new RaftRequestException(requests.CreateTimeout());
-
-        requests.Propose(command, key is null ? null : PreparedCommand.CreateKey(key.Text, node.State.Settings));
-    }
+    private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
+        ? PreparedCommand.CreateKey(text, node.State.Settings, getElapsedTime(), callAge: node.Now - callStart)
+        : null);
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
     private void CheckLevelAndSubmit(ClientCommand<TResult> command) =>

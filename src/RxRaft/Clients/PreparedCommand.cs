@@ -37,9 +37,18 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }
 
-    public static IdempotencyKey CreateKey(string text, ProtocolSettings settings) => new(
+    /// <summary>Creates the key of one attempt.</summary>
+    /// <param name="text">The caller's key.</param>
+    /// <param name="settings">Those of the node that proposes the attempt.</param>
+    /// <param name="knownTime">See <see cref="IdempotencyKey.KnownTime"/>.</param>
+    /// <param name="callAge">By the caller's clock, which may be slow. It must be measured after the known time was read.</param>
+    public static IdempotencyKey CreateKey(string text, ProtocolSettings settings, TimeSpan knownTime, TimeSpan callAge) => new(
         BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))),
-        settings.IdempotencyKeyLifetime, settings.Limits.MaxIdempotencyKeys);
+        settings.IdempotencyKeyLifetime, settings.Limits.MaxIdempotencyKeys)
+    {
+        KnownTime = knownTime,
+        CallAge = new((long)(callAge.Ticks / (1 - settings.ClockDriftBound))),     // saturates
+    };
 
     /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
     public string? FindMissingLevel(NodeState state) =>
@@ -50,5 +59,5 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
 
 /// <summary>The idempotency key of a command, as its caller gave it.</summary>
 /// <param name="Text">Not empty.</param>
-/// <param name="RetryEnd">No attempt starts after this time: the cluster may have dropped the key of an earlier request by then.</param>
-internal sealed record CommandKey(string Text, MonotonicTime RetryEnd = default);
+/// <param name="CallStart">When the call began, on the clock of its channel.</param>
+internal sealed record CommandKey(string Text, MonotonicTime CallStart);

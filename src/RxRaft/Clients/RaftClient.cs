@@ -67,7 +67,9 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     {
         try
         {
-            await requests.WaitBeforeRetry(command.Deadline, failures, command.CancellationToken).ContinueInline();
+            // After a quiet period, the first attempt with a key only fetches the cluster's time. A pause would not help.
+            if (failures == 1 && command.Prepared.Key is not null) requests.ThrowIfPassed(command.Deadline);
+            else await requests.WaitBeforeRetry(command.Deadline, failures, command.CancellationToken).ContinueInline();
             requests.ThrowIfClosed(command.CancellationToken);
             Attempt(command);
         }

@@ -83,6 +83,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
             throw new InvariantViolationException(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
+        progress.ElapsedTime = replicatedState.ElapsedTime;
         states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
@@ -108,6 +109,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         finally
         {
             // Also for the entries before one that cannot be applied.
+            progress.ElapsedTime = replicatedState.ElapsedTime;
             if (appliedStates.Count > 0) states.PublishBatch(appliedStates);
             if (requests.Count > 0)         // followers usually have no waiting clients
                 for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(run, first + i, outcomes[i]);

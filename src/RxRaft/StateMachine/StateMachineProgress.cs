@@ -10,6 +10,7 @@ internal sealed class StateMachineProgress
     private readonly ConcurrentQueue<StateMachineWorkItem> pending = new();
     private long queuedCount;
     private long completedCount;
+    private long elapsedTicks;
     private ulong index;
     private volatile StateMachineActivity activity;
 
@@ -22,6 +23,13 @@ internal sealed class StateMachineProgress
 
     /// <summary>The oldest work item that is not completed; null if there is none.</summary>
     public StateMachineWorkItem? CurrentWork => pending.TryPeek(out var workItem) ? workItem : null;
+
+    /// <summary>The <see cref="ApplyContext.ElapsedTime"/> of the last applied entry. It is set before that entry is answered.</summary>
+    public TimeSpan ElapsedTime
+    {
+        get => new(Volatile.Read(ref elapsedTicks));
+        set => Volatile.Write(ref elapsedTicks, value.Ticks);
+    }
 
     public void OnQueued(StateMachineWorkItem workItem)
     {

@@ -1,16 +1,72 @@
+using System.Buffers;
+
 namespace RxRaft.Tests;
 
 /// <summary>§6.3: commands with the same idempotency key are applied once.</summary>
 public class KeyedResultsTests
 {
+    private static readonly IdempotencyKey Key = new(7, Ms(100), MaxKeys: 2);
+
+    /// <summary>The key was applied at the time 0.</summary>
+    private readonly ReplicatedState<string, string?> first =
+        ReplicatedState.CreateInitial(TextStateMachine.Instance).Apply(CreateCommand(Key, after: 0)).Replica;
+
     [Theory]
     [InlineData(100, "a")]
     [InlineData(101, "aa")]
-    public void Key_is_remembered_until_its_lifetime_has_elapsed(int elapsed, string expected)
-    {
-        var command = TextStateMachine.CreateCommand(SessionId.None, 1, "a") with { Key = new(7, Ms(100), MaxKeys: 1) };
-        var first = ReplicatedState.CreateInitial(TextStateMachine.Instance).Apply(command).Replica;
+    public void Key_is_remembered_until_its_lifetime_has_elapsed(int elapsed, string expected) =>
+        Assert.Equal(expected, first.Apply(CreateCommand(Key with { KnownTime = Ms(elapsed) }, elapsed)).Replica.State);
 
-        Assert.Equal(expected, first.Apply(command with { TimeSincePrevious = Ms(elapsed) }).Replica.State);
+    [Theory]
+    [InlineData(60, "a")]
+    [InlineData(61, "aa")]
+    public void Call_that_began_in_time_does_not_apply_a_forgotten_key_again(int callStart, string expected)
+    {
+        var retry = Key with { KnownTime = Ms(500), CallAge = Ms(500 - callStart) };
+
+        var (replica, outcome) = first.Apply(CreateCommand(retry, after: 500));
+
+        Assert.Equal(expected, replica.State);
+        Assert.Equal(expected == "a", outcome.Case is RequestOutcome<string?>.Rejected { Cause: RejectionCause.IdempotencyKeyExpired });
     }
+
+    [Fact]
+    public void Attempt_that_was_delayed_or_knew_an_old_time_is_not_applied_but_may_be_repeated()
+    {
+        var (replica, outcome) = first.Apply(CreateCommand(Key, after: 500));
+
+        Assert.Equal("a", replica.State);
+        Assert.IsType<RequestOutcome<string?>.Unknown>(outcome.Case);
+    }
+
+    [Fact]
+    public void Old_call_is_applied_while_no_key_has_been_forgotten() =>
+        Assert.Equal("aa", first.Apply(CreateCommand(Key with { Hash = 8, CallAge = Ms(500) }, after: 100)).Replica.State);
+
+    /// <summary>The second key is repeated until 192, and expires at 200. The third is repeated until 182, and expires at 210.</summary>
+    [Fact]
+    public void Latest_end_of_repetitions_counts_whichever_key_expires_last()
+    {
+        var third = first.Apply(CreateCommand(new(9, Ms(70), 3) { KnownTime = Ms(140) }, after: 140)).Replica;
+        var second = new IdempotencyKey(8, Ms(20), 3) { KnownTime = Ms(190) };
+        var replica = third.Apply(CreateCommand(second, after: 40)).Replica;
+
+        Assert.Equal("aaa", replica.Apply(CreateCommand(second, after: 500)).Replica.State);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(200)]
+    public void Snapshot_keeps_the_times_of_present_and_of_forgotten_keys(int snapshotTime)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        ReplicatedStateFormat.Write(TextStateMachine.Instance, first.Apply(CreateCommand(key: null, snapshotTime)).Replica, bytes);
+
+        var restored = ReplicatedStateFormat.Read(TextStateMachine.Instance, bytes.WrittenMemory);
+
+        Assert.Equal("aa", restored.Apply(CreateCommand(Key with { KnownTime = Ms(60) }, after: 500)).Replica.State);
+    }
+
+    private static Payload.Command CreateCommand(IdempotencyKey? key, int after) =>
+        TextStateMachine.CreateCommand(SessionId.None, 1, "a") with { Key = key, TimeSincePrevious = Ms(after) };
 }

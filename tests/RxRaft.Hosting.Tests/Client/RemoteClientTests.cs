@@ -206,6 +206,39 @@ public sealed class RemoteClientTests
         Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue, "x"));
     }
 
+    /// <summary>The repetition begins first, so it is in time even on a slow machine.</summary>
+    [Fact]
+    public async Task Repetition_that_reaches_the_cluster_after_the_lifetime_of_its_key_is_not_applied_again()
+    {
+        var lifetime = TimeSpan.FromMilliseconds(200);
+        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { IdempotencyKeyLifetime = lifetime } };
+        await cluster.StartAll().WaitForLeader();
+        var transport = cluster.GetTransport(S1);
+        var (serve, client) = (transport.Clients.Handler, cluster.Connect());
+        await client.ProposeAsync(new Put("x", ""));
+        transport.Clients.Handler = null;
+        var repetition = cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
+        await client.ProposeAsync(new Append("x", "a"), "key");
+        await Task.Delay(2 * lifetime);
+
+        transport.Clients.Handler = serve;
+
+        Assert.IsType<RequestOutcome.Unknown>((await Assert.ThrowsAsync<RaftRequestException>(() => repetition)).Outcome);
+        Assert.Equal("a", await client.ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task New_key_is_applied_after_the_cluster_has_forgotten_others()
+    {
+        var lifetime = TimeSpan.FromMilliseconds(100);
+        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { IdempotencyKeyLifetime = lifetime } };
+        var client = cluster.StartAll().Connect(options => options with { SilenceTimeout = MaxWait });       // no pings bring the time
+        await client.ProposeAsync(new Append("x", "a"), "old");
+        await Task.Delay(5 * lifetime);
+
+        Assert.Equal("a", await client.ProposeAsync(new Append("x", "b"), "new"));
+    }
+
     [Fact]
     public async Task Dropped_session_is_replaced()
     {

@@ -33,6 +33,8 @@ internal sealed class ServingCluster : IAsyncDisposable
 
     public RaftNode this[NodeId id] => running[id].Node;
 
+    public TcpTransport GetTransport(NodeId id) => running[id].Transport;
+
     public static async Task WaitUntil(Func<bool> condition)
     {
         using var timeout = new CancellationTokenSource(MaxWait);

@@ -1,3 +1,4 @@
+using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 using static RxRaft.Tests.Deployments;
 
@@ -48,6 +49,55 @@ public sealed class IdempotencyKeyTests
 
         Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Await(isolated)).Outcome);
         Assert.Equal(2, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
+    }
+
+    /// <summary>The repetition is forwarded in time, but waits at a leader that is paused, and keeps its leadership.</summary>
+    [Fact]
+    public void Attempt_that_is_delayed_beyond_the_lifetime_is_not_applied_again()
+    {
+        var settings = Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromMilliseconds(60) };
+        using var cluster = Accounts.Start(new OldAccount(), settings);
+        var leader = cluster.Leader.Single();
+        var follower = leader == S1 ? S2 : S1;
+        cluster.Await(Deposit(cluster, follower, "key"));
+
+        cluster.Pause(leader, TimeSpan.FromMilliseconds(90));
+        var repetition = Deposit(cluster, follower, "key");
+
+        Assert.Contains("forgotten", Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Message, StringComparison.Ordinal);
+        Assert.Equal(1, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
+    }
+
+    [Fact]
+    public void Node_with_a_longer_lifetime_does_not_apply_a_key_that_has_expired_with_a_shorter_one()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new OldAccount()) with
+        {
+            CustomizeSettings = (node, settings) => node == S2 ? ShortLived : settings,
+        };
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        cluster.Await(Deposit(cluster, S2, "key"));
+        cluster.Network.IsolateNode(S1);
+        var repetition = Deposit(cluster, S1, "key");
+        cluster.RunFor(TimeSpan.FromSeconds(11));
+
+        cluster.Network.HealAll();
+
+        Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Outcome);
+        Assert.Equal(1, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
+    }
+
+    [Fact]
+    public void First_key_after_a_quiet_period_is_applied_without_a_pause()
+    {
+        using var cluster = Accounts.Start(new OldAccount(), ShortLived);
+        var leader = cluster.Leader.Single();
+        cluster.Await(Deposit(cluster, leader, "old"));
+        cluster.RunFor(TimeSpan.FromSeconds(11));
+        var start = cluster.Now;
+
+        Assert.Equal(2, cluster.Await(Deposit(cluster, leader, "new")));
+        Assert.InRange(cluster.Now - start, TimeSpan.Zero, ShortLived.HeartbeatInterval / 2);
     }
 
     [Fact]
