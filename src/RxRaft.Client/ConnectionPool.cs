@@ -13,6 +13,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly RemoteClientOptions options;
+    private readonly ClientVersion version;
     private readonly TlsAuthenticator? tls;
     private readonly Lock gate = new();
     private readonly Dictionary<string, Link> links = [];
@@ -21,9 +22,10 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private volatile Route route;
     private bool isDisposed;
 
-    public ConnectionPool(RemoteClientOptions options)
+    public ConnectionPool(RemoteClientOptions options, ClientVersion version)
     {
         this.options = options;
+        this.version = version;
         tls = options.CreateAuthenticator();
         route = new(Connection: null, Term: 0, Leader: 0, replaced.Token);
         Thread = new($"raft client of {options.Cluster}");
@@ -88,7 +90,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         using var timeout = Thread.StartTimeout(HandshakeTimeout, stop);
         try
         {
-            return await NodeConnection.OpenAsync(address, options.Cluster, tls, Thread, timeout.Token).ConfigureAwait(false);
+            return await NodeConnection.OpenAsync(address, options.Cluster, version, tls, Thread, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

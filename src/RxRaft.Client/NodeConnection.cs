@@ -29,7 +29,8 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
     /// <summary>Connects, authenticates both sides, and waits for the node's Welcome.</summary>
     /// <exception cref="Exception">That has failed; the message says why.</exception>
     public static async Task<NodeConnection> OpenAsync(
-        string address, ClusterId cluster, TlsAuthenticator? tls, SocketThread thread, CancellationToken cancellationToken)
+        string address, ClusterId cluster, ClientVersion version, TlsAuthenticator? tls, SocketThread thread,
+        CancellationToken cancellationToken)
     {
         var socket = new OutboundSocket(PeerAddress.Parse(address)!, TransportPlatform.Default, thread);
         try
@@ -40,6 +41,7 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
 
             var hello = Handshake.CreateHello(cluster, self: default, peer: default);
             hello.IsClient = true;
+            hello.ClientVersion = version.ToProto();
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
             await ReadPrefaceAsync(stream, tls, cancellationToken).ConfigureAwait(false);
 

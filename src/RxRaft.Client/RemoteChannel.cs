@@ -9,11 +9,11 @@ namespace RxRaft.Client;
 /// With <paramref name="isInline"/>, attempts and pauses end on the thread of the connections, where no code of a caller may continue.
 /// Otherwise they end on the thread pool.
 /// </remarks>
-internal sealed class RemoteChannel<TCommand, TResult>(
-    RequestSender sender, ISerializer<TCommand> commands, ISerializer<TResult> results, bool isInline)
+internal sealed class RemoteChannel<TState, TCommand, TResult>(
+    RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine, bool isInline)
     : ICommandChannel<TCommand, TResult>
 {
-    private readonly Func<Reply, TResult> decodeResult = reply => results.Deserialize(reply.Value.Value_.Memory);
+    private readonly Func<Reply, TResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_);
     private readonly IStopwatch clock = NodeClock.Start(DefaultScheduler.Instance);
 
     public IRequestChannel Requests { get; } = isInline ? new InlineRequests(sender) : sender;
@@ -25,9 +25,15 @@ internal sealed class RemoteChannel<TCommand, TResult>(
 
     private MonotonicTime Now => MonotonicTime.Zero + clock.Elapsed;
 
-    /// <remarks>The node that receives the command checks its feature level.</remarks>
-    public PreparedCommand Prepare(TCommand command, string? idempotencyKey) =>
-        new(commands.ToByteString(command).Memory, FeatureLevel: 1) { Key = idempotencyKey is null ? null : new(idempotencyKey, Now) };
+    /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
+    public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
+    {
+        var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
+        return new(bytes.Memory, PreparedCommand.GetFeatureLevel(stateMachine, command))
+        {
+            Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
+        };
+    }
 
     public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken) =>
         sender.SendAsync(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, deadline, isInline, cancellationToken);
@@ -41,6 +47,7 @@ internal sealed class RemoteChannel<TCommand, TResult>(
             Sequence = command.GetOrCreateRequest().Sequence,
             FirstUnanswered = session.FirstUnanswered,
             Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
+            FeatureLevel = command.Prepared.FeatureLevel,
             Key = command.Prepared.Key is { } key ? Encode(key) : null,
         };
         var attempt = sender.SendAsync(new() { Command = message }, decodeResult, command.Deadline, isInline, command.CancellationToken);

@@ -7,7 +7,7 @@ public static class RemoteClient
 {
     /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
     /// <param name="options">The cluster and its addresses.</param>
-    /// <param name="stateMachine">That of the nodes. The client uses only its serializers.</param>
+    /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
     public static RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
         RemoteClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
@@ -16,7 +16,7 @@ public static class RemoteClient
         ArgumentNullException.ThrowIfNull(stateMachine);
         return options.FindProblems().ToList() is { Count: > 0 } problems
             ? throw new ArgumentException(string.Join("; ", problems), nameof(options))
-            : new(new RequestSender(options), stateMachine);
+            : new(new RequestSender(options, ClientVersion.Of(stateMachine)), stateMachine);
     }
 
     /// <inheritdoc cref="CommandStreamExtensions.ProposeTo{TState, TCommand, TResult}(
@@ -49,7 +49,11 @@ public static class RemoteClient
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients get.</typeparam>
-/// <remarks>§6. The nodes must call <c>ServeClients</c>. client.proto specifies the protocol.</remarks>
+/// <remarks>
+/// §6. The nodes must call <c>ServeClients</c>. client.proto specifies the protocol. The client may be older or newer than the nodes: it
+/// skips the JSON members that it does not know. Any request may be rejected with <see cref="RejectionCause.ClientTooOld"/> or
+/// <see cref="RejectionCause.UnsupportedFeatureLevel"/>. A query whose result it cannot read has <see cref="RejectionCause.QueryFailed"/>.
+/// </remarks>
 public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
 {
     private readonly RequestSender sender;
@@ -59,9 +63,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
-        var (commands, results) = (stateMachine.CommandSerializer, stateMachine.ResultSerializer);
-        client = new(new RemoteChannel<TCommand, TResult>(sender, commands, results, isInline: true));
-        Streams = new(new RemoteChannel<TCommand, TResult>(sender, commands, results, isInline: false));
+        client = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: true));
+        Streams = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: false));
     }
 
     /// <summary>Runs <c>ProposeTo</c> for this client.</summary>
@@ -94,8 +97,10 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// passed, a retry was rejected, or the cluster has dropped the session during the retries. The message says why.
     /// </exception>
     /// <exception cref="ResultLostException">
-    /// The command was applied, but its result cannot be serialized, does not fit into a frame, or was not kept for a repeated request.
+    /// The command was applied, but its result cannot be serialized, does not fit into a frame, cannot be read by this client, or was not
+    /// kept for a repeated request.
     /// </exception>
+    /// <exception cref="ArgumentException">The command cannot be serialized. Nothing was sent.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed. The command may have been applied.</exception>
     /// <remarks>
     /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are
@@ -125,6 +130,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <param name="argument">Its argument.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     /// <remarks>§6.4. Adds no entry to the log.</remarks>
     public async Task<T> ReadAsync<TArgument, T>(
@@ -140,6 +146,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <summary>Runs a query on the state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
     /// <returns>The index of the last entry in that state, and the result. A higher index means a newer state.</returns>
     /// <exception cref="RaftRequestException">No node has answered in time, or the query is unknown, failed or too large.</exception>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
         RemoteQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
@@ -149,9 +156,11 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <remarks>
     /// Values never go back in time, also across fail-overs. Of changes in quick succession only the last may arrive. Without a leader
     /// nothing arrives, so silence does not prove that a value is still current. Observers run on the thread pool, one value at a time.
-    /// Fails with a <see cref="RaftRequestException"/> if a node rejects the query, and completes when the client is disposed. An observer
-    /// that throws is unsubscribed, and its exception is written to standard error.
+    /// Fails with a <see cref="RaftRequestException"/> if a node rejects the query or a value cannot be read, and completes when the client
+    /// is disposed. An observer that throws is unsubscribed, and its exception is written to standard error. A value is repeated if only
+    /// members have changed that this client does not know.
     /// </remarks>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument) =>
         Observe(Encode(query, argument), query.ResultSerializer);
 
@@ -161,11 +170,11 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     private static Wire.Query Encode<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument) };
+        return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
     }
 
     private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
-        (new(value.Index), serializer.Deserialize(value.Value_.Memory));
+        (new(value.Index), serializer.ReadAnswer(value.Value_));
 
     private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
     {
@@ -185,6 +194,6 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>
-            sender.ObserveAsync(new() { Observe = query }, value => observer.OnNext(Decode(value, serializer)), unsubscribed))
+            sender.ObserveAsync(new() { Observe = query }, reply => Decode(reply.Value, serializer), observer.OnNext, unsubscribed))
             .Guard($"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}");
 }

@@ -5,11 +5,11 @@ namespace RxRaft.Client;
 
 /// <summary>Sends single attempts of a client's requests to the best node, and observes queries across nodes. Thread-safe.</summary>
 /// <remarks>§6.2. Deadlines are in the milliseconds of <see cref="Environment.TickCount64"/>.</remarks>
-internal sealed class RequestSender(RemoteClientOptions options) : IRequestChannel, IAsyncDisposable
+internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version) : IRequestChannel, IAsyncDisposable
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10), MaxPause = TimeSpan.FromMilliseconds(250);
 
-    private readonly ConnectionPool pool = new(options);
+    private readonly ConnectionPool pool = new(options, version);
     private readonly CancellationTokenSource disposed = new();
     private volatile string? lastCause;
 
@@ -83,8 +83,8 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
     }
 
     /// <summary>Passes the values of an observation to a function, across connections, until the client is disposed.</summary>
-    /// <exception cref="RaftRequestException">A node has rejected the query.</exception>
-    public async Task ObserveAsync(Request request, Action<Value> onValue, CancellationToken cancellationToken)
+    /// <exception cref="RaftRequestException">A node has rejected the query, or a value cannot be decoded.</exception>
+    public async Task ObserveAsync<T>(Request request, Func<Reply, T> decode, Action<T> onValue, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, disposed.Token);
         for (var (failures, last) = (1, (Value?)null); !stop.IsCancellationRequested; failures++)
@@ -102,9 +102,10 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
                     if (reply.HasRetry || reply.HasUnknown) break;
 
                     failures = 1;
-                    CommandOutcome<Value> outcome = ToOutcome(request, reply, final => final.Value);
+                    CommandOutcome<T> outcome = ToOutcome(request, reply, decode);
                     var value = outcome.GetResult();
-                    if (value.Value_ != last?.Value_) onValue(last = value);
+                    if (reply.Value.Value_ != last?.Value_) onValue(value);
+                    last = reply.Value;
                 }
             }
 
@@ -125,13 +126,29 @@ internal sealed class RequestSender(RemoteClientOptions options) : IRequestChann
         return pool.DescribeProblems() is { Count: > 0 } problems ? $"{cause} ({string.Join("; ", problems)})" : cause;
     }
 
+    private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
+    {
+        try
+        {
+            return new RequestOutcome<T>.Applied(decode(reply));
+        }
+        catch (Exception failure)
+        {
+            var reason = "this client cannot read the result, and may be too old for it "
+                + TextFormat.Invariant($"(its MaxFeatureLevel is {version.MaxFeatureLevel}): {failure.Message}");
+            return request.Command is null
+                ? new RequestOutcome<T>.Rejected(RejectionCause.QueryFailed, reason)
+                : new RequestOutcome<T>.ResultLost(reason);
+        }
+    }
+
     private RequestOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         lastCause = reply.HasRetry ? reply.Retry : reply.HasUnknown ? reply.Unknown : null;
         if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckClusterIdentity?.Invoke(identity);
         return reply.KindCase switch
         {
-            Reply.KindOneofCase.Value when request.OpenSession is null => new RequestOutcome<T>.Applied(decode(reply)),
+            Reply.KindOneofCase.Value when request.OpenSession is null => Decode(request, reply, decode),
             Reply.KindOneofCase.Session when request.OpenSession is not null => new RequestOutcome<T>.Applied(decode(reply)),
             Reply.KindOneofCase.Failed => new RequestOutcome<T>.Failed(reply.Failed.ExceptionType, reply.Failed.Message),
             Reply.KindOneofCase.Rejected => RequestOutcome<T>.From(reply.Rejected.ToOutcome()),

@@ -1,15 +1,45 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf;
 
 namespace RxRaft.Client;
 
-/// <summary>Serializes values for the messages of client.proto.</summary>
+/// <summary>Converts a client's values to and from the messages of client.proto.</summary>
 internal static class SerializerExtensions
 {
-    public static ByteString ToByteString<T>(this ISerializer<T> serializer, T value)
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> TolerantOptions = [];
+
+    /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
+    public static ByteString ToByteString<T>(this ISerializer<T> serializer, T value, string parameterName)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        serializer.Serialize(value, buffer);
+        try
+        {
+            serializer.Serialize(value, buffer);
+        }
+        catch (Exception failure)
+        {
+            throw new ArgumentException($"The {parameterName} cannot be serialized: {failure.Message}", parameterName, failure);
+        }
+
         return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
     }
+
+    /// <summary>Reads a result or a state that a node has sent, and skips the JSON members that this program does not know.</summary>
+    /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>
+    public static T ReadAnswer<T>(this ISerializer<T> serializer, ByteString bytes) => serializer is SystemTextJsonSerializer<T> json
+        ? JsonSerializer.Deserialize<T>(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy))!
+        : serializer.Deserialize(bytes.Memory);
+
+    private static JsonSerializerOptions CreateTolerantCopy(JsonSerializerOptions options) => new(options)
+    {
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
+        TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(contract =>
+        {
+            if (contract.UnmappedMemberHandling is not null) contract.UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip;
+        }),
+    };
 }

@@ -18,6 +18,7 @@ internal static class StatusText
             ["NODE", "ADDRESS", "ROLE", "LAG", "CONTACT", "APPLIED", "LOG", "SNAPSHOT", "DISK", "VERSION", "RXRAFT"],
             .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
         ]),
+        .. FormatClients(status.Clients),
         .. FindProblems(status),
         .. DescribeOldSnapshots(status),
         .. DescribeLostQuorum(status),
@@ -43,6 +44,17 @@ internal static class StatusText
     private static IEnumerable<string> DescribeOldSnapshots(RaftStatus status) => status.Members
         .Where(member => member.Node?.SnapshotFeatureLevel < status.FeatureLevel)
         .Select(member => $"S{member.Id} has no snapshot at feature level {status.FeatureLevel} yet: do not raise MinFeatureLevel.");
+
+    private static IEnumerable<string> FormatClients(IReadOnlyList<RaftClientStatus> clients) => clients.Count == 0 ? [] : FormatTable(
+    [
+        ["CLIENT", "VERSION", "RXRAFT", "LEVELS", "COUNT", "PROBLEM"],
+        .. clients.Select(string[] (client) =>
+        [
+            client.Application, client.ApplicationVersion.Split('+')[0], client.Version.Split('+')[0],
+            client.MaxFeatureLevel == 0 ? Missing : $"{client.MinFeatureLevel}..{client.MaxFeatureLevel}", $"{client.Count}",
+            client.Problem ?? Missing,
+        ]),
+    ]);
 
     private static string[] DescribeLostQuorum(RaftStatus status)
     {

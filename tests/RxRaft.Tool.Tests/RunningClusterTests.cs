@@ -1,4 +1,7 @@
 using System.Linq;
+using System.Text.RegularExpressions;
+using FeatureFlags;
+using RxRaft.Client;
 
 namespace RxRaft.Tool;
 
@@ -26,6 +29,27 @@ public sealed class RunningClusterTests : IAsyncLifetime
         var run = await replicas.RunAt(asked, "status");
         Assert.Equal(ExitCode.Degraded, run.Code);
         Assert.Matches($"S{dead} +{replicas.GetRaftAddress(dead)} +unreachable", run.Output);
+    }
+
+    [Fact]
+    public async Task Status_and_dashboard_show_the_clients_of_the_other_members_once()
+    {
+        foreach (var id in new ulong[] { 2, 3 }) Serve(new Flags(), id);
+        var options = new RemoteClientOptions { Cluster = new("flags"), Addresses = [replicas.GetRaftAddress(2)] };
+        await using var first = RemoteClient.Connect(options, new Flags());
+        await using var second = RemoteClient.Connect(options, new Flags());
+        await Replicas.WaitUntil(
+            () => Task.FromResult(replicas.GetTransport(2).Clients.Count + replicas.GetTransport(3).Clients.Count == 4));
+
+        await Replicas.WaitUntil(
+            async () => (await replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>().Clients is [{ Count: 2 }]);
+        await Replicas.WaitUntil(async () => Regex.IsMatch(
+            (await replicas.RunAt(1, "status")).Output, $@"CLIENT +VERSION .*\n{ProgramVersion.Application} +\S+ +\S+ +1\.\.1 +2 +-"));
+        await Replicas.WaitUntil(async () => (await replicas.Http.GetStringAsync($"{replicas.GetUrl(1)}/raft/dashboard"))
+            .Contains("<td>1 to 1</td>", StringComparison.Ordinal));
+
+        void Serve<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> _, ulong id) =>
+            ((RaftNode<TState, TCommand, TResult>)replicas.GetNode(id)).ServeClients(replicas.GetTransport(id));
     }
 
     [Fact]

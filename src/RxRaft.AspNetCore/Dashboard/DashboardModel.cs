@@ -73,6 +73,9 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
         var role => role.ToString().ToLowerInvariant(),
     };
 
+    public static string FormatLevels(RaftClientStatus client) =>
+        client.MaxFeatureLevel == 0 ? Missing : Invariant($"{client.MinFeatureLevel} to {client.MaxFeatureLevel}");
+
     public string FormatTime(DateTimeOffset time) => time.UtcDateTime.Date == Now.UtcDateTime.Date
         ? Invariant($"{time.UtcDateTime:HH:mm:ss}")
         : Invariant($"{time.UtcDateTime:MMM d HH:mm}");

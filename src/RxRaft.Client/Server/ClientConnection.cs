@@ -9,7 +9,7 @@ namespace RxRaft.Client;
 
 /// <summary>The connection of one remote client, at a node. It limits the memory and the time that the client can use.</summary>
 /// <remarks>It runs on a <see cref="SocketThread"/>, which other clients may share. Only queries run elsewhere.</remarks>
-internal sealed class ClientConnection(MessageStream stream, IRequestHandler handler, ClientAdmission limits)
+internal sealed class ClientConnection(MessageStream stream, ClientVersion client, IRequestHandler handler, ClientAdmission limits)
 {
     /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is written.</summary>
     private const int Permits = 1_024, BytesPerPermit = 16 << 10;
@@ -29,10 +29,11 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
     private long lastFrameAt = Stopwatch.GetTimestamp();
 
     /// <summary>Serves a client until its connection or the node ends. Call it on the thread.</summary>
-    public static async Task ServeAsync(Stream stream, SocketThread thread, IRequestHandler handler, ClientAdmission limits)
+    public static async Task ServeAsync(
+        Stream stream, SocketThread thread, ClientVersion client, IRequestHandler handler, ClientAdmission limits)
     {
         using var messages = new MessageStream(stream, thread);
-        await new ClientConnection(messages, handler, limits).RunAsync().ConfigureAwait(false);
+        await new ClientConnection(messages, client, handler, limits).RunAsync().ConfigureAwait(false);
     }
 
     private Task RunAsync() => stream.RunLoopsAsync(
@@ -106,7 +107,7 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         try
         {
             if (request.Observe is not null) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
-            else Post(request, await handler.ExecuteAsync(request, ended).ConfigureAwait(false), cost);
+            else Post(request, await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false), cost);
         }
         catch (OperationCanceledException)
         {
@@ -140,7 +141,7 @@ internal sealed class ClientConnection(MessageStream stream, IRequestHandler han
         try
         {
             using var link = ended.Register(cancelled.Cancel);
-            var createReply = await handler.ExecuteAsync(request, ended).ConfigureAwait(false);
+            var createReply = await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false);
             replies.Writer.TryWrite(() => Release(cost, reply: null));
             await SendChangesAsync(request.Id, createReply, cancelled.Token).ConfigureAwait(false);
         }

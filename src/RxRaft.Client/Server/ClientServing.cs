@@ -27,7 +27,9 @@ public static class ClientServing
         }
 
         var handler = new RequestHandler<TState, TCommand, TResult>(node, transport, byName);
-        transport.Clients.Handler = (stream, thread) =>
-            node.Completion.IsCompleted ? Task.CompletedTask : ClientConnection.ServeAsync(stream, thread, handler, transport.Clients);
+        transport.Clients.FindRejection = handler.FindRejection;
+        transport.Clients.Handler = (stream, thread, client) => node.Completion.IsCompleted
+            ? Task.CompletedTask
+            : ClientConnection.ServeAsync(stream, thread, client, handler, transport.Clients);
     }
 }

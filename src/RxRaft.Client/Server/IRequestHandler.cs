@@ -20,5 +20,5 @@ internal interface IRequestHandler
     Reply GetStatus();
 
     /// <summary>Makes one attempt to execute a request. The reply to a query uses the latest state each time it is created.</summary>
-    Task<DeferredReply> ExecuteAsync(Request request, CancellationToken cancellationToken);
+    Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
 }

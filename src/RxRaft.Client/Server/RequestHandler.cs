@@ -33,6 +33,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
+    private int FeatureLevel => node.State.CommittedMetadata.FeatureLevel;
+
     public Reply GetStatus()
     {
         var state = node.State;
@@ -42,18 +44,23 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };
     }
 
-    public async Task<DeferredReply> ExecuteAsync(Request request, CancellationToken cancellationToken)
+    /// <inheritdoc cref="ClientAdmission.FindRejection"/>
+    public RequestOutcome.Rejected? FindRejection(ClientVersion client) => FindTooOld(client) ?? FindTooNew(client);
+
+    public async Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)
     {
         try
         {
+            if (request.Ping is null && FindTooOld(client) is { } tooOld) throw new RaftRequestException(tooOld);
+
             return await (request.KindCase switch
             {
                 Request.KindOneofCase.Ping => Task.FromResult<DeferredReply>(GetStatus),
                 Request.KindOneofCase.OpenSession => OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
                 Request.KindOneofCase.Command => ProposeAsync(request.Command, cancellationToken),
-                Request.KindOneofCase.Read => ReadAsync(Bind(request.Read), cancellationToken),
-                Request.KindOneofCase.Observe => ReadAsync(Bind(request.Observe), cancellationToken),
-                Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale)),
+                Request.KindOneofCase.Read => ReadAsync(Bind(request.Read, client), cancellationToken),
+                Request.KindOneofCase.Observe => ReadAsync(Bind(request.Observe, client), cancellationToken),
+                Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale, client)),
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
             }).ConfigureAwait(false);
         }
@@ -72,6 +79,22 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     /// <summary>Shortens the message, which may quote a whole request.</summary>
     private static string Describe(Exception failure) => Handshake.SanitizeForLog(failure.Message);
+
+    /// <remarks>Committed levels never fall, so this rejection is right even if the node is behind.</remarks>
+    private RequestOutcome.Rejected? FindTooOld(ClientVersion client)
+    {
+        var required = Math.Max(node.StateMachine.MinFeatureLevel, node.StateMachine.MinClientFeatureLevel);
+        if (client.MaxFeatureLevel == 0 || client.MaxFeatureLevel >= required || client.MaxFeatureLevel >= FeatureLevel) return null;
+
+        return new(RejectionCause.ClientTooOld, TextFormat.Invariant(
+            $"the client has MaxFeatureLevel {client.MaxFeatureLevel}, but needs {Math.Min(required, FeatureLevel)}: upgrade it"));
+    }
+
+    /// <remarks>Such a client would skip the members that it has deleted, and miss their data.</remarks>
+    private RequestOutcome.Rejected? FindTooNew(ClientVersion client) => client.MinFeatureLevel <= FeatureLevel
+        ? null
+        : new(RejectionCause.UnsupportedFeatureLevel, TextFormat.Invariant(
+            $"the client has MinFeatureLevel {client.MinFeatureLevel}, but the level is {FeatureLevel}: upgrade the nodes first"));
 
     private async Task<DeferredReply> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
@@ -106,6 +129,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             if (prepared.FindMissingLevel(node.State) is { } reason) throw Reject(reason, RejectionCause.UnsupportedFeatureLevel);
         }
 
+        if (prepared.FeatureLevel > node.StateMachine.MaxFeatureLevel)
+            return () => new() { Retry = $"{node.Id} does not support the active feature level: upgrade it" };
+
         var request = new RequestId(new(session.Id), command.Sequence);
         var key = command.Key is { } sent
             ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, new(sent.KnownTime), new(sent.CallAge))
@@ -118,16 +144,20 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     }
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
+    /// <remarks>The client's level counts, too. An old node can read a new value of an enum, but does not know that it is new.</remarks>
     private PreparedCommand Prepare(Command command)
     {
+        if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new(Bytes: default, command.FeatureLevel);
+
         try
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
-            return PreparedCommand.Create(node.StateMachine, value, Requests.Queue);
+            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue);
+            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }
         catch (Exception failure)
         {
-            throw Reject($"{node.Id} cannot read the command; the client may be newer than the node: {Describe(failure)}");
+            throw Reject($"{node.Id} cannot read the command; if it is new, it needs a feature level: {Describe(failure)}");
         }
     }
 
@@ -156,7 +186,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
         node.TryReadAsync(cancellationToken, Requests.CreateDeadline());
 
-    private DeferredReply Bind(Query query)
+    private DeferredReply Bind(Query query, ClientVersion client)
     {
         var write = query.Name.Length == 0
             ? (state, output) => node.StateMachine.StateSerializer.Serialize((TState)state!, output)
@@ -166,6 +196,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         {
             if (node.LatestState is not ({ Value: > 0 } index, var state))
                 return new() { Retry = $"{node.Id} has applied nothing since its start" };
+
+            // Only now, because the level may rise while a query is observed.
+            if (FindRejection(client) is var (cause, reason)) return Rejections.CreateReply(cause, reason);
 
             try
             {
@@ -181,7 +214,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private Action<object?, IBufferWriter<byte>> BindNamed(Query query)
     {
         if (!queries.TryGetValue(query.Name, out var known))
-            throw Reject($"{node.Id} has no query '{Handshake.SanitizeForLog(query.Name)}': pass it to ServeClients at every node");
+            throw Reject($"{node.Id} has no query '{Handshake.SanitizeForLog(query.Name)}': "
+                + "pass it to ServeClients at every node, before a client uses it");
 
         try
         {

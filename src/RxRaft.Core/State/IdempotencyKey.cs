@@ -5,8 +5,8 @@ namespace RxRaft.Protocol;
 /// <param name="Lifetime">The <see cref="ProtocolSettings.IdempotencyKeyLifetime"/> of the proposing node.</param>
 /// <param name="MaxKeys">The <see cref="Limits.MaxIdempotencyKeys"/> of the proposing node.</param>
 /// <remarks>
-/// §6.3. The limits are part of the entry, so that all state machines remember the same keys. An attempt can be delayed anywhere, until the
-/// cluster has forgotten its key. So it also says when its call began: not before <see cref="KnownTime"/> minus <see cref="CallAge"/>.
+/// §6.3. The limits are part of the entry, so that all state machines remember the same keys. An attempt can be delayed anywhere, until
+/// the cluster has forgotten its key. So it says when its call began: not before <see cref="KnownTime"/> minus <see cref="CallAge"/>.
 /// </remarks>
 [Experimental("RXRAFT001")]
 public sealed record IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, int MaxKeys)

@@ -44,6 +44,15 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </remarks>
     int MinFeatureLevel => 1;
 
+    /// <summary>
+    /// The <see cref="MaxFeatureLevel"/> that remote clients need once this level is active. By default <see cref="MinFeatureLevel"/>.
+    /// </summary>
+    /// <remarks>
+    /// Raise it with a level whose results or states older clients cannot read, or that retires a command which they send. Their requests
+    /// are then rejected with <see cref="RejectionCause.ClientTooOld"/>. New members in JSON do not need that: clients skip them.
+    /// </remarks>
+    int MinClientFeatureLevel => MinFeatureLevel;
+
     /// <summary>Returns the feature level that a command needs. Until it is active, the command is rejected. By default 1.</summary>
     /// <remarks>Runs on the thread of the caller that proposes the command.</remarks>
     int GetFeatureLevel(TCommand command) => 1;

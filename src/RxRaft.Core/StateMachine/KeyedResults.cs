@@ -11,13 +11,13 @@ internal sealed record KeyedResults<TResult>(Map<UInt128, RequestOutcome<TResult
 
     public static readonly KeyedResults<TResult> Empty = new([], []);
 
-    /// <summary>The latest <see cref="KeyExpiration.RepeatsEnd"/> of all removed keys. A call that began later repeats none of them.</summary>
+    /// <summary>The latest <see cref="KeyExpiration.RepeatsEnd"/> of the removed keys. A later call repeats none of them.</summary>
     public TimeSpan ForgottenUntil { get; init; }
 
     public KeyedResults<TResult> Add(KeyExpiration expiration, RequestOutcome<TResult> outcome) =>
         this with { ByKey = ByKey.Add(expiration.Key, outcome), Expirations = Expirations.Add(expiration) };
 
-    /// <summary>Whether a key is unknown, but a call that had begun at this elapsed time could be the repetition of a removed one.</summary>
+    /// <summary>Whether a key is unknown, but a call that began at this elapsed time could repeat a removed one.</summary>
     public bool MayHaveForgotten(UInt128 key, TimeSpan callStart) =>
         ForgottenUntil > TimeSpan.Zero && callStart <= ForgottenUntil && !ByKey.ContainsKey(key);
 

@@ -34,7 +34,7 @@ public enum RejectionCause
     /// <summary>The request is only for a cluster without a leader.</summary>
     LeaderExists = 9,
 
-    /// <summary>The command needs a feature level that is not active, or a new voter lacks the active one.</summary>
+    /// <summary>The command or its client needs a feature level that is not active, or a new voter lacks the active one.</summary>
     UnsupportedFeatureLevel = 10,
 
     /// <summary>The leader, or a follower that its quorum needs, is short of disk space.</summary>
@@ -55,7 +55,7 @@ public enum RejectionCause
     /// <summary>A follower is receiving the current snapshot. Repeat the request later.</summary>
     SnapshotInUse = 16,
 
-    /// <summary>A query of a remote client has thrown an exception, or its result cannot be sent.</summary>
+    /// <summary>A query of a remote client has thrown an exception, or its result cannot be sent, or not be read by the client.</summary>
     QueryFailed = 17,
 
     /// <summary>The cluster has dropped the session of a stream of commands, and the stream cannot continue in a new one.</summary>
@@ -66,4 +66,9 @@ public enum RejectionCause
     /// applied, so <c>ProposeAsync</c> reports <see cref="RequestOutcome.Unknown"/> instead. Do not repeat it.
     /// </summary>
     IdempotencyKeyExpired = 19,
+
+    /// <summary>
+    /// The program of a remote client is below <see cref="IStateMachine{TState, TCommand, TResult}.MinClientFeatureLevel"/>. Upgrade it.
+    /// </summary>
+    ClientTooOld = 20,
 }

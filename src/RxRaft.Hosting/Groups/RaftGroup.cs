@@ -30,14 +30,16 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
 
     /// <param name="key">The library's name for the group.</param>
     /// <param name="options">Already validated.</param>
+    /// <param name="version">Describes this process as a client.</param>
     /// <param name="application">The services of the application.</param>
     /// <param name="addNode">Calls <c>AddRaft</c>. The options that it gives are ignored.</param>
-    internal RaftGroup(string key, RaftGroupOptions options, IServiceProvider application, Action<IServiceCollection> addNode)
+    internal RaftGroup(
+        string key, RaftGroupOptions options, ClientVersion version, IServiceProvider application, Action<IServiceCollection> addNode)
     {
         (Key, this.options, resolved) = (key, options, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head);
         var loggerFactory = application.GetRequiredService<ILoggerFactory>();
         logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
-        sender = new(() => new(resolved.Client with { OnConnectionChanged = LogChange }));
+        sender = new(() => new(resolved.Client with { OnConnectionChanged = LogChange }, version));
         if (resolved.Node is not { } node) return;
 
         var services = new ServiceCollection()
@@ -105,7 +107,8 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         timeout.CancelAfter(ProbeTimeout);
         using var thread = new SocketThread($"raft probe of {address}");
         var tls = resolved.Client.CreateAuthenticator();
-        var probe = thread.Run(() => NodeConnection.OpenAsync(address, resolved.Client.Cluster, tls, thread, timeout.Token));
+        var probe = thread.Run(
+            () => NodeConnection.OpenAsync(address, resolved.Client.Cluster, ClientVersion.Unknown, tls, thread, timeout.Token));
         await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!probe.IsCompletedSuccessfully)
         {

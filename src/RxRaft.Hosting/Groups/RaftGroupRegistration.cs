@@ -20,7 +20,7 @@ internal static class RaftGroupRegistration
         services.AddMetrics();
         services.AddSingleton<IValidateOptions<TOptions>>(new Validator<TOptions>(key));
         services.AddKeyedSingleton(key, (provider, _) => new RaftGroup(
-            key, provider.GetRequiredService<IOptions<TOptions>>().Value, provider,
+            key, provider.GetRequiredService<IOptions<TOptions>>().Value, ClientVersion.Of(stateMachine), provider,
             nodeServices => configureNode(nodeServices.AddRaft(_ => { }, stateMachine), provider)));
         services.AddSingleton(GetGroup).AddSingleton<IHostedService>(GetGroup);
         services.AddSingleton(provider => new RemoteClient<TState, TCommand, TResult>(GetGroup(provider).Sender, stateMachine));

@@ -12,7 +12,26 @@ namespace RxRaft.Hosting;
 /// <param name="Members">All voters and learners, ordered by id. Empty before the cluster is bootstrapped.</param>
 public sealed record RaftStatus(
     string Cluster, ulong? Leader, ulong Term, int FeatureLevel, int LibraryLevel, RaftNodeStatus Node,
-    IReadOnlyList<RaftMemberStatus> Members);
+    IReadOnlyList<RaftMemberStatus> Members)
+{
+    /// <summary>The versions of the remote clients that are connected to the members that answer. Lowest feature level first.</summary>
+    /// <remarks>At most 32 items. If there are more versions, the last item combines the rest, and its texts are <c>*</c>.</remarks>
+    public IReadOnlyList<RaftClientStatus> Clients { get; init; } = [];
+}
+
+/// <summary>The remote clients that run one version of one program. The clients themselves report these values.</summary>
+/// <param name="Application">The name of the program's entry assembly. Like all texts: at most 64 printable characters, no spaces.</param>
+/// <param name="ApplicationVersion">The informational version of that assembly.</param>
+/// <param name="Version">The version of RxRaft.</param>
+/// <param name="MinFeatureLevel">The lowest level that their state machine supports; 0 if a client in another language did not say.</param>
+/// <param name="MaxFeatureLevel">The highest such level, or 0.</param>
+/// <param name="Count">Their number at the member that has the most. A client connects to every member that it can reach.</param>
+public sealed record RaftClientStatus(
+    string Application, string ApplicationVersion, string Version, int MinFeatureLevel, int MaxFeatureLevel, int Count)
+{
+    /// <summary>Why a member rejects their requests, in one line of English; null if they are served.</summary>
+    public string? Problem { get; init; }
+}
 
 /// <summary>One member of a cluster.</summary>
 /// <param name="Id">Its id.</param>

@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Linq;
-using System.Reflection;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -10,8 +9,6 @@ namespace RxRaft.Hosting;
 internal sealed class StatusCollector(RunningNode running, RaftOptions options, NodeHistory history, TimeProvider time)
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
-    private static readonly string Version = GetVersion(typeof(RaftNode).Assembly);
-    private static readonly string ApplicationVersion = GetVersion(Assembly.GetEntryAssembly());
 
     /// <summary>The name of the cluster.</summary>
     public string Cluster => options.Cluster;
@@ -61,6 +58,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         {
             Node = own.Node,
             Members = [.. best.Members.Select(member => member with { Node = reports.Find(report => report.Node.Id == member.Id)?.Node })],
+            Clients = ClientStatuses.Combine(reports.SelectMany(report => report.Clients)),
         };
     }
 
@@ -85,7 +83,10 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var leader = state.LeaderId.Case is NodeId id ? id.Value : (ulong?)null;
         return new(
             options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
-            [.. state.Configuration.Members.Select(member => DescribeMember(state, member))]);
+            [.. state.Configuration.Members.Select(member => DescribeMember(state, member))])
+        {
+            Clients = running.Resources.Transport is TcpTransport tcp ? ClientStatuses.Describe(tcp.Clients) : [],
+        };
     }
 
     /// <remarks>The handshake does not exclude that: a node that was blank then may have joined another cluster since.</remarks>
@@ -122,8 +123,8 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         SnapshotFeatureLevel = state.Snapshot.Configuration.Metadata.FeatureLevel,
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
         MaxFeatureLevel = state.Identity.Info.MaxFeatureLevel,
-        Version = Version,
-        ApplicationVersion = ApplicationVersion,
+        Version = ProgramVersion.OfLibrary,
+        ApplicationVersion = ProgramVersion.OfApplication,
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],
         Problem = running.Node.Completion.IsCompleted ? DescribeStopped(state.Self)
             : !RaftHealthCheck.MayServe(state) ? QuorumLoss.Describe(state).IfNone(running.Node.DescribeDelay)
@@ -133,7 +134,4 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
 
     /// <summary>Whether the node is a learner that does not ask to become a voter.</summary>
     private static bool IsIntendedLearner(NodeState state) => !state.IsVoter && state.Identity.Discovery.Deadline == MonotonicTime.Never;
-
-    private static string GetVersion(Assembly? assembly) =>
-        assembly?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
 }

@@ -16,6 +16,8 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public int MinFeatureLevel => inner.MinFeatureLevel;
 
+    public int MinClientFeatureLevel => inner.MinClientFeatureLevel;
+
     public virtual (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
         inner.Apply(state, command, context);
 

@@ -30,9 +30,16 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         if (buffer.Capacity <= MaxSpareBufferBytes) spareBuffer = buffer;
 
         stateMachine.CommandSerializer.Deserialize(bytes);
+        return new(bytes, GetFeatureLevel(stateMachine, command));
+    }
+
+    /// <summary>Returns the level that a command needs, according to the program that has created or read it.</summary>
+    /// <exception cref="InvalidOperationException">That program does not support the level.</exception>
+    public static int GetFeatureLevel<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command)
+    {
         var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command));
         return level <= stateMachine.MaxFeatureLevel
-            ? new(bytes, level)
+            ? level
             : throw new InvalidOperationException(
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }

@@ -148,7 +148,8 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     private Task Serve(TimeSpan frameTimeout) => thread.Run(() => ClientConnection.ServeAsync(
-        nodeSide, thread, node, new(new(Name, new(1), new(IPAddress.Loopback, 0)) { FrameTimeout = frameTimeout })));
+        nodeSide, thread, ClientVersion.Unknown, node,
+        new(new(Name, new(1), new(IPAddress.Loopback, 0)) { FrameTimeout = frameTimeout })));
 
     /// <returns>Completes when the node no longer serves the client.</returns>
     private Task Connect()
@@ -186,7 +187,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         public Reply GetStatus() => new() { Status = new() };
 
-        public async Task<DeferredReply> ExecuteAsync(Request request, CancellationToken cancellationToken)
+        public async Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)
         {
             if (request.Ping is not null) return GetStatus;
 

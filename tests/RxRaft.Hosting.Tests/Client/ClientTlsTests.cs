@@ -43,7 +43,8 @@ public sealed class ClientTlsTests
         using var thread = new SocketThread("test");
 
         var failure = await Assert.ThrowsAsync<ConnectionRejectedException>(
-            () => thread.Run(() => NodeConnection.OpenAsync($"{cluster.Addresses[new(1)]}", ServingCluster.Name, tls, thread, default)));
+            () => thread.Run(() => NodeConnection.OpenAsync(
+                $"{cluster.Addresses[new(1)]}", ServingCluster.Name, ClientVersion.Unknown, tls, thread, default)));
 
         Assert.Equal(ConnectionRejectionReason.WrongCertificate, failure.Reason);
     }

@@ -26,7 +26,8 @@ internal sealed class RawClient : IAsyncDisposable
         await cluster.WaitForLeader();
         var address = $"{cluster.Addresses[new(node)]}";
         var thread = new SocketThread("test");
-        return new(await thread.Run(() => NodeConnection.OpenAsync(address, ServingCluster.Name, tls: null, thread, default)), thread);
+        var opened = thread.Run(() => NodeConnection.OpenAsync(address, ServingCluster.Name, ClientVersion.Unknown, null, thread, default));
+        return new(await opened, thread);
     }
 
     /// <summary>Creates the first command of a session.</summary>

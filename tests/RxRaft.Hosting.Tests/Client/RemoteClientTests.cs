@@ -219,7 +219,7 @@ public sealed class RemoteClientTests
         transport.Clients.Handler = null;
         var repetition = cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
         await client.ProposeAsync(new Append("x", "a"), "key");
-        await Task.Delay(2 * lifetime);
+        await WaitForLeaderClock(cluster, 2 * lifetime);
 
         transport.Clients.Handler = serve;
 
@@ -234,7 +234,7 @@ public sealed class RemoteClientTests
         await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { IdempotencyKeyLifetime = lifetime } };
         var client = cluster.StartAll().Connect(options => options with { SilenceTimeout = MaxWait });       // no pings bring the time
         await client.ProposeAsync(new Append("x", "a"), "old");
-        await Task.Delay(5 * lifetime);
+        await WaitForLeaderClock(cluster, 5 * lifetime);
 
         Assert.Equal("a", await client.ProposeAsync(new Append("x", "b"), "new"));
     }
@@ -445,6 +445,10 @@ public sealed class RemoteClientTests
             options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) });
         return await first.Task.WaitAsync(MaxWait) ?? "connected";
     }
+
+    /// <summary>Waits until the next command would advance the cluster's clock by this time. Remote clients have no virtual time.</summary>
+    private static Task WaitForLeaderClock(ServingCluster cluster, TimeSpan time) =>
+        WaitUntil(() => cluster[S1].State is var state && state.Now - state.LastCommandTime > time);
 
     private static async Task AssertRejected(string error, Task request) => Assert.Contains(
         error, Assert.IsType<RequestOutcome.Rejected>((await Assert.ThrowsAsync<RaftRequestException>(() => request)).Outcome).Reason,

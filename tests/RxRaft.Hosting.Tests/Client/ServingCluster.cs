@@ -48,7 +48,9 @@ internal sealed class ServingCluster : IAsyncDisposable
         return this;
     }
 
-    public void Start(NodeId id)
+    public void Start(NodeId id) => Start(id, KeyValueStateMachine.Instance, Get, Repeat);
+
+    public void Start<TState, TCommand, TResult>(NodeId id, IStateMachine<TState, TCommand, TResult> program, params RemoteQuery[] queries)
     {
         var transport = TcpTransport.Start(ConfigureTransport(
             new(Name, id, Addresses[id]) { Peers = Addresses.ToDictionary(peer => peer.Key, EndPoint (peer) => peer.Value) }));
@@ -59,8 +61,8 @@ internal sealed class ServingCluster : IAsyncDisposable
             Transport = transport,
             Storage = storages[id] = storages.GetValueOrDefault(id) ?? new(),
             Settings = ConfigureNode(ProtocolSettings.Paper),
-        }, KeyValueStateMachine.Instance);
-        if (ServesClients) node.ServeClients(transport, Get, Repeat);
+        }, program);
+        if (ServesClients) node.ServeClients(transport, queries);
         running[id] = (node, transport);
     }
 
@@ -82,11 +84,14 @@ internal sealed class ServingCluster : IAsyncDisposable
     }
 
     public RemoteClient<StringMap, KeyValueCommand, Option<string>> Connect(
-        Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
+        Func<RemoteClientOptions, RemoteClientOptions>? configure = null) => Connect(KeyValueStateMachine.Instance, configure);
+
+    public RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> program, Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
     {
         string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
         var options = new RemoteClientOptions { Cluster = Name, Addresses = addresses, RequestTimeout = MaxWait };
-        var client = RemoteClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance);
+        var client = RemoteClient.Connect(configure?.Invoke(options) ?? options, program);
         clients.Add(client);
         return client;
     }

@@ -29,6 +29,9 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public virtual int MinFeatureLevel => 1;
 
     /// <inheritdoc/>
+    public virtual int MinClientFeatureLevel => MinFeatureLevel;
+
+    /// <inheritdoc/>
     public virtual int GetFeatureLevel(TCommand command) => 1;
 
     /// <inheritdoc/>

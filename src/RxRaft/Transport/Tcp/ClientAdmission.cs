@@ -14,19 +14,31 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
 
     private readonly Lock gate = new();
     private readonly Dictionary<SocketThread, int> clientsByThread = [];
-    private int count;
+    private readonly List<ClientVersion> connected = [];
 
     /// <summary>Serves a connection until it ends, on the given thread. Null while the node serves no clients.</summary>
-    public Func<Stream, SocketThread, Task>? Handler { get; set; }
+    public Func<Stream, SocketThread, ClientVersion, Task>? Handler { get; set; }
+
+    /// <summary>Returns how the requests of a client are rejected at the moment because of its version; null if they are served.</summary>
+    public Func<ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = _ => null;
 
     /// <summary>The number of clients that are connected.</summary>
-    public int Count => Volatile.Read(ref count);
+    public int Count
+    {
+        get { lock (gate) return connected.Count; }
+    }
 
     /// <summary>The maximum length of a frame, in bytes.</summary>
     public int MaxFrameBytes => options.MaxFrameBytes;
 
     /// <summary>The longest time between two complete frames of a client.</summary>
     public TimeSpan FrameTimeout => options.FrameTimeout;
+
+    /// <summary>Counts the connected clients of each version.</summary>
+    public IReadOnlyDictionary<ClientVersion, int> CountVersions()
+    {
+        lock (gate) return connected.CountBy(version => version).ToDictionary();
+    }
 
     /// <summary>Answers the Hello of a client. Blocks.</summary>
     /// <param name="hello">The first message of the client.</param>
@@ -43,15 +55,28 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
         if (Handler is not { } serve)
             throw Handshake.SendRejection(
                 stream, ConnectionRejectionReason.ClientNotServed, $"{options.NodeId} serves no remote clients: call ServeClients there");
-        if (Interlocked.Increment(ref count) <= options.MaxClients)
-            return ServeAsync(serve, stream, networkStream);
 
-        Interlocked.Decrement(ref count);
+        // Also a client that is too old is admitted. So its callers get the reason at once, and operators see it.
+        var version = ClientVersion.FromProto(hello.ClientVersion ?? new());
+        if (TryAdd(version)) return ServeAsync(serve, stream, networkStream, version);
+
         throw Handshake.SendRejection(stream, ConnectionRejectionReason.ClientNotServed, TextFormat.Invariant(
             $"{options.NodeId} already has {options.MaxClients} clients: use one client per process, or raise MaxClients"));
     }
 
-    private async Task ServeAsync(Func<Stream, SocketThread, Task> serve, Stream stream, PolledStream networkStream)
+    private bool TryAdd(ClientVersion version)
+    {
+        lock (gate)
+        {
+            if (connected.Count >= options.MaxClients) return false;
+
+            connected.Add(version);
+            return true;
+        }
+    }
+
+    private async Task ServeAsync(
+        Func<Stream, SocketThread, ClientVersion, Task> serve, Stream stream, PolledStream networkStream, ClientVersion version)
     {
         SocketThread? thread = null;
         try
@@ -65,12 +90,12 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
             thread = JoinThread();
             networkStream.Attach(thread);
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Welcome, welcome)).ConfigureAwait(false);
-            await thread.Run(() => serve(stream, thread)).ContinueOn(thread);
+            await thread.Run(() => serve(stream, thread, version)).ContinueOn(thread);
         }
         finally
         {
             if (thread is not null) LeaveThread(thread);
-            Interlocked.Decrement(ref count);
+            lock (gate) connected.Remove(version);
         }
     }
 

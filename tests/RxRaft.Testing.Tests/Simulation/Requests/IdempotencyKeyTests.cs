@@ -64,7 +64,7 @@ public sealed class IdempotencyKeyTests
         cluster.Pause(leader, TimeSpan.FromMilliseconds(90));
         var repetition = Deposit(cluster, follower, "key");
 
-        Assert.Contains("forgotten", Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Message, StringComparison.Ordinal);
+        Assert.Matches("forgotten", Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Message);
         Assert.Equal(1, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
     }
 

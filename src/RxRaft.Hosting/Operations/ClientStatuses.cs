@@ -1,0 +1,47 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Creates <see cref="RaftStatus.Clients"/>. The list is bounded, because clients choose what they report.</summary>
+internal static class ClientStatuses
+{
+    private const int MaxCount = 32;
+    private const string Any = "*";
+
+    /// <summary>Describes the clients of one node.</summary>
+    public static IReadOnlyList<RaftClientStatus> Describe(ClientAdmission clients) => Limit(
+        from pair in clients.CountVersions()
+        let client = pair.Key
+        select new RaftClientStatus(
+            client.Application, client.ApplicationVersion, client.LibraryVersion, client.MinFeatureLevel, client.MaxFeatureLevel,
+            Count: pair.Value)
+        {
+            Problem = clients.FindRejection(client)?.Reason,
+        });
+
+    /// <summary>Combines the clients of all nodes. A sum would count each client once for each node.</summary>
+    public static IReadOnlyList<RaftClientStatus> Combine(IEnumerable<RaftClientStatus> ofAllNodes) => Limit(
+        from client in ofAllNodes
+        group client by client with { Count = 0, Problem = null } into same
+        select same.Key with { Count = same.Max(client => client.Count), Problem = FindProblem(same) });
+
+    /// <remarks>The oldest clients stay visible, because they decide whether the feature level may rise.</remarks>
+    private static List<RaftClientStatus> Limit(IEnumerable<RaftClientStatus> clients)
+    {
+        var sorted = clients.OrderBy(client => client.Application == Any).ThenBy(client => client.MaxFeatureLevel)
+            .ThenBy(client => client.Application, StringComparer.Ordinal)
+            .ThenBy(client => client.ApplicationVersion, StringComparer.Ordinal)
+            .ThenBy(client => client.Version, StringComparer.Ordinal).ThenBy(client => client.MinFeatureLevel).ToList();
+        if (sorted.Count <= MaxCount) return sorted;
+
+        var rest = sorted[(MaxCount - 1)..];
+        var combined = new RaftClientStatus(
+            Any, Any, Any, rest.Min(client => client.MinFeatureLevel), rest.Min(client => client.MaxFeatureLevel),
+            rest.Sum(client => client.Count));
+        return [.. sorted[..(MaxCount - 1)], combined with { Problem = FindProblem(rest) }];
+    }
+
+    private static string? FindProblem(IEnumerable<RaftClientStatus> clients) =>
+        clients.Select(client => client.Problem).FirstOrDefault(problem => problem is not null);
+}
