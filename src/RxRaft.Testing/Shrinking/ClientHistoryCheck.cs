@@ -59,6 +59,8 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
         private readonly Dictionary<NodeId, SimulatedStateMachine> stateMachines = [];
         private readonly Dictionary<LogPosition, ReplicatedState<TState, TResult>> snapshots = [];
         private readonly Dictionary<(NodeId Node, RequestId Request), Seq<PendingCall>> pendingCalls = [];
+        private readonly Dictionary<UInt128, Seq<PendingCall>> callsByKey = [];
+        private Set<int> answeredClients = [];
         private int clientCount;
 
         public History<TCommand, TResult> History { get; private set; } = History<TCommand, TResult>.Empty;
@@ -152,16 +154,27 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             if (!pendingCalls.TryGetValue((node, request), out var calls)) return;
 
             pendingCalls[(node, request)] = [];                                     // keeps the key: the client can retry the request
-            foreach (var call in calls)
+            foreach (var call in calls.Filter(call => !answeredClients.Contains(call.Client)).Strict())
+            {
                 History = History.AddReturn(call.Client, getResult(call.Query), at);
+                answeredClients = answeredClients.Add(call.Client);
+            }
         }
 
         private void RecordRequests(ScheduleEvent scheduleEvent, Seq<Proposal> proposals)
         {
             foreach (var proposal in proposals)
-                if (proposal.Payload is Payload.Command command)
-                    RecordCalls(scheduleEvent, command.Request, Seq1(
-                        (definition.StateMachine.CommandSerializer.Deserialize(command.Bytes), Option<Func<TState, TResult>>.None)));
+                if (proposal.Payload is Payload.Command command) RecordCommand(scheduleEvent, command);
+        }
+
+        /// <summary>All requests with one idempotency key are one call, which ends with the first result.</summary>
+        private void RecordCommand(ScheduleEvent scheduleEvent, Payload.Command command)
+        {
+            var request = (scheduleEvent.Node, command.Request);
+            if (command.Key is not null && callsByKey.TryGetValue(command.Key.Hash, out var first)) pendingCalls.TryAdd(request, first);
+            RecordCalls(scheduleEvent, command.Request, Seq1(
+                (definition.StateMachine.CommandSerializer.Deserialize(command.Bytes), Option<Func<TState, TResult>>.None)));
+            if (command.Key is not null) callsByKey.TryAdd(command.Key.Hash, pendingCalls[request]);
         }
 
         private void RecordRequests(ScheduleEvent scheduleEvent, Seq<RequestId> requests)

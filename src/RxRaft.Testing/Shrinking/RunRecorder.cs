@@ -72,7 +72,8 @@ internal sealed class RunRecorder
                 hasMissedStep |= !isAlgorithmWrapped;
                 RecordSentMessages(stepped.Node, stepped.Transition);
                 break;
-            case SimulationEvent.Crashed crashed: RecordCrash(crashed); break;
+            case SimulationEvent.Crashed crashed: RecordCrash(crashed.Node, crashed.At); break;
+            case SimulationEvent.Stopped stopped: RecordCrash(stopped.Node, stopped.At); break;     // the same for the algorithm
             case SimulationEvent.Sent sent: RecordCompletedWrite(sent.From); break;
         }
     }
@@ -92,11 +93,11 @@ internal sealed class RunRecorder
         RecordSentMessages(started.Node, started.Transition);
     }
 
-    private void RecordCrash(SimulationEvent.Crashed crashed)
+    private void RecordCrash(NodeId id, TimeSpan at)
     {
-        var (node, persistentState) = (nodes[crashed.Node], ObservedCluster.GetDurableState(crashed.Node));
+        var (node, persistentState) = (nodes[id], ObservedCluster.GetDurableState(id));
         Add(new ScheduleEvent.NodeCrash(
-            NextEventNumber, crashed.At, crashed.Node, IsWriteCompleted: !ReferenceEquals(persistentState, node.PersistentState)));
+            NextEventNumber, at, id, IsWriteCompleted: !ReferenceEquals(persistentState, node.PersistentState)));
         node.PersistentState = persistentState;
     }
 

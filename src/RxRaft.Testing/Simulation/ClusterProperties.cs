@@ -70,6 +70,8 @@ internal sealed class ClusterProperties(IClusterView cluster)
     {
         CheckElectionSafety(leader);
         CheckLeaderCompleteness(leader);
+        Require("No election during a shutdown", !leader.IsShuttingDown || leader.IsQuorumAlone,
+            () => $"{leader.Self} was elected in {leader.CurrentTerm} after its shutdown had begun");
     }
 
     /// <summary>Election Safety: at most one leader can be elected in a given term (§3.4).</summary>

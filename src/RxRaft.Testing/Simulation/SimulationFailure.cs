@@ -18,6 +18,12 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// <summary>The applied commands of a stream (<c>ProposeTo</c>) are not its first ones, in their order, each once.</summary>
     public const string CommandOrder = "Command Order";
 
+    /// <summary>The property that a request ends in time, with an outcome that is true, and is applied at most once.</summary>
+    public const string RequestOutcome = "Request Outcome";
+
+    /// <summary>The property that the feature level rises only when all members allow it, and at one index for all nodes.</summary>
+    public const string FeatureLevels = "Feature Levels";
+
     /// <summary>The property that states survive their serializer, and have the same digest on all nodes.</summary>
     public const string StateIntegrity = "State Integrity";
 

@@ -12,7 +12,7 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
 
-    public int MaxFeatureLevel => inner.MaxFeatureLevel;
+    public virtual int MaxFeatureLevel => inner.MaxFeatureLevel;
 
     public int MinFeatureLevel => inner.MinFeatureLevel;
 
@@ -21,9 +21,9 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
     public virtual (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
         inner.Apply(state, command, context);
 
-    public int GetFeatureLevel(TCommand command) => inner.GetFeatureLevel(command);
+    public virtual int GetFeatureLevel(TCommand command) => inner.GetFeatureLevel(command);
 
-    public TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
+    public virtual TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
     public object? GetComparedValue(TState state) => inner.GetComparedValue(state);
 }

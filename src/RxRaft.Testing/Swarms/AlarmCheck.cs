@@ -7,15 +7,18 @@ internal sealed class AlarmCheck
     public AlarmCheck(SimulatedCluster cluster, SwarmPlan plan) => cluster.Events.Subscribe(simulationEvent =>
     {
         if (Failure.IsNone && simulationEvent is SimulationEvent.Stepped { Transition.State.Alarms: { IsEmpty: false } alarms } step)
-            Failure = alarms.Find(alarm => IsUnexpected(alarm, plan))
+            Failure = alarms.Find(alarm => IsUnexpected(alarm, step.Transition.State, plan))
                 .Map(alarm => new SimulationFailure(SimulationFailure.StateIntegrity, $"{step.Node} raised an alarm: {alarm.Message}"));
     });
 
     public Option<SimulationFailure> Failure { get; private set; }
 
-    private static bool IsUnexpected(Alarm alarm, SwarmPlan plan) => alarm.Kind switch
+    private static bool IsUnexpected(Alarm alarm, NodeState node, SwarmPlan plan) => alarm.Kind switch
     {
-        AlarmKind.StateDiverged or AlarmKind.ApplyStopped => true,
+        AlarmKind.StateDiverged => true,
+
+        // An operator may add a node with the old program after the level has risen.
+        AlarmKind.ApplyStopped => node.Identity.Info.MaxFeatureLevel >= node.Configuration.Metadata.FeatureLevel,
         AlarmKind.StateMachineStalled => !plan.Faults.FrozenStateMachines,
         AlarmKind.SnapshotFailed => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),
         _ => false,

@@ -98,7 +98,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
             cluster.Cluster.RunUntil(isOver, Duration);
             cluster.Cluster.Start();
             SwarmTest<TState, TCommand, TResult>.RequireRecovery(RecoveryTimeout, cluster, workload);
-            return SwarmTest<TState, TCommand, TResult>.CheckClientHistory(workload) | leaseCheck.Failure;
+            return SwarmTest<TState, TCommand, TResult>.CheckClientHistory(workload) | workload.Failure | leaseCheck.Failure;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

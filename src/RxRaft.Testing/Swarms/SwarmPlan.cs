@@ -20,6 +20,12 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// <summary>Whether one more client sends streams of commands, whose order is checked.</summary>
     public bool HasStreams { get; init; }
 
+    /// <summary>The request timeout of all nodes; null if they have none. With one, clients also make single attempts.</summary>
+    public TimeSpan? RequestTimeout { get; init; }
+
+    /// <summary>The shortest lifetime of idempotency keys at any node; null if the clients use no keys.</summary>
+    public TimeSpan? KeyLifetime { get; init; }
+
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
         + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
@@ -54,7 +60,10 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         };
         return AddDeployments(plan)
             .ChooseCatchUpLimits(seed)
-            .ChooseStateChecks(seed);
+            .ChooseStateChecks(seed)
+            .ChooseRestarts(seed)
+            .ChooseRequestTimeout(seed)
+            .ChooseKeys(seed);
     }
 
     /// <summary>
@@ -81,6 +90,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
             + (settings.StateCheckInterval == ProtocolSettings.Paper.StateCheckInterval ? "" : ", frequent state checks")
             + (HasStreams ? ", streams of commands" : "")
+            + (RequestTimeout is { } timeout ? TextFormat.Invariant($", request timeout {timeout.TotalMilliseconds:0} ms") : "")
+            + (KeyLifetime is { } lifetime ? TextFormat.Invariant($", keys for {lifetime.TotalMilliseconds:0} ms") : "")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(
@@ -214,6 +225,48 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         };
         return this with { Options = Options with { Settings = Options.Settings with { Snapshots = limited } } };
     }
+
+    /// <summary>Chooses whether nodes shut down, and whether they get a new program. Uses its own random numbers.</summary>
+    private SwarmPlan ChooseRestarts(ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0x1E7E15);
+        return this with { Faults = Faults with { FeatureUpgrades = random.NextBool(0.2), Shutdowns = random.NextBool(0.25) } };
+    }
+
+    /// <summary>Chooses a timeout that ends requests before their clients give up. Uses its own random numbers.</summary>
+    private SwarmPlan ChooseRequestTimeout(ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0x713E07);
+        if (!random.NextBool(0.25)) return this;
+
+        // Without faults, a first command needs four writes in sequence: at the leader and a follower, for its session and for itself.
+        var shortest = TimeSpan.FromMilliseconds(30) + 4 * Options.Storage.MaxLatency;
+        var timeout = random.NextBetween(shortest, TimeSpan.FromMilliseconds(600));
+        return Customize(node => node with { RequestTimeout = timeout }) with { RequestTimeout = timeout };
+    }
+
+    /// <summary>Chooses keys that expire while attempts are delayed, and sometimes fill their table. Uses its own random numbers.</summary>
+    private SwarmPlan ChooseKeys(ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0x1D3907);
+        if (!random.NextBool(0.3)) return this;
+
+        var lifetime = random.NextBetween(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(random.NextBool(0.7) ? 400 : 1_500));
+        var factorOfEvenNodes = random.NextBool(0.5) ? 1 : 2 + random.NextInt(20);
+        var maxKeys = random.NextBool(0.3) ? 1 + random.NextInt(6) : Limits.Default.MaxIdempotencyKeys;
+        var plan = Customize(node => node with
+        {
+            Settings = node.Settings with
+            {
+                IdempotencyKeyLifetime = node.Id.Value % 2 == 0 ? lifetime * factorOfEvenNodes : lifetime,
+                Limits = node.Settings.Limits with { MaxIdempotencyKeys = maxKeys },
+            },
+        });
+        return plan with { KeyLifetime = lifetime };
+    }
+
+    private SwarmPlan Customize(Func<RaftNodeOptions, RaftNodeOptions> change) =>
+        this with { Options = Options with { CustomizeNode = node => change(Options.CustomizeNode(node)) } };
 
     private static SnapshotPolicy ChooseSnapshotPolicy(SeededRandom random) =>
         new() { Entries = 1 + random.NextInt(24), Bytes = 500 + random.NextInt(4_000), TrailingEntries = random.NextInt(8) };

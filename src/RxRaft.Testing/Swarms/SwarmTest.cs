@@ -11,8 +11,9 @@ namespace RxRaft.Testing;
 /// <param name="definition">The state machine and the commands of its clients.</param>
 /// <remarks>
 /// Each run first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
-/// (liveness). Finally the results of all clients must be linearizable, and streams of commands must have kept their order. A run uses
-/// one thread and is independent of others, so several can run in parallel.
+/// (liveness). Finally the results of all clients must be linearizable, no command may have been applied twice or in spite of a
+/// rejection, and streams of commands must have kept their order. Some runs upgrade the nodes to an imitated next version of the state
+/// machine. A run uses one thread and is independent of others, so several can run in parallel.
 /// </remarks>
 public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
 {
@@ -41,19 +42,32 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     /// <summary>Executes the run of a seed with a changed plan.</summary>
     internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
     {
-        var orderCheck = plan.HasStreams ? new CommandOrderCheck<TState, TCommand, TResult>(definition.StateMachine) : null;
+        var commandCheck = new AppliedCommandCheck<TState, TCommand, TResult>(definition.StateMachine);
         var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
-            orderCheck ?? definition.StateMachine, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
+            commandCheck, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
+        var versions = new ProgramVersions<TState, TCommand, TResult>(stateMachine);
         var checksDeterminism = definition.ChecksDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
-            plan.Options with { Step = AlgorithmFactory(), ChecksDeterminism = checksDeterminism }, stateMachine, new HistoricalScheduler(),
-            definition.Model.StateComparer);
+            plan.Options with { Step = AlgorithmFactory(), ChecksDeterminism = checksDeterminism },
+            plan.Faults.FeatureUpgrades ? versions.Old : stateMachine, new HistoricalScheduler(), definition.Model.StateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
         onCreated?.Invoke(cluster.Cluster);
-        var failure = RunPlan(plan, cluster, orderCheck, new SeededRandom(seed).Fork());
-        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(), failure | alarmCheck.Failure | leaseCheck.Failure);
+        var random = new SeededRandom(seed).Fork();
+        var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Faults)
+        {
+            Upgrade = plan.Faults.FeatureUpgrades ? new FeatureUpgrade(cluster.Cluster, versions, plan.Faults, random) : None,
+        };
+        var workload = new Workload<TState, TCommand, TResult>(cluster, definition, random)
+        {
+            CommandCheck = commandCheck,
+            KeyLifetime = plan.KeyLifetime,
+            HasSingleAttempts = plan.RequestTimeout is not null,
+        };
+        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck);
+        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(),
+            failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure);
     }
 
     /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
@@ -76,7 +90,11 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     internal RunCheck CreateRunCheck(string property, ulong seed) => property switch
     {
         SimulationFailure.Liveness => RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
-        SimulationFailure.Linearizability => RunCheck.ForLinearizability(definition),
+        SimulationFailure.Linearizability => RunCheck.ForLinearizability(definition with
+        {
+            StateMachine = new ProgramVersions<TState, TCommand, TResult>(definition.StateMachine).New,     // it has all levels
+            Model = definition.Model,
+        }),
         _ => RunCheck.PropertiesOnly,
     };
 
@@ -122,22 +140,21 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         };
     }
 
-    private Option<SimulationFailure> RunPlan(
-        SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, CommandOrderCheck<TState, TCommand, TResult>? orderCheck,
-        SeededRandom random)
+    private static Option<SimulationFailure> RunPlan(
+        SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, FaultInjector faultInjector,
+        Workload<TState, TCommand, TResult> workload, AppliedCommandCheck<TState, TCommand, TResult> commandCheck)
     {
         try
         {
             cluster.Cluster.Start();
-            var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Faults);
-            var workload = new Workload<TState, TCommand, TResult>(cluster, definition, random);
-            if (orderCheck is not null) workload.StartStreams(orderCheck);
+            if (plan.HasStreams) workload.StartStreams();
             workload.StartClients(plan.ClientCount);
             faultInjector.Inject(plan.FaultCount);
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
+            faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
-            return orderCheck?.FindFailure() is { IsSome: true } disorder ? disorder : CheckClientHistory(workload);
+            return commandCheck.FindDisorder() || CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

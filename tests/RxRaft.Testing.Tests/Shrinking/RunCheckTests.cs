@@ -36,7 +36,8 @@ public sealed class RunCheckTests
         {
             var (result, run) = Record(Raft.Step, seed);
             var checks = Seq(
-                RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout), RunCheck.ForLinearizability(WorkloadDefinitions.KeyValue));
+                RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
+                KeyValueSwarm.Test.CreateRunCheck(SimulationFailure.Linearizability, seed));
             Assert.True(result.Failure.IsNone);
             foreach (var check in checks)
                 for (var part = 0; part < 6; part++)

@@ -174,7 +174,8 @@ public sealed class ScheduleRunnerTests
     private static string DescribeReasons(SimulationEvent.Stepped stepped) => $"{stepped.At} {stepped.Node} {stepped.Transition.Reasons}";
 
     /// <summary>Whether an event starts, stops or changes a node. Timer ticks without a result are left out.</summary>
-    private static bool ChangesNode(SimulationEvent currentEvent) => currentEvent is SimulationEvent.Started or SimulationEvent.Crashed
+    private static bool ChangesNode(SimulationEvent currentEvent) =>
+        currentEvent is SimulationEvent.Started or SimulationEvent.Crashed or SimulationEvent.Stopped
         || (currentEvent is SimulationEvent.Stepped(_, _, var before, var step) && step.State with { Now = before.Now } != before);
 
     private static string DescribeEvent(SimulationEvent currentEvent) => currentEvent switch
@@ -183,6 +184,7 @@ public sealed class ScheduleRunnerTests
             $"{at} {node} {step.State.Now} {step.State.CurrentTerm} {step.State.Role} {step.State.LastLog} "
             + $"{step.State.CommitIndex} {step.State.DurableIndex} {step.State.NextDeadline} {step.Reasons}",
         SimulationEvent.Started(var at, var node, var step) => $"{at} {node} {step.Reasons}",
+        SimulationEvent.Stopped(var at, var node) => $"{new SimulationEvent.Crashed(at, node)}",
         _ => $"{currentEvent}",
     };
 }

@@ -17,6 +17,8 @@ public sealed class SwarmPlanTests
         Assert.Contains(plans, plan => plan.Options.NewMembers.Count > 0);
         Assert.Contains(plans, plan => GetMaxSessions(plan) > plan.Options.Configuration.Members.Count + plan.ClientCount);
         Assert.Contains(plans, plan => GetMaxSessions(plan) < plan.Options.Configuration.Members.Count);
+        Assert.Contains(plans, plan => plan is { KeyLifetime: not null, RequestTimeout: not null, Faults.FeatureUpgrades: true });
+        Assert.Contains(plans, plan => plan is { KeyLifetime: null, RequestTimeout: null });
 
         static int GetMaxSessions(SwarmPlan plan) => plan.Options.Settings.Limits.MaxSessions;
     }

@@ -1,3 +1,6 @@
+using System.Linq;
+using System.Threading;
+
 namespace RxRaft.Testing;
 
 /// <summary>Injects random faults into a simulated cluster: cut links, crashes, pauses, and actions of operators.</summary>
@@ -8,6 +11,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
 {
     private readonly StorageLossRecovery storageLossRecovery = new(cluster, faultKinds.RestoredBackups);
     private readonly DeploymentFaults deployments = new(cluster, random);
+
+    /// <summary>Its steps are among the faults, and it is finished with them. None unless the run has such an upgrade.</summary>
+    public Option<FeatureUpgrade> Upgrade { get; init; }
 
     /// <summary>Injects faults one after another, and runs the cluster for 20-300 ms after each.</summary>
     /// <param name="faultCount">The number of faults.</param>
@@ -35,6 +41,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
         cluster.RunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
         deployments.Finish(faultKinds);
+        Upgrade.IfSome(upgrade => upgrade.Finish());
         cluster.Start();
     }
 
@@ -81,6 +88,10 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
         if (faultKinds.StorageLosses)
             actions += Seq<Action<NodeId>>(storageLossRecovery.LoseStorage, _ => cluster.Leader.IfSome(storageLossRecovery.LoseStorage));
+        if (faultKinds.Shutdowns)
+            actions += Seq<Action<NodeId>>(ShutDownAndRestart, _ => cluster.Leader.IfSome(ShutDownAndRestart));
+        if (Upgrade.Case is FeatureUpgrade upgrade)
+            actions += toSeq(Enumerable.Repeat<Action<NodeId>>(_ => upgrade.Continue(), 2 + actions.Count / 3)).Strict();
         return (actions + deployments.CreateActions(faultKinds)).Add(_ => { });
     }
 
@@ -94,6 +105,25 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         cluster.Kill(node);
         cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)));
         cluster.Restart(node);
+    }
+
+    /// <summary>Other nodes often begin their shutdown at the same time, as when a machine with several of them is drained.</summary>
+    private void ShutDownAndRestart(NodeId first)
+    {
+        var nodes = cluster.Nodes.Where(node => node != first && random.NextBool(0.4)).Prepend(first).Where(cluster.IsRunning).ToList();
+        foreach (var node in nodes) _ = cluster[node].BeginShutdownAsync(CancellationToken.None);
+        foreach (var node in nodes) ShutDown(node, successor: random.NextBool(0.5) ? nodes[^1] : ChooseNode());
+        foreach (var node in nodes.Where(node => !cluster.IsRunning(node))) cluster.Restart(node);
+    }
+
+    /// <summary>The node stops at any moment of the transfer, as it does when the host's time for the shutdown is over.</summary>
+    private void ShutDown(NodeId node, NodeId successor)
+    {
+        if (cluster.Leader == node) _ = cluster[node].TransferLeadershipAsync(successor);
+        cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(random.NextBool(0.6) ? 30 : 600)));
+        while (cluster.IsRunning(node) && cluster.IsPaused(node)) cluster.RunFor(TimeSpan.FromMilliseconds(1));
+        if (cluster.IsRunning(node) && !cluster[node].StopAsync().IsCompletedSuccessfully)      // it may have crashed meanwhile
+            throw new LivenessException($"{node} has not stopped, seed {cluster.Seed}");
     }
 
     /// <summary>Up to three times, a proxy in front of the current leader refuses a share of the nodes for a while.</summary>

@@ -43,6 +43,12 @@ internal sealed record FaultKinds
     /// <summary>Nodes are restarted as a later version of RxRaft with a higher library level, some at a time.</summary>
     public bool Upgrades { get; init; }
 
+    /// <summary>Nodes are restarted with a program of a higher feature level, and rolled back. See <see cref="FeatureUpgrade"/>.</summary>
+    public bool FeatureUpgrades { get; init; }
+
+    /// <summary>Nodes, often the leader, shut down as a host does it, while they serve requests. Then they start again.</summary>
+    public bool Shutdowns { get; init; }
+
     /// <summary>The machines of nodes are suspended: their timers stand still, and their clocks continue.</summary>
     public bool Suspends { get; init; }
 
@@ -66,7 +72,8 @@ internal sealed record FaultKinds
     {
         var kinds = Seq<(bool IsEnabled, string Name)>(
                 (TimeoutChanges, "timeout changes"), (ScaleUps, "scale-ups"), (DetachedDisks, "detached disks"),
-                (RestoredBackups, "restored backups"), (Upgrades, "upgrades"),
+                (RestoredBackups, "restored backups"), (Upgrades, "upgrades"), (FeatureUpgrades, "a new feature level"),
+                (Shutdowns, "shutdowns"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
             (Suspends, "suspends"), (FullDisks, "full disks"), (FrozenStateMachines, "frozen state machines"),
                 (RefusedConnections, "refused connections"),

@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Linq;
-using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Testing;
@@ -17,7 +16,6 @@ internal sealed class Workload<TState, TCommand, TResult>(
     StateMachineCluster<TState, TCommand, TResult> cluster, WorkloadDefinition<TState, TCommand, TResult> definition, SeededRandom random)
 {
     private readonly List<Task> clientTasks = [];
-    private CommandOrderCheck<TState, TCommand, TResult>? orderCheck;
     private int clientCount;
     private int commandCount;
     private bool isStopping;
@@ -25,11 +23,25 @@ internal sealed class Workload<TState, TCommand, TResult>(
     /// <summary>How long a client waits for a result. After that the outcome of the request is unknown. By default 1 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>The state machine of the nodes, if it records their commands. It learns what clients were told. By default null.</summary>
+    public AppliedCommandCheck<TState, TCommand, TResult>? CommandCheck { get; init; }
+
+    /// <summary>The shortest lifetime of idempotency keys at any node. By default null: clients use no keys.</summary>
+    public TimeSpan? KeyLifetime { get; init; }
+
+    /// <summary>Whether some commands are sent without retries, so that clients see the outcomes of single attempts.</summary>
+    public bool HasSingleAttempts { get; init; }
+
+    /// <summary>The first call that has ended at a wrong time, or with another result than an earlier one with the same key.</summary>
+    public Option<SimulationFailure> Failure => Calls.Failure;
+
     /// <summary>The recorded requests and results.</summary>
     public History<TCommand, TResult> History { get; private set; } = History<TCommand, TResult>.Empty;
 
     /// <summary>The number of results that clients have received.</summary>
     public int AnswerCount { get; private set; }
+
+    private ClientCalls<TState, TCommand, TResult> Calls => field ??= new(cluster.Cluster, RequestTimeout);
 
     /// <summary>Starts more clients. They send requests until <see cref="StopClients"/>.</summary>
     /// <param name="count">The number of clients.</param>
@@ -40,13 +52,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
     }
 
     /// <summary>Starts a client that sends short streams of commands with <c>ProposeTo</c>, until <see cref="StopClients"/>.</summary>
-    /// <param name="check">The state machine of the cluster. It learns of all commands and streams from now on.</param>
-    public void StartStreams(CommandOrderCheck<TState, TCommand, TResult> check)
-    {
-        orderCheck = check;
-        foreach (var command in definition.FinalCommands) check.AddCommand(command);
-        clientTasks.Add(RunStreams());
-    }
+    public void StartStreams() => clientTasks.Add(RunStreams());
 
     /// <summary>Stops all clients, and runs the cluster until their last requests have completed or timed out.</summary>
     /// <exception cref="Exception">The unexpected exception that a client received, if one did.</exception>
@@ -69,7 +75,11 @@ internal sealed class Workload<TState, TCommand, TResult>(
                 current =>
                 {
                     if (request.IsCompleted && AnswerCount == previousAnswerCount && current.Leader.Case is NodeId leader)
+                    {
+                        CommandCheck?.AddCommand(command);
                         request = SendRequest(clientCount, leader, command);
+                    }
+
                     return AnswerCount > previousAnswerCount;
                 },
                 TimeSpan.FromSeconds(5), $"answer to {command}");
@@ -77,12 +87,15 @@ internal sealed class Workload<TState, TCommand, TResult>(
     }
 
     /// <summary>Checks whether the recorded history is linearizable.</summary>
-    public LinearizabilityResult<TCommand, TResult> CheckLinearizability() => LinearizabilityChecker.Check(History, definition.Model);
+    public LinearizabilityResult<TCommand, TResult> CheckLinearizability() =>
+        LinearizabilityChecker.Check(CommandCheck?.RemoveUnapplied(History) ?? History, definition.Model);
 
     private async Task RunClient(int client)
     {
         while (!isStopping)
         {
+            if (KeyLifetime is { } lifetime && random.NextBool(0.25)) clientTasks.Add(SendWithKey(++clientCount, lifetime));
+
             var previousAnswerCount = AnswerCount;
             if (cluster.Cluster.RunningNodes.Count > 0)
                 await SendRequest(client, cluster.ChooseRunningNode(random), GenerateCommand()).ContinueInline();
@@ -96,28 +109,67 @@ internal sealed class Workload<TState, TCommand, TResult>(
 
     private async Task SendRequest(int client, NodeId target, TCommand command)
     {
-        var node = cluster[target];
-        using var cancellation = new CancellationTokenSource();
-        using var timeout = cluster.Cluster.Schedule(RequestTimeout, cancellation.Cancel);
         History = History.AddInvocation(client, command, cluster.Cluster.Now);
-        try
+        if (definition.QueryFor(command).Case is Func<TState, TResult> query && random.NextBool(0.8))
         {
-            var result = definition.QueryFor(command).Case is Func<TState, TResult> query && random.NextBool(0.8)
-                ? await node.ReadAsync(query, cancellation.Token).ContinueInline()
-                : await node.ProposeAsync(command, cancellation.Token).ContinueInline();
-            History = History.AddReturn(client, result, cluster.Cluster.Now);
-            AnswerCount++;
+            EndOperation(client, await Calls.Read(target, query).ContinueInline());
+            return;
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected)
+
+        var call = HasSingleAttempts && random.NextBool(0.3) ? Calls.TryPropose(target, command) : Calls.Propose(target, command);
+        var outcome = await call.ContinueInline();
+        EndOperation(client, outcome);
+        CommandCheck?.AddRequest(command, isCertain: IsApplied(outcome), isPossible: !HadNoEffect(outcome));
+    }
+
+    /// <summary>Sends one request several times, to any nodes, whether or not the earlier calls have ended. It is one operation.</summary>
+    private async Task SendWithKey(int client, TimeSpan lifetime)
+    {
+        var (command, repeatsEnd) = (GenerateCommand(), cluster.Cluster.Now + lifetime / 2);
+        var (calls, outcomes) = (new List<Task>(), new List<RequestOutcome<TResult>>());
+        History = History.AddInvocation(client, command, cluster.Cluster.Now);
+        for (var remaining = 2 + random.NextInt(3); remaining > 0 && !isStopping; remaining--)
         {
-            History = History.AddRejection(client, cluster.Cluster.Now);
+            if (cluster.Cluster.RunningNodes.Count > 0) calls.Add(Call(cluster.ChooseRunningNode(random)));
+            if (remaining > 1) await cluster.Delay(random.NextBetween(TimeSpan.Zero, repeatsEnd - cluster.Cluster.Now)).ContinueInline();
         }
-        catch (Exception failure) when (
-            failure is OperationCanceledException or ObjectDisposedException or RaftRequestException or ResultLostException)
+
+        foreach (var call in calls) await call.ContinueInline();
+        var isPossible = !outcomes.All(HadNoEffect) && !outcomes.Any(outcome => outcome is RequestOutcome<TResult>.Failed);
+        if (!outcomes.Any(HasResult)) EndWithoutResult(client, isPossible);
+        CommandCheck?.AddRequest(command, isCertain: outcomes.Any(IsApplied), isPossible);
+
+        async Task Call(NodeId target)
         {
-            History = History.AddUnknownOutcome(client, cluster.Cluster.Now);
+            var outcome = await Calls.Propose(target, command, TextFormat.Invariant($"{client}"), lifetime).ContinueInline();
+            if (HasResult(outcome) && outcomes.Find(HasResult) is { } first && first != outcome)
+                Calls.Fail($"{command} with one key was answered with {first}, and then by {target} with {outcome}");
+            if (HasResult(outcome) && !outcomes.Any(HasResult)) EndOperation(client, outcome);
+            outcomes.Add(outcome);
         }
     }
+
+    private static bool HasResult(RequestOutcome<TResult> outcome) => outcome is RequestOutcome<TResult>.Applied;
+
+    private static bool IsApplied(RequestOutcome<TResult> outcome) => new CommandOutcome<TResult>(default!, outcome).IsApplied;
+
+    private static bool HadNoEffect(RequestOutcome<TResult> outcome) =>
+        outcome is RequestOutcome<TResult>.Failed || new CommandOutcome<TResult>(default!, outcome).HadNoEffect;
+
+    private void EndOperation(int client, RequestOutcome<TResult> outcome)
+    {
+        if (outcome is not RequestOutcome<TResult>.Applied(var result))
+        {
+            EndWithoutResult(client, isPossible: !HadNoEffect(outcome));
+            return;
+        }
+
+        History = History.AddReturn(client, result, cluster.Cluster.Now);
+        AnswerCount++;
+    }
+
+    private void EndWithoutResult(int client, bool isPossible) =>
+        History = isPossible ? History.AddUnknownOutcome(client, cluster.Cluster.Now) : History.AddRejection(client, cluster.Cluster.Now);
 
     private async Task RunStreams()
     {
@@ -147,17 +199,14 @@ internal sealed class Workload<TState, TCommand, TResult>(
             await ended.Task.ContinueInline();
 
         for (var number = certain; number < commands.Length; number++)
-            History = number < possible
-                ? History.AddUnknownOutcome(firstClient + number, cluster.Cluster.Now)
-                : History.AddRejection(firstClient + number, cluster.Cluster.Now);
-        orderCheck!.AddStream(commands, certain, possible);
+            EndWithoutResult(firstClient + number, isPossible: number < possible);
+        CommandCheck?.AddStream(commands, certain, possible);
 
         void OnResult(TResult result) => History = History.AddReturn(firstClient + certain++, result, cluster.Cluster.Now);
 
         void OnError(Exception failure)
         {
-            if (failure is not CommandStreamException
-                { InnerException: RaftRequestException or ObjectDisposedException or ResultLostException } end)
+            if (failure is not CommandStreamException end || !IsExpected(end.InnerException))
             {
                 ended.TrySetException(failure);
                 return;
@@ -167,6 +216,9 @@ internal sealed class Workload<TState, TCommand, TResult>(
             ended.TrySetResult();
         }
     }
+
+    private static bool IsExpected(Exception? cause) => cause is RaftRequestException or ObjectDisposedException or ResultLostException
+        || (cause is CommandFailedException failed && ChangedRuleException.IsCauseOf(failed));
 
     /// <summary>With short pauses, so that the commands travel in several messages, which can be lost or overtake each other.</summary>
     private IObservable<TCommand> Emit(TCommand[] commands) => commands
@@ -182,7 +234,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
     {
         var state = cluster.LatestStates.Values.Select(latest => Some(latest.State)).FirstOrDefault();
         var command = definition.GenerateCommand(random, ++commandCount, state.IfNone(definition.StateMachine.InitialState));
-        orderCheck?.AddCommand(command);
+        CommandCheck?.AddCommand(command);
         return command;
     }
 }

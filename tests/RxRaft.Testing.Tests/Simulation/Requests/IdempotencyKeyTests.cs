@@ -36,7 +36,7 @@ public sealed class IdempotencyKeyTests
     }
 
     [Fact]
-    public void Isolated_node_does_not_retry_after_the_cluster_may_have_forgotten_the_key()
+    public void Retry_of_an_isolated_node_is_not_applied_after_the_cluster_has_forgotten_the_key()
     {
         using var cluster = Accounts.Start(new OldAccount(), ShortLived);
         cluster.Await(Deposit(cluster, S1, "first"));
@@ -57,7 +57,8 @@ public sealed class IdempotencyKeyTests
     {
         var settings = Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromMilliseconds(60) };
         using var cluster = Accounts.Start(new OldAccount(), settings);
-        var leader = cluster.Leader.Single();
+        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
+        var leader = (NodeId)cluster.Leader;
         var follower = leader == S1 ? S2 : S1;
         cluster.Await(Deposit(cluster, follower, "key"));
 
@@ -91,12 +92,11 @@ public sealed class IdempotencyKeyTests
     public void First_key_after_a_quiet_period_is_applied_without_a_pause()
     {
         using var cluster = Accounts.Start(new OldAccount(), ShortLived);
-        var leader = cluster.Leader.Single();
-        cluster.Await(Deposit(cluster, leader, "old"));
+        cluster.Await(Deposit(cluster, S1, "old"));
         cluster.RunFor(TimeSpan.FromSeconds(11));
         var start = cluster.Now;
 
-        Assert.Equal(2, cluster.Await(Deposit(cluster, leader, "new")));
+        Assert.Equal(2, cluster.Await(Deposit(cluster, (NodeId)cluster.Leader, "new")));
         Assert.InRange(cluster.Now - start, TimeSpan.Zero, ShortLived.HeartbeatInterval / 2);
     }
 

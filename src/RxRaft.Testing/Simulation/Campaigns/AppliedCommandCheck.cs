@@ -1,0 +1,123 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft.Testing;
+
+/// <summary>Checks what clients were told about their commands and streams against the calls of the state machine that it wraps.</summary>
+/// <remarks>It recognizes a command by its bytes. So it skips commands that a workload has generated more than once.</remarks>
+internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
+    : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
+{
+    private readonly Dictionary<LogIndex, TCommand> applied = [];       // by any node
+    private readonly List<TCommand> proposed = [];
+    private readonly List<(TCommand[] Commands, int Certain, int Possible)> streams = [];
+    private readonly List<(TCommand Command, bool IsCertain, bool IsPossible)> requests = [];
+
+    public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
+    {
+        var result = base.Apply(state, command, context);
+        applied[context.Index] = command;
+        return result;
+    }
+
+    /// <summary>Records a command of any client.</summary>
+    public void AddCommand(TCommand command) => proposed.Add(command);
+
+    /// <summary>Records a stream that has ended.</summary>
+    /// <param name="commands">Its commands, in their order.</param>
+    /// <param name="certain">The number of results that it has delivered.</param>
+    /// <param name="possible">The highest number of commands that it says may have been applied.</param>
+    public void AddStream(TCommand[] commands, int certain, int possible) => streams.Add((commands, certain, possible));
+
+    /// <summary>Records a request that has ended, with all its repetitions.</summary>
+    /// <param name="command">Its command.</param>
+    /// <param name="isCertain">Whether its client was told that it was applied.</param>
+    /// <param name="isPossible">False if its client was told that it had no effect.</param>
+    public void AddRequest(TCommand command, bool isCertain, bool isPossible) => requests.Add((command, isCertain, isPossible));
+
+    /// <summary>Removes as many operations with an unknown outcome as no node has applied. The real order stays a valid one.</summary>
+    /// <remarks>
+    /// The search for an order would try all subsets of them. Of equal commands the earliest stay, because they can replace the later ones.
+    /// </remarks>
+    public History<TCommand, TResult> RemoveUnapplied(History<TCommand, TResult> history)
+    {
+        var (appliedCounts, unapplied) = (applied.Values.CountBy(GetAppliedBytes).ToDictionary(), Set<int>());
+        foreach (var same in history.Operations.GroupBy(operation => GetBytes(operation.Command)))
+        {
+            var unknown = same.Where(operation => operation.Outcome is OperationOutcome<TResult>.Unknown).ToList();
+            var unansweredCount = appliedCounts.GetValueOrDefault(same.Key) - (same.Count() - unknown.Count);
+            unapplied = unapplied.AddRange(unknown.Skip(unansweredCount).Select(operation => operation.InvocationIndex));
+        }
+
+        var (result, invocations) = (History<TCommand, TResult>.Empty, new Dictionary<int, int>());
+        foreach (var (index, clientEvent) in history.Events.AsEnumerable().Index())
+        {
+            if (clientEvent is HistoryEvent<TCommand, TResult>.Invoked) invocations[clientEvent.Client] = index;
+            if (!unapplied.Contains(invocations[clientEvent.Client])) result = result.Add(clientEvent);
+        }
+
+        return result;
+    }
+
+    /// <summary>Returns a failure if a request was applied twice, or its outcome was not true.</summary>
+    public Option<SimulationFailure> FindFalseOutcome()
+    {
+        var (copies, indexes) = CreateLookups();
+        foreach (var (command, isCertain, isPossible) in requests)
+        {
+            var bytes = GetBytes(command);
+            var problem = indexes[bytes].Count() switch
+            {
+                _ when copies[bytes].Count() != 1 => null,
+                0 when isCertain => "was answered, but never applied",
+                1 when !isPossible => "was applied, although its client was told that it had no effect",
+                > 1 => "was applied more than once",
+                _ => null,
+            };
+            if (problem is not null)
+                return new SimulationFailure(
+                    SimulationFailure.RequestOutcome, $"{command} {problem}: [{string.Join(", ", indexes[bytes])}]");
+        }
+
+        return None;
+    }
+
+    /// <summary>Returns a failure unless the applied commands of each stream are its first ones, in order, each once.</summary>
+    public Option<SimulationFailure> FindDisorder()
+    {
+        if (streams.Count == 0) return None;
+
+        var (copies, indexes) = CreateLookups();
+        foreach (var (commands, certain, possible) in streams)
+        {
+            var found = commands.Select(GetBytes).Index()
+                .Where(command => copies[command.Item].Count() == 1)
+                .Select(command => (Number: command.Index, Indexes: indexes[command.Item].ToArray())).ToArray();
+            if (FindProblem(found, certain, possible) is not { } problem) continue;
+
+            var places = found.Select(command => $"{commands[command.Number]} at [{string.Join(", ", command.Indexes)}]");
+            return new SimulationFailure(SimulationFailure.CommandOrder, $"{problem}: {string.Join("; ", places)}");
+        }
+
+        return None;
+    }
+
+    private static string? FindProblem((int Number, LogIndex[] Indexes)[] commands, int certain, int possible)
+    {
+        var prefix = commands.TakeWhile(command => command.Indexes.Length > 0).ToArray();
+        var (rest, indexes) = (commands[prefix.Length..], prefix.Select(command => command.Indexes[0]).ToArray());
+        if (commands.Any(command => command.Indexes.Length > 1)) return "a command of a stream was applied twice";
+        if (rest.Any(command => command.Indexes.Length > 0)) return "a command of a stream was applied behind a gap";
+        if (!indexes.SequenceEqual(indexes.Order())) return "the commands of a stream were applied in another order";
+        if (rest.Any(command => command.Number < certain)) return "a stream delivered a result for a command that was not applied";
+        return prefix.Any(command => command.Number >= possible) ? "a command was applied although its stream has excluded that" : null;
+    }
+
+    private (ILookup<string, TCommand> Copies, ILookup<string, LogIndex> Indexes) CreateLookups() =>
+        (proposed.ToLookup(GetBytes), applied.ToLookup(entry => GetAppliedBytes(entry.Value), entry => entry.Key));
+
+    /// <summary>A node gets a copy of the command, whose bytes may differ: for example in the order of a hash collection.</summary>
+    private string GetBytes(TCommand command) => GetAppliedBytes(CommandSerializer.Deserialize(CommandSerializer.ToBytes(command)));
+
+    private string GetAppliedBytes(TCommand command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
+}
