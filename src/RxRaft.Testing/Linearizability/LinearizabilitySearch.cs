@@ -12,8 +12,9 @@ namespace RxRaft.Testing;
 /// that is not placed yet.</para>
 /// <para>Lowe (2017): the search does not continue from a set of placed operations and a state that it has visited
 /// before.</para>
-/// <para>Besides, an answered operation that fits and does not change the state is placed without trying others instead:
-/// it cannot affect them.</para>
+/// <para>Besides, an answered operation that fits and does not change the state is placed without trying others instead.
+/// That is right for a read, but a write may be needed later, where it does change the state. So a second search without this
+/// shortcut checks a negative result. The result stands if that search takes too long.</para>
 /// <para>An unanswered operation (its client received no result) is placed only if it changes the state, and only after the
 /// answered candidates were tried. Mostly, few of them took effect. Therefore the first searches allow only one unanswered
 /// operation in a row, then two, and so on. Together they use at most half of the attempts.</para>
@@ -22,6 +23,7 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
 {
     private const int NoOperation = -1;
     private const int MaxUnansweredRun = 8;                         // in a row; after that there is no limit
+    private const int MinAttemptsWithoutShortcut = 100_000;
 
     private readonly ISequentialModel<TState, TCommand, TResult> model;
     private readonly Operation<TCommand, TResult>[] operations;     // answered ones first, then by invocation
@@ -38,6 +40,7 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
     private int consecutiveUnanswered;                              // unanswered operations at the end of the path
     private int maxConsecutiveUnanswered;
     private bool wasRestricted;                                     // whether this limit has excluded a candidate
+    private bool usesShortcut = true;
     private int placedAnsweredCount;
     private int longestPrefixLength = NoOperation;                  // the most answered operations at a dead end
     private LinearizabilityResult<TCommand, TResult>.NotLinearizable? longestPrefixFailure;
@@ -63,13 +66,23 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
 
     public LinearizabilityResult<TCommand, TResult> Run()
     {
+        var result = RunWithGrowingLimits(maxAttempts);
+        if (result is not LinearizabilityResult<TCommand, TResult>.NotLinearizable) return result;
+
+        usesShortcut = false;
+        var checkedResult = RunWithGrowingLimits(Math.Min(maxAttempts, 3 * Attempts + MinAttemptsWithoutShortcut));
+        return checkedResult is LinearizabilityResult<TCommand, TResult>.Linearizable ? checkedResult : result;
+    }
+
+    private LinearizabilityResult<TCommand, TResult> RunWithGrowingLimits(long limit)
+    {
         for (var maximum = 1; maximum <= MaxUnansweredRun && answeredCount < operations.Length; maximum++)
         {
-            var result = Run(maximum, Attempts + (maxAttempts / 2 - Attempts) / 4);
+            var result = Run(maximum, Attempts + (limit / 2 - Attempts) / 4);
             if (IsConclusive(result)) return result;
         }
 
-        return Run(int.MaxValue, maxAttempts);
+        return Run(int.MaxValue, limit);
     }
 
     /// <summary>Returns whether a search with fewer restrictions would have the same result.</summary>
@@ -153,7 +166,7 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
             return false;
         }
 
-        path.Push(new(number, state, HasAlternatives: !isStateUnchanged, consecutiveUnanswered));
+        path.Push(new(number, state, HasAlternatives: !(usesShortcut && isStateUnchanged), consecutiveUnanswered));
         state = nextState;
         consecutiveUnanswered = isUnanswered ? consecutiveUnanswered + 1 : 0;
         if (isUnanswered) remainingUnanswered.Remove(number);

@@ -22,6 +22,16 @@ public sealed class LinearizabilityCheckerTests
         .Execute(1, new CompareAndSet("x", None, "4"), None).Execute(1, Read, "4"));
 
     [Fact]
+    public void Write_that_would_change_nothing_now_may_take_effect_later()
+    {
+        var history = History<int?, int>.Empty
+            .AddInvocation(1, 0, default).AddInvocation(2, 7, default).AddReturn(1, 0, default).AddReturn(2, 0, default)
+            .AddInvocation(3, null, default).AddReturn(3, 0, default);
+
+        Assert.IsType<LinearizabilityResult<int?, int>.Linearizable>(LinearizabilityChecker.Check(history, new Register()));
+    }
+
+    [Fact]
     public void Empty_history_is_linearizable() => AssertLinearizable(Empty);
 
     [Fact]
@@ -247,4 +257,12 @@ public sealed class LinearizabilityCheckerTests
     private static void AssertLinearizable(KeyValueHistory history) => Assert.IsType<KeyValueResult.Linearizable>(Check(history));
 
     private static void AssertNotLinearizable(KeyValueHistory history) => Assert.IsType<KeyValueResult.NotLinearizable>(Check(history));
+
+    /// <summary>Null reads. A write returns 0, so its result does not show the earlier value.</summary>
+    private sealed class Register : ISequentialModel<int, int?, int>
+    {
+        public int InitialState => 0;
+
+        public (int State, int Result) Apply(int state, int? command) => command is { } value ? (value, 0) : (state, state);
+    }
 }
