@@ -22,7 +22,7 @@ internal sealed partial class LockMetrics
         meter.CreateObservableUpDownCounter("rxraft.lock.waiting", () => Volatile.Read(ref waiting), "{call}", "Attempts in progress");
         meter.CreateObservableCounter("rxraft.lock.lost", () => Volatile.Read(ref lost), "{handle}", "Handles that have lost their lock");
         meter.CreateObservableCounter(
-            "rxraft.lock.expired", () => Volatile.Read(ref expired), "{request}", "Holders and waiters that this node removed as leader");
+            "rxraft.lock.expired", () => Volatile.Read(ref expired), "{request}", "Holders and waiters of the group that have expired");
     }
 
     public void RecordAttemptStarted() => Interlocked.Increment(ref waiting);
@@ -42,7 +42,9 @@ internal sealed partial class LockMetrics
 
     public void AddHeld(int count) => Interlocked.Add(ref held, count);
 
-    public void RecordExpired(int count) => Interlocked.Add(ref expired, count);
+    /// <summary>Counts the expired requests by the state of a voter, until that stops.</summary>
+    public IDisposable Watch(RaftNode<LockTable, LockCommand, LockResult> node) =>
+        node.AppliedStates.Subscribe(applied => Volatile.Write(ref expired, applied.State.ExpiredCount), _ => { });
 
     public void RecordLost(Lease lease, string reason)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Medallion.Threading;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RxRaft.Client;
@@ -52,8 +53,21 @@ public static class RaftLockServiceCollectionExtensions
     /// <summary>Adds the services that only voters have.</summary>
     internal static void AddToNode(RaftBuilder node, LockMetrics metrics)
     {
-        node.Services.AddSingleton(metrics);
-        node.ServeClients(LockStateMachine.Grants).AddLeaderService<ExpiryService>();
+        node.Services.AddSingleton(metrics).AddHostedService<MetricsService>();
+        node.ServeClients(LockStateMachine.Grants);
+    }
+
+    private sealed class MetricsService(IObservable<RaftNode<LockTable, LockCommand, LockResult>> started, LockMetrics metrics)
+        : IHostedService
+    {
+        /// <remarks>The subscriptions end with the node.</remarks>
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            started.Subscribe(node => metrics.Watch(node), _ => { });
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Validator : IValidateOptions<RaftLockOptions>

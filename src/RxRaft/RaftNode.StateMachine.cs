@@ -25,10 +25,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         states = new(initial, statesForUsers);
         var monitor = new StateMachineMonitor(
             progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
+        var timers = new TimerRunner<TState, TCommand, TResult>(
+            new(stateMachine, runtime.Clients, runtime.View), runtime.View, runtime.Threads.Timers, runtime.Report);
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
             runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? stateMachine,
             runtime.Options.Storage, runtime.Clients.Pending, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
-            runtime.Options.Settings.Snapshots, progress);
+            runtime.Options.Settings.Snapshots, progress, timers);
         runtime.Start(worker, monitor);
     }
 

@@ -243,8 +243,7 @@ public sealed class StateMachineTests
             {
                 var due = all.Where(request => request.Deadline <= now).OrderBy(request => (request.Deadline, request.Key)).ToList();
                 Remove(due);
-                var next = all.Min(request => (TimeSpan?)request.Deadline);
-                return new LockResult.Expired(due.Count(request => request.Target != null), next - now);
+                return new LockResult.Expired(due.Count(request => request.Target != null));
             }
 
             void Remove(List<LockRequest> ended)

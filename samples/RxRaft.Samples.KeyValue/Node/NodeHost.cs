@@ -21,8 +21,7 @@ internal static class NodeHost
         var builder  = Host.CreateEmptyApplicationBuilder(new());       // all configuration comes from the command line
         var services = builder.Services;
 
-        services.AddRaft(raft => Configure(raft, options), new StoreStateMachine())
-            .AddLeaderService<StoreClock>();
+        services.AddRaft(raft => Configure(raft, options), new StoreStateMachine());
         services.AddHealthChecks().AddRaft();
 
         services.AddSingleton(options);

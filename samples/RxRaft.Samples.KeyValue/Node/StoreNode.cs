@@ -1,5 +1,4 @@
 using System.Reactive.Linq;
-using System.Threading;
 
 namespace RxRaft.Samples.KeyValue;
 
@@ -8,17 +7,13 @@ internal sealed class StoreNode : IDisposable
 {
     private readonly IDisposable subscription;
     private RaftNode<Store, ChangeBatch, Seq<ChangeResult>>? raft;
-    private AppliedStore latest = new(Store.Empty, Environment.TickCount64);
-
-    private sealed record AppliedStore(Store Store, long AppliedAt);
 
     /// <param name="started">Emits the node when it has started.</param>
     public StoreNode(StoreOptions options, IObservable<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>> started)
     {
         Options      = options;
         WriteBatcher = new WriteBatcher(this.ProposeAsync, options.RequestTimeout);
-        subscription = started.Do(node => raft = node).SelectMany(node => node.AppliedStates)
-            .Subscribe(applied => Volatile.Write(ref latest, new(applied.State, Environment.TickCount64)), _ => { });
+        subscription = started.Subscribe(node => raft = node, _ => { });
     }
 
     public StoreOptions Options { get; }
@@ -33,13 +28,6 @@ internal sealed class StoreNode : IDisposable
     /// <summary>The latest store that this node has applied. Other nodes may have a newer one.</summary>
     /// <remarks>Does not block: a new observer gets the current state at once, while one that stays gets it a little later.</remarks>
     public Store LatestStore => raft?.AppliedStates.FirstAsync().Wait().State ?? Store.Empty;
-
-    /// <summary>Estimates what the store's clock would show after a write now.</summary>
-    public long EstimateStoreTime()
-    {
-        var (store, appliedAt) = Volatile.Read(ref latest);
-        return store.Now + (Environment.TickCount64 - appliedAt);
-    }
 
     public void Dispose() => subscription.Dispose();
 }

@@ -21,7 +21,8 @@ internal static class StoreRequests
         if (!await WaitForLeaderAsync(node, timeout.Token).ConfigureAwait(false)) return CreateNoLeaderError(node);
         try
         {
-            return await node.Raft.ProposeAsync(new ChangeBatch(StoreClock.GetTime(), changes), timeout.Token)
+            var batch = new ChangeBatch(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), changes);
+            return await node.Raft.ProposeAsync(batch, timeout.Token)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException)

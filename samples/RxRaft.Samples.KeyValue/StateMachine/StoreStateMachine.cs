@@ -15,6 +15,9 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
     /// <summary>Milliseconds that are added to each lifetime, because a part of the current one has already passed.</summary>
     public const long RoundingMargin = 1;
 
+    /// <summary>Milliseconds after which the store's clock is advanced, if no client writes and a key has a deadline.</summary>
+    private const long MaxClockAge = 1000;
+
     private static readonly Bytes Zero = Bytes.FromText("0");
 
     public static readonly ChangeResult Ok = new ChangeResult.Ok();
@@ -30,6 +33,10 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     /// <summary>The other members are indexes of the values. Comparing them would only take time.</summary>
     public object GetComparedValue(Store state) => (state.Values, state.Now);
+
+    /// <summary>An empty batch at each deadline, so that keys expire; and every second before it, so that TTL counts down.</summary>
+    public Option<Timer<ChangeBatch>> GetNextTimer(Store state) => state.NextDeadline.Map(deadline =>
+        new Timer<ChangeBatch>(TimeSpan.FromMilliseconds(Math.Min(deadline, state.Now + MaxClockAge)), new(0, Seq<Change>())));
 
     public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch, ApplyContext context)
     {

@@ -30,6 +30,8 @@ public abstract record RaftMessage
         InstallSnapshotReply => "InstallSnapshot reply",
         TimeoutNow => "TimeoutNow",
         ReportDigest => "ReportDigest",
+        ReadClock => "ReadClock",
+        ReadClockReply => "ReadClock reply",
         ReadIndex => "ReadIndex",
         ReadIndexReply => "ReadIndex reply",
         Forward => "Forward",
@@ -203,6 +205,17 @@ public abstract record RaftMessage
     /// <param name="Term">The sender's term.</param>
     /// <param name="Digest">The digest at a committed entry, so it is valid in every term.</param>
     public sealed record ReportDigest(Term Term, StateDigest Digest) : RaftMessage(Term);
+
+    /// <summary>Asks for the receiver's wall clock. Only a leader does that, while a timer waits for a date.</summary>
+    /// <param name="Term">The leader's term.</param>
+    /// <param name="SentAt">The leader's own time. The reply repeats it.</param>
+    public sealed record ReadClock(Term Term, MonotonicTime SentAt) : RaftMessage(Term);
+
+    /// <summary>The reply to <see cref="ReadClock"/>.</summary>
+    /// <param name="Term">The term of the request.</param>
+    /// <param name="SentAt">That of the request.</param>
+    /// <param name="WallClock">The sender's wall clock, in milliseconds since the year 1 in UTC.</param>
+    public sealed record ReadClockReply(Term Term, MonotonicTime SentAt, long WallClock) : RaftMessage(Term);
 
     /// <summary>Forwards proposals of a follower's clients to the leader.</summary>
     /// <param name="Term">The follower's term.</param>

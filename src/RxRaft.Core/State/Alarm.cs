@@ -7,7 +7,9 @@ public sealed record Alarm(AlarmKind Kind, string Message)
 {
     /// <summary>Returns a text for clients and health checks. It leaves out messages that may quote the data of other clients.</summary>
     internal string DescribeForClients() => $"Alarm {Kind}: "
-        + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled ? "the node's log names the cause" : Message);
+        + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled or AlarmKind.TimerStuck
+            ? "the node's log names the cause"
+            : Message);
 }
 
 /// <summary>The kinds of <see cref="Alarm"/>.</summary>
@@ -37,4 +39,10 @@ public enum AlarmKind
 
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
     IncomingSnapshotDropped = 11,
+
+    /// <summary>The leader's next timer fails or changes nothing, and so holds up the later ones. It is tried again after pauses.</summary>
+    TimerStuck = 12,
+
+    /// <summary>The leader's wall clock disagrees with a majority, so it holds back the timers that wait for a date.</summary>
+    WallClockDisagrees = 13,
 }

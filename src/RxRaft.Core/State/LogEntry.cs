@@ -25,5 +25,5 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
         Overhead + (payload is Payload.Command command ? SizeOfCommand(command) : payload.Size);
 
     private static int SizeOfCommand(Payload.Command command) =>
-        command.Bytes.Length + (command.Key is not null ? 48 : command.TimeSincePrevious != TimeSpan.Zero ? 4 : 0);
+        command.Bytes.Length + (command.Key is not null ? 48 : command.TimeSincePrevious != TimeSpan.Zero ? 10 : 0);
 }

@@ -11,6 +11,7 @@ public abstract record Payload
     {
         Command command => command.Bytes.Length,
         Noop or CheckState or OpenSession => 0,
+        ClockTick => sizeof(long),
         Configure configure => GetSize(configure.Configuration),
         _ => throw Unreachable.Case(this),
     };
@@ -23,7 +24,7 @@ public abstract record Payload
     {
         Command command => command.Request,
         OpenSession openSession => openSession.Request,
-        Noop or CheckState or Configure => None,
+        Noop or CheckState or ClockTick or Configure => None,
         _ => throw Unreachable.Case(this),
     };
 
@@ -48,13 +49,20 @@ public abstract record Payload
         /// <summary>The time that the leader has measured since the previous command; 0 in a proposal.</summary>
         public TimeSpan TimeSincePrevious { get; init; }
 
+        /// <summary>The highest <see cref="WallClock"/>: the end of the year 9999.</summary>
+        internal const long MaxWallClock = 315_537_897_599_999;
+
+        /// <summary>The leader's wall clock, in milliseconds since the year 1 in UTC; 0 if it is that of the previous command.</summary>
+        public long WallClock { get; init; }
+
         /// <summary>Identifies the request at all nodes; null if its caller gave no key.</summary>
         public IdempotencyKey? Key { get; init; }
 
         /// <inheritdoc/>
         public bool Equals(Command? other) =>
             other is not null && Request == other.Request && FirstUnanswered == other.FirstUnanswered
-            && TimeSincePrevious == other.TimeSincePrevious && Key == other.Key && Bytes.Span.SequenceEqual(other.Bytes.Span);
+            && TimeSincePrevious == other.TimeSincePrevious && WallClock == other.WallClock
+            && Key == other.Key && Bytes.Span.SequenceEqual(other.Bytes.Span);
 
         /// <inheritdoc/>
         public override int GetHashCode()
@@ -101,6 +109,10 @@ public abstract record Payload
         /// <inheritdoc/>
         public override int GetHashCode() => Configuration.GetHashCode();
     }
+
+    /// <summary>Advances the replicated clock without a command, so that a restart loses little of a timer's waiting time.</summary>
+    /// <param name="TimeSincePrevious">The time that the leader has measured since the previous command or tick; not negative.</param>
+    public sealed record ClockTick(TimeSpan TimeSincePrevious) : Payload;
 
     /// <summary>Marks the index at which all members compare their states.</summary>
     public sealed record CheckState : Payload

@@ -16,4 +16,14 @@ public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTim
     /// <summary>The term of the command's entry. Together with the index, in this order, it can serve as a fencing token.</summary>
     /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolSettings.MinTerm"/>.</remarks>
     public Term Term { get; init; }
+
+    /// <summary>The leader's wall clock when it appended the command, in UTC and in whole milliseconds. For calendar deadlines.</summary>
+    /// <remarks>
+    /// It is only as right as that clock, and goes backwards when the clock is corrected or the next leader's is behind. It also advances
+    /// while the whole cluster is down. Measure durations with <see cref="ElapsedTime"/>.
+    /// </remarks>
+    public DateTimeOffset WallClock { get; init; }
+
+    /// <summary>Whether a leader only tries the command of a timer, to find the next one. The outcome is thrown away.</summary>
+    internal bool IsLookahead { get; init; }
 }

@@ -68,6 +68,21 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </remarks>
     TState UpgradeState(TState state, int featureLevel) => state;
 
+    /// <summary>Returns the command that is due next, and when. By default none.</summary>
+    /// <param name="state">The leader's latest state. The result must depend on nothing else.</param>
+    /// <remarks>
+    /// <para>
+    /// The leader proposes the command when it is due, and never earlier. It may be applied late or twice, also after a command that has
+    /// made it needless, so <see cref="Apply"/> must check what is due. After it, this method must return a later timer or none: otherwise
+    /// the leader pauses, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order.
+    /// </para>
+    /// <para>
+    /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
+    /// To find further timers that are due, the leader also calls <see cref="Apply"/> in advance, and throws that state away.
+    /// </para>
+    /// </remarks>
+    Option<Timer<TCommand>> GetNextTimer(TState state) => None;
+
     /// <summary>Converts states for snapshots.</summary>
     /// <remarks>
     /// A state must be smaller than 2 GB. A larger state cannot be written: each snapshot fails with an alarm, and the log grows.

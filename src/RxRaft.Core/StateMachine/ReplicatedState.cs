@@ -11,8 +11,11 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
     /// <summary>The feature level of the next command.</summary>
     public int FeatureLevel { get; init; } = 1;
 
-    /// <summary>The <see cref="ApplyContext.ElapsedTime"/> of the last command.</summary>
+    /// <summary>The <see cref="ApplyContext.ElapsedTime"/> of the last command or tick.</summary>
     public TimeSpan ElapsedTime { get; init; }
+
+    /// <summary>The <see cref="ApplyContext.WallClock"/> of the last command.</summary>
+    public DateTimeOffset WallClock { get; init; }
 
     internal KeyedResults<TResult> KeyedResults { get; init; } = KeyedResults<TResult>.Empty;
 
@@ -87,14 +90,14 @@ public static class ReplicatedState
         Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
 
         (builder.LastApplied, builder.Term) = (entry.Index, entry.Term);
-        if (entry.Payload is Payload.Command timed) builder.AdvanceClock(timed.TimeSincePrevious);
+        AdvanceClocks(builder, entry.Payload);
         return entry.Payload switch
         {
             Payload.Command command =>
                 ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.Configure configure => SetFeatureLevel(stateMachine, builder, configure.Configuration.Metadata.FeatureLevel),
-            Payload.Noop or Payload.CheckState => CommandOutcome<TResult>.None,
+            Payload.Noop or Payload.CheckState or Payload.ClockTick => CommandOutcome<TResult>.None,
             _ => throw Unreachable.Case(entry.Payload),
         };
     }
@@ -107,6 +110,15 @@ public static class ReplicatedState
         if (level < min || level > max)
             throw new NotSupportedException(TextFormat.Invariant(
                 $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}"));
+    }
+
+    private static void AdvanceClocks<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, Payload payload)
+    {
+        if (payload is Payload.ClockTick tick) builder.AdvanceClock(tick.TimeSincePrevious);
+        if (payload is not Payload.Command command) return;
+
+        builder.AdvanceClock(command.TimeSincePrevious);
+        if (command.WallClock != 0) builder.WallClock = new(command.WallClock * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
     }
 
     private static CommandOutcome<TResult> SetFeatureLevel<TState, TCommand, TResult>(
@@ -188,7 +200,11 @@ public static class ReplicatedState
         var command = stateMachine.CommandSerializer.Deserialize(bytes);        // a newer program may be able to read it
         try
         {
-            var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied) { Term = builder.Term };
+            var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied)
+            {
+                Term = builder.Term,
+                WallClock = builder.WallClock,
+            };
             (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
             return new(result, Other: null);
         }

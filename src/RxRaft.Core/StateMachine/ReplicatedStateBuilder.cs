@@ -20,6 +20,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     {
         (LastApplied, State, sessions) = (replica.LastApplied, replica.State, replica.Sessions);
         (FeatureLevel, ElapsedTime, KeyedResults) = (replica.FeatureLevel, replica.ElapsedTime, replica.KeyedResults);
+        WallClock = replica.WallClock;
         hasNewSessions = sessions.ById.Exists(session => session.LastUsedTime.IsNone);
     }
 
@@ -34,6 +35,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     {
         FeatureLevel = FeatureLevel,
         ElapsedTime = ElapsedTime,
+        WallClock = WallClock,
         KeyedResults = KeyedResults,
     };
 
@@ -44,6 +46,11 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
 
     internal TimeSpan ElapsedTime { get; private set; }
 
+    internal DateTimeOffset WallClock { get; set; }
+
+    /// <summary>The term of the last entry that has advanced the clock. It is not part of the state.</summary>
+    internal Term ClockTerm { get; private set; }
+
     internal KeyedResults<TResult> KeyedResults { get; set; }
 
     /// <summary>Adds the time before a command, and removes idempotency keys that have expired.</summary>
@@ -51,6 +58,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     {
         timeBeforeCommand = ElapsedTime;
         ElapsedTime += duration;
+        ClockTerm = Term;
         if (hasNewSessions) BeginLifetimes();
         if (!KeyedResults.ByKey.IsEmpty) KeyedResults = KeyedResults.RemoveExpired(ElapsedTime);
     }

@@ -8,7 +8,7 @@ namespace RxRaft.Protocol;
 /// All numbers have 8 bytes, little-endian; times are in units of 100 ns; a block is a length and as many bytes.
 /// <code>
 /// version, last applied index
-/// feature level, elapsed time, end of the repetitions of forgotten idempotency keys, number of keys
+/// feature level, elapsed time, wall clock, end of the repetitions of forgotten idempotency keys, number of keys
 /// for each key:      upper and lower half of the hash, expiration time, end of its repetitions, outcome
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
@@ -44,6 +44,7 @@ internal static class ReplicatedStateFormat
         WriteNumber(writer, replica.LastApplied.Value);
         WriteNumber(writer, (ulong)replica.FeatureLevel);
         WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
+        WriteNumber(writer, (ulong)replica.WallClock.UtcTicks);
 
         WriteNumber(writer, (ulong)replica.KeyedResults.ForgottenUntil.Ticks);
         WriteNumber(writer, (ulong)replica.KeyedResults.ByKey.Count);
@@ -82,6 +83,8 @@ internal static class ReplicatedStateFormat
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
         var level = (int)ReadNumber(ref bytes);
         var elapsed = new TimeSpan((long)ReadNumber(ref bytes));
+        var wallClock = ReadNumber(ref bytes);
+        Require(wallClock <= (ulong)DateTimeOffset.MaxValue.UtcTicks, "the wall clock of a snapshot is a date");
         stateMachine.RequireFeatureLevel(level);
 
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
@@ -103,7 +106,13 @@ internal static class ReplicatedStateFormat
         var state = stateMachine.StateSerializer.Deserialize(ReadBlock(ref bytes));
         Require(bytes.IsEmpty, "a snapshot has no bytes after the state");
         dropped = outcomes.Dropped;
-        return new(lastApplied, state, new(sessions)) { FeatureLevel = level, ElapsedTime = elapsed, KeyedResults = keyed };
+        return new(lastApplied, state, new(sessions))
+        {
+            FeatureLevel = level,
+            ElapsedTime = elapsed,
+            WallClock = new((long)wallClock, TimeSpan.Zero),
+            KeyedResults = keyed,
+        };
     }
 
     private static void WriteSession<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, Session<TResult> session)

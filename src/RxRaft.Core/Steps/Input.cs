@@ -84,6 +84,24 @@ public abstract record Input
     /// <summary>The status of the state machine has changed.</summary>
     public sealed record StateMachineMeasured(StateMachineStatus Status) : Input;
 
+    /// <summary>The node's wall clock has been set.</summary>
+    /// <param name="Start">The new <see cref="ClockState.WallClockStart"/>.</param>
+    public sealed record WallClockChanged(TimeSpan Start) : Input;
+
+    /// <summary>A timer waits for a date, so a leader should read the wall clocks of the other nodes.</summary>
+    public sealed record CompareWallClocks : Input;
+
+    /// <summary>The state machine of a leader has timers. There is no answer.</summary>
+    /// <param name="Term">The term in which the node was the leader. In any other one, the input has no effect.</param>
+    /// <param name="LastApplied">Inclusive: the index of the state that has the timers.</param>
+    /// <param name="Commands">Those that are due, without a session. Empty to append a <see cref="Payload.ClockTick"/> instead.</param>
+    public sealed record TimersDue(Term Term, LogIndex LastApplied, Seq<Proposal> Commands) : Input;
+
+    /// <summary>A problem that only the runtime can see has begun, changed or ended.</summary>
+    /// <param name="Kind">The kind of its alarm.</param>
+    /// <param name="Message">What is wrong and what to do; none if the problem has ended.</param>
+    public sealed record AlarmChanged(AlarmKind Kind, Option<string> Message) : Input;
+
     /// <summary>An observer of the node has thrown an exception. This changes no state; it only becomes a reason, for the log.</summary>
     /// <param name="Observable">The name of the node's property, such as <c>AppliedStates</c>.</param>
     /// <param name="Exception">The exception as text, with its stack trace.</param>

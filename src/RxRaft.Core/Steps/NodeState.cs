@@ -65,8 +65,11 @@ public sealed record NodeState(
     /// <summary>The metadata of the latest configuration that is known to be committed, with the active levels.</summary>
     public ClusterMetadata CommittedMetadata => Log.ConfigurationAt(CommitIndex).Metadata;
 
-    /// <summary>When the log last got a command or a leader's snapshot; before that, the start of the node.</summary>
+    /// <summary>When the log last got a command, a tick or a leader's snapshot; before that, the start of the node.</summary>
     public MonotonicTime LastCommandTime { get; init; }
+
+    /// <summary>The wall clocks of this node and of the others, and the last entry for timers.</summary>
+    public ClockState Clock { get; init; } = ClockState.Initial;
 
     /// <summary>The free disk space, and what follows from a shortage.</summary>
     public SpaceState Space { get; init; } = SpaceState.Initial;

@@ -53,6 +53,5 @@ internal abstract record LockResult
     public sealed record Released : LockResult;
 
     /// <param name="Count">The number of holders and waiters that were removed.</param>
-    /// <param name="UntilNext">The time until the next request expires; null if there is none.</param>
-    public sealed record Expired(int Count, TimeSpan? UntilNext) : LockResult;
+    public sealed record Expired(int Count) : LockResult;
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using LanguageExt;
 using RxRaft.Client;
 
 namespace RxRaft.DistributedLock;
@@ -34,6 +35,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     public ISerializer<LockResult> ResultSerializer { get; } = new SystemTextJsonSerializer<LockResult>();
 
     public object GetComparedValue(LockTable state) => state.ToSnapshot();
+
+    public Option<Timer<LockCommand>> GetNextTimer(LockTable state) =>
+        state.Deadlines.IsEmpty ? default : Prelude.Some(new Timer<LockCommand>(state.Deadlines.Min.Deadline, new LockCommand.Expire()));
 
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
     {
@@ -82,7 +86,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         var expired = table.Deadlines.TakeWhile(entry => entry.Deadline <= now).Select(entry => table.Requests[entry.Key]).ToList();
         var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
         var rest = targets.Aggregate(expired.Aggregate(table, (current, request) => current.Remove(request)), GrantToWaiters);
-        return (rest, new LockResult.Expired(targets.Count, rest.Deadlines.IsEmpty ? null : rest.Deadlines.Min.Deadline - now));
+        return (rest with { ExpiredCount = rest.ExpiredCount + targets.Count }, new LockResult.Expired(targets.Count));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target)

@@ -13,6 +13,9 @@ internal sealed record LockTable
     /// <summary>The highest token that a client has reported while the counter was below it; 0 if that has never happened.</summary>
     public long ForgottenToken { get; init; }
 
+    /// <summary>The number of holders and waiters that have expired so far, for a metric.</summary>
+    public long ExpiredCount { get; init; }
+
     /// <summary>Whether a new token could be below one from before a loss of data.</summary>
     public bool HasGoneBack => Counter < ForgottenToken;
 
@@ -29,9 +32,10 @@ internal sealed record LockTable
     private ImmutableSortedSet<RequestKey> FormerWaiters { get; init; } = [];
 
     public static LockTable FromSnapshot(LockSnapshot snapshot) => snapshot.Requests.Aggregate(
-        Empty with { Counter = snapshot.Counter, ForgottenToken = snapshot.ForgottenToken }, (table, request) => table.Add(request));
+        Empty with { Counter = snapshot.Counter, ForgottenToken = snapshot.ForgottenToken, ExpiredCount = snapshot.ExpiredCount },
+        (table, request) => table.Add(request));
 
-    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken);
+    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken, ExpiredCount);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
     public Grant[] GetGrants(Guid client)
@@ -89,7 +93,7 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
 }
 
 /// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
-internal sealed record LockSnapshot(long Counter, LockRequest[] Requests, long ForgottenToken = 0);
+internal sealed record LockSnapshot(long Counter, LockRequest[] Requests, long ForgottenToken = 0, long ExpiredCount = 0);
 
 /// <summary>The fencing token that the request with a number has got.</summary>
 internal readonly record struct Grant(long Number, long Token);

@@ -125,7 +125,8 @@ internal sealed class RunRecorder
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
             Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound
-                or Input.ResultsDropped => Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
+                or Input.ResultsDropped or Input.WallClockChanged or Input.CompareWallClocks or Input.TimersDue or Input.AlarmChanged =>
+                Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
             Input.DiskSpaceChanged or Input.SnapshotChunkEnded => Add(new ScheduleEvent.SpaceReport(NextEventNumber, at, id, input)),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),

@@ -28,7 +28,8 @@ internal static class MessageSize
         RaftMessage.InstallSnapshot chunk =>
             NumberBytes + PositionBytes + GetBytes(chunk.Snapshot.Configuration) + 2 * NumberBytes + 4 + chunk.Data.Length,
         RaftMessage.InstallSnapshotReply => NumberBytes + PositionBytes + NumberBytes + FlagBytes,
-        RaftMessage.TimeoutNow or RaftMessage.ReadIndex => NumberBytes,
+        RaftMessage.TimeoutNow or RaftMessage.ReadIndex or RaftMessage.ReadClock => NumberBytes,
+        RaftMessage.ReadClockReply => 2 * NumberBytes,
         RaftMessage.ReportDigest => 3 * NumberBytes,
         RaftMessage.ReadIndexReply => NumberBytes + FlagBytes + NumberBytes,
         RaftMessage.Forward forward => 4 + forward.Proposals.Sum(proposal => FlagBytes + GetBytes(proposal.Payload)),
@@ -50,6 +51,7 @@ internal static class MessageSize
     {
         Payload.Noop or Payload.CheckState => 0,
         Payload.Command command => 3 * NumberBytes + 4 + command.Bytes.Length,
+        Payload.ClockTick => NumberBytes,
         Payload.OpenSession => 3 * NumberBytes + 4,
         Payload.Configure configure => GetBytes(configure.Configuration),
         _ => throw Unreachable.Case(payload),

@@ -204,6 +204,11 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public void Suspend(NodeId node, TimeSpan duration, bool stopsClock = false) => nodesById[node].Suspend(duration, stopsClock);
 
+    /// <summary>Sets a node's wall clock, also for its later starts. A running node notices that within a quarter of a second.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="offset">By how much it is ahead of the cluster's scheduler; negative if it is behind. By default 0.</param>
+    public void SetWallClockOffset(NodeId node, TimeSpan offset) => nodesById[node].WallClockOffset = offset;
+
     /// <summary>
     /// Fills or frees the disk of a node, running or not. With low space some snapshots do not fit, with exhausted space none.
     /// </summary>

@@ -16,6 +16,7 @@ internal sealed class SimulatedNode
     private readonly PausingScheduler processScheduler;
     private readonly DriftingScheduler clockScheduler;
     private readonly PausingScheduler applyScheduler;
+    private readonly IScheduler clusterScheduler;
     private IStopwatch stopwatch;
     private NodeRun currentRun = new(seed: null);
 
@@ -36,6 +37,7 @@ internal sealed class SimulatedNode
     {
         (this.id, this.options, this.network, this.random) = (id, options, network, random);
         (this.getNow, this.publishEvent, this.onEffectStarting) = (getNow, publishEvent, onEffectStarting);
+        clusterScheduler = scheduler;
         Deployment = new(id, options);
         var maxDeviation = options.MaxClockDrift / 2;
         processScheduler = new PausingScheduler(scheduler);
@@ -65,6 +67,9 @@ internal sealed class SimulatedNode
 
     /// <summary>Time on the node's clock per simulated time.</summary>
     public double ClockRate { get; }
+
+    /// <summary>By how much the node's wall clock is ahead of the cluster's scheduler. That clock does not drift, as with NTP.</summary>
+    public TimeSpan WallClockOffset { get; set; }
 
     public bool IsPaused => processScheduler.IsPaused;
 
@@ -133,6 +138,7 @@ internal sealed class SimulatedNode
             StartId          = Deployment.GetStartId(Storage.DurableState),
             MaxLibraryLevel  = Deployment.MaxLibraryLevel,
             Threads          = requests => new VirtualThreads(Bind(clockScheduler), requests) { StateMachine = Bind(applyScheduler) },
+            WallClock        = GetWallClock,
             Step             = options.Step,
             InterceptEffects = perform => effect => PerformEffect(run, perform, effect),
         };
@@ -191,6 +197,9 @@ internal sealed class SimulatedNode
 
     /// <summary>Stops the node at the end of the simulation, without an event.</summary>
     public void Close() => StopSilently(Node);
+
+    /// <summary>Virtual time begins in the year 1, before which there is no date.</summary>
+    private DateTimeOffset GetWallClock() => new(Math.Max(0, clusterScheduler.Now.UtcTicks + WallClockOffset.Ticks), TimeSpan.Zero);
 
     private void StopSilently(RaftNode? running)
     {

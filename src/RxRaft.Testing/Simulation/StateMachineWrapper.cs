@@ -25,5 +25,7 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
+    public Option<Timer<TCommand>> GetNextTimer(TState state) => inner.GetNextTimer(state);
+
     public object? GetComparedValue(TState state) => inner.GetComparedValue(state);
 }

@@ -59,6 +59,7 @@ internal static class LogCommand
         Payload.Configure(var members) => ("configuration", $"{members}, feature level {members.Metadata.FeatureLevel}"),
         Payload.Noop => ("noop", ""),
         Payload.OpenSession open => ("open-session", open.IsOrdered ? "ordered" : ""),
+        Payload.ClockTick => ("clock-tick", ""),
         Payload.CheckState => ("check-state", ""),
         _ => throw Unreachable.Case(payload),
     };

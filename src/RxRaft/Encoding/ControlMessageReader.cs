@@ -14,7 +14,7 @@ internal static class ControlMessageReader
     /// <exception cref="InvalidProtocolBufferException">The bytes are not a valid protobuf message.</exception>
     public static RaftMessage? Read(Kind kind, in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
-        if (kind is >= Kind.PreVote and <= Kind.SenderRejected and not Kind.InstallSnapshot)
+        if (kind is >= Kind.PreVote and <= Kind.ReadClockReply and not Kind.InstallSnapshot)
             RequireNoAttachment(kind, attachment);
 
         return kind switch
@@ -30,6 +30,8 @@ internal static class ControlMessageReader
             Kind.InstallSnapshotReply => FromProto(Proto.InstallSnapshotReply.Parser.ParseFrom(message)),
             Kind.TimeoutNow => FromProto(Proto.TimeoutNow.Parser.ParseFrom(message)),
             Kind.ReportDigest => FromProto(Proto.ReportDigest.Parser.ParseFrom(message)),
+            Kind.ReadClock => FromProto(Proto.ReadClock.Parser.ParseFrom(message)),
+            Kind.ReadClockReply => FromProto(Proto.ReadClockReply.Parser.ParseFrom(message)),
             Kind.ReadIndex => FromProto(Proto.ReadIndex.Parser.ParseFrom(message)),
             Kind.ReadIndexReply => FromProto(Proto.ReadIndexReply.Parser.ParseFrom(message)),
             Kind.ForwardReply => FromProto(Proto.ForwardReply.Parser.ParseFrom(message)),
@@ -48,6 +50,11 @@ internal static class ControlMessageReader
     /// <summary>Converts the number of a cause, which may come from a later version.</summary>
     public static RejectionCause ReadRejectionCause(int number) =>
         Enum.IsDefined((RejectionCause)number) ? (RejectionCause)number : RejectionCause.Other;
+
+    /// <exception cref="InvalidFrameException">The number of milliseconds is not a date.</exception>
+    public static long ReadWallClock(long milliseconds) => milliseconds is >= 0 and <= Payload.Command.MaxWallClock
+        ? milliseconds
+        : throw new InvalidFrameException($"wall_clock is {milliseconds}: it must be from 0 to {Payload.Command.MaxWallClock}");
 
     private static RaftMessage.Discover FromProto(Proto.Discover proto) => new(
         new(proto.Term), proto.IsBlank, ConfigurationEncoding.FromProto(proto.ListedMembers), ConfigurationEncoding.ReadSet(proto.Reached));
@@ -107,6 +114,17 @@ internal static class ControlMessageReader
 
     private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
         new(new(proto.Term), new(new(proto.Index), proto.Schema, proto.Value));
+
+    private static RaftMessage.ReadClock FromProto(Proto.ReadClock proto) => new(new(proto.Term), ReadSentAt(proto.SentAt));
+
+    private static RaftMessage.ReadClockReply FromProto(Proto.ReadClockReply proto) =>
+        new(new(proto.Term), ReadSentAt(proto.SentAt), ReadWallClock(proto.WallClock));
+
+    private static MonotonicTime ReadSentAt(long ticks)
+    {
+        RequireNotNegative("sent_at", ticks);
+        return new(new(ticks));
+    }
 
     private static RaftMessage.ReadIndex FromProto(Proto.ReadIndex proto) => new(new(proto.Term), new(proto.Round));
 

@@ -23,6 +23,8 @@ internal static class ControlMessageWriter
         RaftMessage.InstallSnapshotReply => Kind.InstallSnapshotReply,
         RaftMessage.TimeoutNow => Kind.TimeoutNow,
         RaftMessage.ReportDigest => Kind.ReportDigest,
+        RaftMessage.ReadClock => Kind.ReadClock,
+        RaftMessage.ReadClockReply => Kind.ReadClockReply,
         RaftMessage.ReadIndex => Kind.ReadIndex,
         RaftMessage.ReadIndexReply => Kind.ReadIndexReply,
         RaftMessage.Forward => Kind.Forward,
@@ -50,6 +52,9 @@ internal static class ControlMessageWriter
             new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = ToProto(leases) },
         RaftMessage.ReportDigest(var term, var digest) =>
             new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
+        RaftMessage.ReadClock(var term, var sentAt) => new Proto.ReadClock { Term = term.Value, SentAt = sentAt.SinceStart.Ticks },
+        RaftMessage.ReadClockReply(var term, var sentAt, var wallClock) =>
+            new Proto.ReadClockReply { Term = term.Value, SentAt = sentAt.SinceStart.Ticks, WallClock = wallClock },
         RaftMessage.ReadIndex(var term, var round) => new Proto.ReadIndex { Term = term.Value, Round = round.Value },
         RaftMessage.ReadIndexReply reply => ToProto(reply),
         RaftMessage.ForwardReply reply => ToProto(reply),

@@ -8,7 +8,7 @@ internal ref struct PayloadReader
 {
     private const int MaxSharedBufferSize = 32 << 10;
 
-    private const Kind LastKind = Kind.OpenOrderedSession;
+    private const Kind LastKind = Kind.ClockTick;
 
     private readonly Proto.Payloads columns;
     private DeltaReader sessions;
@@ -22,6 +22,7 @@ internal ref struct PayloadReader
     private int commandsLeft;
     private int nextConfiguration;
     private int nextTime;
+    private int nextWallClock;
     private int nextKey;
     private int nextLifetime;
 
@@ -62,11 +63,12 @@ internal ref struct PayloadReader
     /// <exception cref="InvalidFrameException">The kind is unknown, or the columns are inconsistent.</exception>
     public Payload ReadNext(uint kind) => (Kind)kind switch
     {
-        Kind.Command => ReadCommand(TimeSpan.Zero, key: null),
-        Kind.TimedCommand => ReadCommand(ReadTime(), key: null),
-        Kind.KeyedCommand => ReadCommand(ReadTime(), ReadKey()),
+        Kind.Command => ReadCommand(TimeSpan.Zero, wallClock: 0, key: null),
+        Kind.TimedCommand => ReadCommand(ReadTime(), ReadWallClock(), key: null),
+        Kind.KeyedCommand => ReadCommand(ReadTime(), ReadWallClock(), ReadKey()),
         Kind.Noop => Payload.Noop.Instance,
         Kind.CheckState => Payload.CheckState.Instance,
+        Kind.ClockTick => new Payload.ClockTick(ReadTime()),
         Kind.OpenSession => ReadOpenSession(),
         Kind.OpenOrderedSession => ReadOpenSession() with { IsOrdered = true },
         Kind.Configure => new Payload.Configure(ReadConfiguration()),
@@ -113,6 +115,7 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("max_sessions", maxSessions.ReadCount, columns.MaxSessions.Count);
         RequireColumnFullyRead("configurations", nextConfiguration, columns.Configurations.Count);
         RequireColumnFullyRead("time_since_previous", nextTime, columns.TimeSincePrevious.Count);
+        RequireColumnFullyRead("wall_clock", nextWallClock, columns.WallClock.Count);
         RequireColumnFullyRead("keys", nextKey, columns.Keys.Count);
         RequireColumnFullyRead("session_lifetime", nextLifetime, columns.SessionLifetime.Count);
     }
@@ -147,12 +150,17 @@ internal ref struct PayloadReader
         return (int)count;
     }
 
-    private Payload.Command ReadCommand(TimeSpan time, IdempotencyKey? key)
+    private Payload.Command ReadCommand(TimeSpan time, long wallClock, IdempotencyKey? key)
     {
         commandsLeft--;
         var length  = commandLengths.Next();
         var request = new RequestId(new SessionId(sessions.Next()), sequences.Next());
-        return new(request, firstUnanswered.Next(), ReadCommandBytes(length)) { TimeSincePrevious = time, Key = key };
+        return new(request, firstUnanswered.Next(), ReadCommandBytes(length))
+        {
+            TimeSincePrevious = time,
+            WallClock = wallClock,
+            Key = key,
+        };
     }
 
     /// <summary>Reads the next commands as long as they can be packed behind the first one; null if none can.</summary>
@@ -184,6 +192,10 @@ internal ref struct PayloadReader
     private TimeSpan ReadTime() => nextTime < columns.TimeSincePrevious.Count && columns.TimeSincePrevious[nextTime] >= 0
         ? new(columns.TimeSincePrevious[nextTime++])
         : throw new InvalidFrameException($"Value {nextTime} of column time_since_previous is missing or negative");
+
+    private long ReadWallClock() => nextWallClock < columns.WallClock.Count
+        ? ControlMessageReader.ReadWallClock(columns.WallClock[nextWallClock++])
+        : throw new InvalidFrameException($"Column wall_clock has only {nextWallClock} values, but the commands need more");
 
     private IdempotencyKey ReadKey() => nextKey < columns.Keys.Count
         ? MetadataEncoding.FromProto(columns.Keys[nextKey++])

@@ -78,6 +78,7 @@ internal ref struct PayloadWriter
         columns.MaxSessions.Clear();
         columns.Configurations.Clear();
         columns.TimeSincePrevious.Clear();
+        columns.WallClock.Clear();
         columns.Keys.Clear();
         columns.SessionLifetime.Clear();
     }
@@ -114,6 +115,7 @@ internal ref struct PayloadWriter
         if (payload is Payload.Command command) Add(command);
         else if (payload is Payload.OpenSession openSession) Add(openSession);
         else if (payload is Payload.Configure configure) columns.Configurations.Add(ConfigurationEncoding.ToProto(configure.Configuration));
+        else if (payload is Payload.ClockTick tick) columns.TimeSincePrevious.Add(tick.TimeSincePrevious.Ticks);
         if (packed is null) return;
 
         var first = (Payload.Command)payload;
@@ -124,10 +126,11 @@ internal ref struct PayloadWriter
     private static Kind GetKind(Payload payload) => payload switch
     {
         Payload.Command { Key: not null } => Kind.KeyedCommand,
-        Payload.Command { TimeSincePrevious.Ticks: not 0 } => Kind.TimedCommand,
+        Payload.Command { TimeSincePrevious.Ticks: not 0 } or Payload.Command { WallClock: not 0 } => Kind.TimedCommand,
         Payload.Command => Kind.Command,
         Payload.Noop => Kind.Noop,
         Payload.CheckState => Kind.CheckState,
+        Payload.ClockTick => Kind.ClockTick,
         Payload.OpenSession { IsOrdered: true } => Kind.OpenOrderedSession,
         Payload.OpenSession => Kind.OpenSession,
         Payload.Configure => Kind.Configure,
@@ -146,7 +149,10 @@ internal ref struct PayloadWriter
     private void Add(Payload.Command command)
     {
         AddCommand(command.Request, command.FirstUnanswered, command.Bytes.Length);
-        if (kind != Kind.Command) columns.TimeSincePrevious.Add(command.TimeSincePrevious.Ticks);
+        if (kind == Kind.Command) return;
+
+        columns.TimeSincePrevious.Add(command.TimeSincePrevious.Ticks);
+        columns.WallClock.Add(command.WallClock);
         if (command.Key is { } key) columns.Keys.Add(MetadataEncoding.ToProto(key));
     }
 

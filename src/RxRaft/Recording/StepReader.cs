@@ -39,6 +39,10 @@ internal sealed class StepReader(int maxItems)
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<StateMachineStatus>(step.Value ?? new())),
             Kind.ObserverFailed => ReadObserverFailure(step),
+            Kind.WallClockChanged => new Input.WallClockChanged(TreeCodec.Read<TimeSpan>(step.Value ?? new())),
+            Kind.CompareWallClocks => new Input.CompareWallClocks(),
+            Kind.TimersDue => new Input.TimersDue(new(step.Term), new(step.Index), ReadProposals(step.Proposals ?? new(), attachment)),
+            Kind.AlarmChanged => ReadAlarmChange(step),
             Kind.ConnectionRefused => new Input.ConnectionRefused(new(step.NodeId)),
             Kind.ForeignPeerFound => new Input.ForeignPeerFound(new(step.NodeId)),
             Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
@@ -91,6 +95,12 @@ internal sealed class StepReader(int maxItems)
     {
         var (isStored, isAwaited) = TreeCodec.Read<(bool, bool)>(step.Value ?? new());
         return new(isStored, isAwaited);
+    }
+
+    private static Input.AlarmChanged ReadAlarmChange(Journals.Step step)
+    {
+        var (kind, message) = TreeCodec.Read<(AlarmKind, Option<string>)>(step.Value ?? new());
+        return new(kind, message);
     }
 
     private static Input.ObserverFailed ReadObserverFailure(Journals.Step step)

@@ -26,6 +26,7 @@ internal sealed class StepWriter
         var start = JournalRecordFormat.BeginRecord(JournalRecordType.Step, step, buffer);
         if (input is Input.Receive(_, var message)) messageWriter.TryWrite(message, buffer);
         else if (input is Input.Propose(var proposals)) PayloadWriter.AppendCommandBytes(proposals, buffer);
+        else if (input is Input.TimersDue due) PayloadWriter.AppendCommandBytes(due.Commands, buffer);
         JournalRecordFormat.EndRecord(start, buffer);
     }
 
@@ -48,6 +49,11 @@ internal sealed class StepWriter
         Input.StateMachineMeasured(var status) => SetValue(new() { Kind = Kind.StateMachineMeasured }, TreeCodec.Write(status)),
         Input.ObserverFailed(var observable, var exception) =>
             SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),
+        Input.WallClockChanged(var start) => SetValue(new() { Kind = Kind.WallClockChanged }, TreeCodec.Write(start)),
+        Input.CompareWallClocks => new() { Kind = Kind.CompareWallClocks },
+        Input.TimersDue(var term, var index, var commands) =>
+            new() { Kind = Kind.TimersDue, Term = term.Value, Index = index.Value, Proposals = EncodeProposals(commands) },
+        Input.AlarmChanged(var kind, var message) => SetValue(new() { Kind = Kind.AlarmChanged }, TreeCodec.Write((kind, message))),
         Input.ConnectionRefused(var peer) => new() { Kind = Kind.ConnectionRefused, NodeId = peer.Value },
         Input.ForeignPeerFound(var peer) => new() { Kind = Kind.ForeignPeerFound, NodeId = peer.Value },
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),

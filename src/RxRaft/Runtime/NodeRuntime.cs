@@ -12,6 +12,7 @@ internal sealed class NodeRuntime : IDisposable
 {
     private readonly Transition bootTransition;
     private readonly Func<MonotonicTime> now;                       // the same clock for steps and leases
+    private readonly WallClockWatch wallClock;
     private readonly TransportMembership membership;
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
@@ -30,12 +31,17 @@ internal sealed class NodeRuntime : IDisposable
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = NodeBoot.DrawStartId(options, recovered);
-        bootTransition = NodeBoot.Boot(options, recovered, startId, maxFeatureLevel);
+        var boot = NodeBoot.Boot(options, recovered, startId, maxFeatureLevel);
 
         var queue = new RequestQueue();
         Threads = NodeThreads.Create(options, queue);
         var stopwatch = NodeClock.Start(Threads.Node);
-        now = () => bootTransition.State.Now + stopwatch.Elapsed;
+        now = () => boot.State.Now + stopwatch.Elapsed;
+
+        var getWallClock = options.Simulation.WallClock ?? (() => Threads.Node.Now);
+        var wallClockStart = new TimeSpan(getWallClock().UtcTicks) - now().SinceStart;
+        wallClock = new(getWallClock, now, wallClockStart);
+        bootTransition = boot with { State = boot.State with { Clock = boot.State.Clock with { WallClockStart = wallClockStart } } };
 
         membership = new TransportMembership(options.Transport);
         Senders = new SenderFilter(options.Id, options.Transport);
@@ -100,7 +106,7 @@ internal sealed class NodeRuntime : IDisposable
         var diskSpace = Options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
         var refusals = transport.RefusedConnections.Select(Input (peer) => new Input.ConnectionRefused(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
-        var measurements = monitor?.Run(Threads.Node) ?? Observable.Never<Input>();
+        var measurements = monitor?.Run(Threads.Node, wallClock) ?? Observable.Never<Input>();
         return new InputSources(
             Local: Seq(stateMachineResults, diskSpace, refusals, foreignPeers, measurements, reports, Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),

@@ -38,6 +38,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <summary>The state of the application.</summary>
     public TState State => replicatedState.State;
 
+    /// <summary>The state with its index, term and clocks, for reading only; null if nothing is applied any more.</summary>
+    public ReplicatedStateBuilder<TState, TResult>? Current => HasStopped ? null : replicatedState;
+
     /// <summary>Returns an immutable copy of all that a snapshot contains.</summary>
     public ReplicatedState<TState, TResult> GetReplicatedState() => replicatedState.ReplicatedState;
 

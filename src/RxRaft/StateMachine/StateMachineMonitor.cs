@@ -43,12 +43,14 @@ internal sealed class StateMachineMonitor(
 
     /// <summary>Emits an input for each change of the status. Subscribe only once.</summary>
     /// <param name="scheduler">Takes the samples. It must never run the state machine.</param>
-    public IObservable<Input> Run(IScheduler scheduler) => Observable.Create<Input>(observer =>
+    /// <param name="wallClock">Is read with each sample, which saves a timer of its own.</param>
+    public IObservable<Input> Run(IScheduler scheduler, WallClockWatch? wallClock = null) => Observable.Create<Input>(observer =>
         scheduler.Schedule(StateMachineStatus.Initial, SampleInterval, (previous, scheduleNext) =>
         {
             (now, lastProgress) = (now + skippedSamples, lastProgress + skippedSamples);
             var status = TakeSample();
             if (status != previous) observer.OnNext(new Input.StateMachineMeasured(status));
+            if (wallClock?.FindChange() is { } change) observer.OnNext(change);
 
             // A periodic timer would make up for the samples that a pause has missed.
             skippedSamples = now - lastWork > WindowSamples ? SkippedIdleSamples : 0;
@@ -88,6 +90,7 @@ internal sealed class StateMachineMonitor(
             new(new(position.Index, $"the synchronous continuation of the request at {position.Index}")),
         StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == position.Index).IfNone(entries[0])),
         StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
+        StateMachineWorkItem.CheckTimers => new(new(LogIndex.Zero, "a timer (GetNextTimer, or Apply for its command)")),
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
         StateMachineWorkItem.Restore({ LastIncluded: var last }, _) => new(new(last.Index, $"restoring the snapshot at {last}")),
         var other => throw Unreachable.Case(other),

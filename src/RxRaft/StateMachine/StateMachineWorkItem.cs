@@ -11,6 +11,9 @@ internal abstract record StateMachineWorkItem
     /// <summary>Completes reads with the current state.</summary>
     public sealed record Read(Seq<RequestId> Requests) : StateMachineWorkItem;
 
+    /// <summary>Asks the current state for its timers, because one may be due.</summary>
+    public sealed record CheckTimers : StateMachineWorkItem;
+
     /// <summary>Writes the current state into a snapshot, without delaying the next work items.</summary>
     public sealed record TakeSnapshot(LogPosition Last, ClusterConfiguration Configuration) : StateMachineWorkItem;
 

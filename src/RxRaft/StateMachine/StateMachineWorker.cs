@@ -13,6 +13,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     private readonly EntryApplier<TState, TCommand, TResult> applier;
     private readonly SnapshotWorker<TState, TCommand, TResult> snapshots;
     private readonly DigestWorker<TState, TCommand, TResult> digests;
+    private readonly TimerRunner<TState, TCommand, TResult>? timers;
 
     /// <param name="stateMachine">Applies commands to states.</param>
     /// <param name="storage">Stores the snapshots.</param>
@@ -24,12 +25,14 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     /// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
     /// <param name="policy">Says which snapshots are verified; by default <see cref="SnapshotPolicy.Default"/>.</param>
     /// <param name="progress">Tells a monitor what the state machine is doing, if there is one.</param>
+    /// <param name="timers">Fires the state machine's timers; by default they are ignored.</param>
     public StateMachineWorker(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
         LatestValueSubject<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler,
-        SnapshotPolicy? policy = null, StateMachineProgress? progress = null)
+        SnapshotPolicy? policy = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null)
     {
         this.requests = requests;
+        this.timers = timers;
         this.states = states;
         this.scheduler = scheduler;
         this.progress = progress ?? new();
@@ -38,12 +41,14 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         digests = new(stateMachine, snapshotScheduler);
     }
 
-    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => work
+    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => (timers is null ? work : work.Merge(timers.WakeUps))
         .Do(progress.OnQueued)
         .ObserveOn(scheduler)
         .SelectMany(workItem =>
         {
             var results = Process(workItem);
+            if (workItem is StateMachineWorkItem.CheckTimers) timers?.OnWakeUp();
+            if (workItem is not StateMachineWorkItem.Read) timers?.Check(applier.Current);
             progress.OnCompleted();
             return results;
         })
@@ -56,6 +61,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         _ when applier.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
+        StateMachineWorkItem.CheckTimers => Observable.Empty<Input>(),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) => snapshots.Take(applier.GetReplicatedState(), last, configuration),
         _ => throw Unreachable.Case(workItem),
     };

@@ -18,8 +18,8 @@ internal static class MessageSizeBounds
     /// <see cref="LogEntry.Size"/> counts 32 bytes per entry, plus its payload. The columns take at most 45 bytes per entry,
     /// plus the command: 1, 1 and 10 for the kind, length and term of a run, 10 for the session, 8 for the sequence, 10 for
     /// the first unanswered request and 5 for the length of the command. A configuration takes at most 30 bytes plus 20 per
-    /// member, which may be in two sets, and counts as 32 plus 16 per member. The time of a command takes at most 9 bytes and counts as 4;
-    /// together with a key, at most 43, and counts as 32.
+    /// member, which may be in two sets, and counts as 32 plus 16 per member. The two clocks of a command take at most 16 bytes and count
+    /// as 10; together with a key, at most 70, and counts as 48.
     /// </remarks>
     public static long ForAppend(long bytes) => FixedOverhead + bytes + bytes / 2;
 

@@ -28,8 +28,7 @@ internal sealed class SimulatedLocks : IDisposable
         nodes = new(SimulatedClusterOptions.Create(nodes: 3, seed), LockStateMachine.Instance, scheduler, TableComparer);
         Cluster.Events.OfType<SimulationEvent.Started>().Select(started => nodes[started.Node]).Subscribe(node =>
         {
-            var expiry = new ExpiryService(node, Metrics, scheduler);
-            _ = node.RunWhileLeaderAsync((term, lost) => expiry.ExecuteAsync(new(node.Id, term), lost));
+            Metrics.Watch(node);
             node.AppliedStates.Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
         nodes.StartAndAwaitLeader();

@@ -44,6 +44,11 @@ internal static class GeneratedInputs
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ConnectionRefused(new(peer))),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
+        Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
+        Gen.Const((Input)new Input.CompareWallClocks()),
+        Gen.Select(GeneratedMessages.Term, GeneratedMessages.Index, GeneratedMessages.Command.Array[0, 3], (term, index, commands) =>
+            (Input)new Input.TimersDue(term, index, toSeq(commands).Map(command => new Proposal(command)).Strict())),
+        Gen.Bool.Select(exists => (Input)new Input.AlarmChanged(AlarmKind.TimerStuck, exists ? "a problem" : None)),
         Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),

@@ -48,6 +48,7 @@ internal static class NodeFingerprint
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Payload payload) => payload switch
     {
         Payload.Noop => fingerprint.AddWord(1UL),
+        Payload.ClockTick(var time) => fingerprint.AddWord(8UL).AddWord(time.Ticks),
         Payload.CheckState => fingerprint.AddWord(5UL),
         Payload.Command command => fingerprint.AddWord(2UL).AddRequestId(command.Request)
             .AddWord(command.FirstUnanswered).AddWord(command.TimeSincePrevious.Ticks).AddBytes(command.Bytes),

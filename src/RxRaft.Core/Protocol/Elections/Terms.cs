@@ -53,7 +53,7 @@ internal static class Terms
 
             RaftMessage.PreVoteReply or RaftMessage.RequestVoteReply or RaftMessage.AppendEntriesReply
                 or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow
-                or RaftMessage.ReadIndexReply or RaftMessage.ForwardReply =>
+                or RaftMessage.ReadIndexReply or RaftMessage.ForwardReply or RaftMessage.ReadClock or RaftMessage.ReadClockReply =>
                 state.WithReason(new Reason.MessageIgnored(from, message, IgnoreCause.EarlierTerm)),
 
             RaftMessage.PreVote => throw Unreachable.Case(message),     // Raft handles it for every term

@@ -97,7 +97,8 @@ internal static class Proposals
             .Then(LinearizableReads.ExpireForwardedReads);
     }
 
-    private static LogEntries CreateEntries(NodeState state, Seq<Proposal> proposals)
+    /// <summary>Creates the next entries of a leader. The first command among them gets the time.</summary>
+    public static LogEntries CreateEntries(NodeState state, Seq<Proposal> proposals)
     {
         var (runs, count, hasTime) = (new EntryRun[proposals.Count], 0, false);
         for (var i = 0; i < runs.Length; i++)

@@ -8,15 +8,17 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class ReplicatedClock
 {
-    /// <summary>Adds the time to the first command among a leader's new entries.</summary>
+    /// <summary>Adds the time and the wall clock to the first command among a leader's new entries.</summary>
     public static Payload.Command AddTime(NodeState state, Payload.Command command) =>
-        command with { TimeSincePrevious = state.Now - state.LastCommandTime };
+        state.Now == state.LastCommandTime
+            ? command
+            : command with { TimeSincePrevious = state.Now - state.LastCommandTime, WallClock = state.Clock.GetWallClock(state.Now) };
 
     /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>
     public static MonotonicTime GetTimeAfter(NodeState state, LogEntries entries)
     {
         for (var i = 0; i < entries.RunCount; i++)
-            if (entries.GetRun(i).First.Payload is Payload.Command) return state.Now;
+            if (entries.GetRun(i).First.Payload is Payload.Command or Payload.ClockTick) return state.Now;
         return state.LastCommandTime;
     }
 }

@@ -17,6 +17,8 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
 
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
+        if (context.IsLookahead) return base.Apply(state, command, context);
+
         LastApplied = LogIndex.Max(LastApplied, context.Index);
         try
         {

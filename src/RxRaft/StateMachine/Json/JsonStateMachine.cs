@@ -38,6 +38,9 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public virtual TState UpgradeState(TState state, int featureLevel) => state;
 
     /// <inheritdoc/>
+    public virtual Option<Timer<TCommand>> GetNextTimer(TState state) => None;
+
+    /// <inheritdoc/>
     public virtual object? GetComparedValue(TState state) => state;
 
     /// <inheritdoc/>
@@ -48,4 +51,18 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
 
     /// <inheritdoc/>
     public ISerializer<TResult> ResultSerializer { get; } = new SystemTextJsonSerializer<TResult>(options);
+
+    /// <inheritdoc cref="Timer{TCommand}(TimeSpan, TCommand)"/>
+    protected static Timer<TCommand> At(TimeSpan elapsedTime, TCommand command) => new(elapsedTime, command);
+
+    /// <inheritdoc cref="Timer{TCommand}(DateTimeOffset, TCommand)"/>
+    protected static Timer<TCommand> At(DateTimeOffset date, TCommand command) => new(date, command);
+
+    /// <summary>Combines the next timers of several queues, as <see cref="Timer{TCommand}.Or"/> does. None if all are none.</summary>
+    protected static Option<Timer<TCommand>> Earliest(params ReadOnlySpan<Option<Timer<TCommand>>> timers)
+    {
+        var earliest = default(Timer<TCommand>);
+        foreach (var timer in timers) earliest = earliest.Or(timer.IfNone(default(Timer<TCommand>)));
+        return earliest.AtElapsedTime.IsNone && earliest.AtDate.IsNone ? None : earliest;
+    }
 }

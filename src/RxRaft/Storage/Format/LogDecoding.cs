@@ -61,22 +61,32 @@ internal static class LogDecoding
     {
         LogEncoding.Noop => Payload.Noop.Instance,
         LogEncoding.CheckState => Payload.CheckState.Instance,
-        LogEncoding.Command => bytes.ReadCommand(ticks: 0, key: null),
-        LogEncoding.TimedCommand => bytes.ReadCommand(bytes.ReadVarint(), key: null),
-        LogEncoding.KeyedCommand =>
-            bytes.ReadCommand(bytes.ReadVarint(), bytes.ReadMessage(Proto.IdempotencyKey.Parser, MetadataEncoding.FromProto)),
+        LogEncoding.ClockTick => new Payload.ClockTick(bytes.ReadTime()),
+        LogEncoding.Command => bytes.ReadCommand(TimeSpan.Zero, wallClock: 0, key: null),
+        LogEncoding.TimedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), key: null),
+        LogEncoding.KeyedCommand => bytes.ReadCommand(
+            bytes.ReadTime(), bytes.ReadWallClock(), bytes.ReadMessage(Proto.IdempotencyKey.Parser, MetadataEncoding.FromProto)),
         LogEncoding.OpenSession => bytes.ReadOpenSession(),
         LogEncoding.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
-        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.OpenOrderedSession}"),
+        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.ClockTick}"),
     };
 
-    private static Payload.Command ReadCommand(this StorageByteReader bytes, ulong ticks, IdempotencyKey? key) =>
+    private static Payload.Command ReadCommand(this StorageByteReader bytes, TimeSpan time, long wallClock, IdempotencyKey? key) =>
         new(bytes.ReadRequestId(), bytes.ReadVarint(), bytes.ReadBytes(bytes.ReadCount(minItemLength: 1)))
         {
-            TimeSincePrevious = ticks <= long.MaxValue ? new((long)ticks) : throw bytes.CreateException("a negative time"),
+            TimeSincePrevious = time,
+            WallClock = wallClock,
             Key = key,
         };
+
+    private static TimeSpan ReadTime(this StorageByteReader bytes) =>
+        bytes.ReadVarint() is <= long.MaxValue and var ticks ? new((long)ticks) : throw bytes.CreateException("a negative time");
+
+    private static long ReadWallClock(this StorageByteReader bytes) =>
+        bytes.ReadVarint() is <= Payload.Command.MaxWallClock and var milliseconds
+            ? (long)milliseconds
+            : throw bytes.CreateException("a wall clock after the year 9999");
 
     private static RequestId ReadRequestId(this StorageByteReader bytes) => new(new SessionId(bytes.ReadVarint()), bytes.ReadVarint());
 

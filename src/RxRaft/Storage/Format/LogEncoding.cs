@@ -10,7 +10,7 @@ internal static class LogEncoding
 
     /// <summary>The first byte of an entry's payload: its kind.</summary>
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6,
-        OpenOrderedSession = 7;
+        OpenOrderedSession = 7, ClockTick = 8;
 
     public static void WriteCheckpoint(this StorageByteWriter buffer, LogSummary summary)
     {
@@ -79,6 +79,7 @@ internal static class LogEncoding
         {
             Payload.Noop => buffer.WriteKind(Noop),
             Payload.CheckState => buffer.WriteKind(CheckState),
+            Payload.ClockTick(var time) => buffer.WriteKind(ClockTick).WriteNumber((ulong)time.Ticks),
             Payload.Command command => buffer.Write(command),
             Payload.OpenSession(var request, var maxSessions) open =>
                 buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request)
@@ -90,9 +91,10 @@ internal static class LogEncoding
 
     private static StorageByteWriter Write(this StorageByteWriter buffer, Payload.Command command)
     {
-        var time = (ulong)command.TimeSincePrevious.Ticks;
-        if (command.Key is { } key) buffer.WriteKind(KeyedCommand).WriteNumber(time).WriteMessage(MetadataEncoding.ToProto(key));
-        else if (time != 0) buffer.WriteKind(TimedCommand).WriteNumber(time);
+        var (time, wallClock) = ((ulong)command.TimeSincePrevious.Ticks, (ulong)command.WallClock);
+        if (command.Key is { } key)
+            buffer.WriteKind(KeyedCommand).WriteNumber(time).WriteNumber(wallClock).WriteMessage(MetadataEncoding.ToProto(key));
+        else if (time != 0 || wallClock != 0) buffer.WriteKind(TimedCommand).WriteNumber(time).WriteNumber(wallClock);
         else buffer.WriteKind(Command);
 
         return buffer.Write(command.Request, command.FirstUnanswered, command.Bytes.Span);

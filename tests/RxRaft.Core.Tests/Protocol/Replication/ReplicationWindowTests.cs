@@ -10,10 +10,10 @@ namespace RxRaft.Tests;
 /// </summary>
 public class ReplicationWindowTests
 {
-    private const int EntrySize = 32 + 8;       // a command of 8 bytes
+    private const int EntrySize = 32 + 16;      // a command of 16 bytes
 
     /// <summary>What the leader adds to the first command of each step.</summary>
-    private const int TimeSize = 4;
+    private const int TimeSize = 10;
 
     [Fact]
     public void Leader_sends_entries_while_it_writes_them_to_its_own_disk()
@@ -74,7 +74,7 @@ public class ReplicationWindowTests
     {
         var leader = Given.EstablishedLeader(settings: Given.SettingsWith(new() { MaxInflightBytes = maxInflightBytes }));
 
-        for (var i = 0; i < 10; i++) leader = leader.Propose(8 - TimeSize).State;
+        for (var i = 0; i < 10; i++) leader = leader.Propose(16 - TimeSize).State;
 
         Assert.Equal(appends, GetProgress(leader).InflightAppends.Count);
         Assert.True(GetProgress(leader).InflightAppends.Sum(inflight => inflight.Size) < maxInflightBytes + EntrySize);
@@ -89,7 +89,7 @@ public class ReplicationWindowTests
     {
         var leader = Given.EstablishedLeader(settings: Given.SettingsWith(new() { MaxAppendBytes = maxAppendBytes }));
 
-        var step = leader.Propose(8 - TimeSize, 8, 8, 8, 8);
+        var step = leader.Propose(16 - TimeSize, 16, 16, 16, 16);
 
         Assert.Equal(entryCounts, step.AppendsTo(S2).Select(append => append.Entries.Count));
         Assert.Equal(Index(6), step.AppendsTo(S2)[^1].LastIndex);

@@ -67,6 +67,7 @@ internal static class GeneratedMessages
         (Payload)new Payload.Command(request, number, bytes)
         {
             TimeSincePrevious = new(form is 3 or 4 ? (long)(number / 2) : 0),
+            WallClock = form is 3 or 4 ? (long)(number % Payload.Command.MaxWallClock) : 0,
             Key = form >= 4 ? new(new(number, ~number), TimeSpan.FromDays(1), int.MaxValue) : null,
         });
 
@@ -75,6 +76,7 @@ internal static class GeneratedMessages
 
     private static readonly Gen<Payload> AnyPayload = Gen.Frequency(
         (6, Command), (1, Register), (1, Gen.OneOfConst<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),
+        (1, Gen.Long[0, long.MaxValue].Select(ticks => (Payload)new Payload.ClockTick(new(ticks)))),
         (1, Configuration.Select(configuration => (Payload)new Payload.Configure(configuration))));
 
     private static readonly Gen<AppendResult> Result = Gen.OneOf(
@@ -135,6 +137,9 @@ internal static class GeneratedMessages
         Gen.Select(Term, Round, Leases, (term, round, leases) => (RaftMessage)new TimeoutNow(term, round) { Leases = leases }),
         Gen.Select(Term, Index, Number, Number, (term, index, schema, value) =>
             (RaftMessage)new ReportDigest(term, new(index, schema, value))),
+        Gen.Select(Term, Gen.Long[0, long.MaxValue], (term, ticks) => (RaftMessage)new ReadClock(term, new(new(ticks)))),
+        Gen.Select(Term, Gen.Long[0, Payload.Command.MaxWallClock], (term, number) =>
+            (RaftMessage)new ReadClockReply(term, new(new(number / 2)), number)),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new ReadIndex(term, round)),
         Gen.Select(Term, Round, Gen.Bool, Index, (term, round, hasIndex, index) =>
             (RaftMessage)new ReadIndexReply(term, round, hasIndex ? index : None)),

@@ -6,7 +6,7 @@ using Microsoft.Reactive.Testing;
 namespace RxRaft.DistributedLock;
 
 /// <summary>The services that a voter of the locks runs, with their real registration, in virtual time.</summary>
-public sealed class ExpiryServiceTests
+public sealed class ExpiryTests
 {
     [Fact]
     public void Next_leader_frees_a_lock_that_expires_after_the_first_was_killed()

@@ -1,0 +1,177 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
+
+namespace RxRaft;
+
+/// <summary>Fires the timers of a state machine while its node is the leader. Runs between the state machine's work items.</summary>
+/// <remarks>It stores no timer. Each check asks the latest state, so there is nothing to lose in a fail-over or a restart.</remarks>
+/// <param name="dueTimers">Asks the state machine.</param>
+/// <param name="view">The node.</param>
+/// <param name="clock">Ends the waits. It does not need the thread pool.</param>
+/// <param name="report">Submits an input to the node.</param>
+internal sealed class TimerRunner<TState, TCommand, TResult>(
+    DueTimers<TState, TCommand, TResult> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report)
+{
+    /// <summary>A restart can lose the time since the last tick. So a timer is late by about an eighth of its remaining time.</summary>
+    private const int TicksPerRemainingTime = 8;
+
+    private static readonly TimeSpan MinTickInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxTickInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The node drops entries for timers during a leadership transfer, or when its disks are full.</summary>
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The longest wait with an alarm or a timer at a date: nothing signals that a clock or the role has changed.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(1);
+
+    private Action<MonotonicTime> wakeAt = _ => { };
+    private MonotonicTime nextWake = MonotonicTime.Never;
+    private (LogPosition EntryBefore, MonotonicTime RetryAt) submitted;
+    private (Term Term, MonotonicTime At) lastComparison;
+    private MonotonicTime unconfirmedSince = MonotonicTime.Never;
+    private (string? Stuck, string? WallClock) alarms;
+
+    /// <summary>Emits a work item whenever <see cref="Check"/> must run although nothing was applied. Subscribe only once.</summary>
+    public IObservable<StateMachineWorkItem> WakeUps => Observable.Create<StateMachineWorkItem>(observer =>
+    {
+        var wait = new SerialDisposable();
+        wakeAt = time => wait.Disposable = clock.Schedule(time - view.Now, () => observer.OnNext(new StateMachineWorkItem.CheckTimers()));
+        return wait;
+    });
+
+    /// <summary>Takes a work item of <see cref="WakeUps"/>.</summary>
+    public void OnWakeUp() => nextWake = MonotonicTime.Never;
+
+    /// <summary>Submits the timers that are due, and waits for the next one.</summary>
+    /// <param name="applied">The state machine after the entries that it has applied; null if it has stopped applying.</param>
+    public void Check(ReplicatedStateBuilder<TState, TResult>? applied)
+    {
+        // Before the leader has applied an entry of its term, its state may lack a command that cancels a timer (§6.4).
+        var node = view.State;
+        if (node.Role is Role.Leader && applied?.Term == node.CurrentTerm)
+        {
+            CheckAsLeader(node, applied);
+            return;
+        }
+
+        dueTimers.Reset();
+        SetAlarms(stuck: null, wallClock: null);
+    }
+
+    private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState, TResult> applied)
+    {
+        if (TimerEntries.ArePending(node, applied.LastApplied)) return;     // the next check follows when they are applied
+
+        var now = view.Now;
+        if (node.Log.LastIndex < applied.LastApplied)                       // the step has not been published yet
+        {
+            WakeBy(now + ShortPause);
+        }
+        else if (node.Clock.LastTimerEntry == submitted.EntryBefore && now < submitted.RetryAt)
+        {
+            WakeBy(submitted.RetryAt);
+        }
+        else
+        {
+            FireOrWait(node, applied, now);
+        }
+    }
+
+    private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, TResult> applied, MonotonicTime now)
+    {
+        var next = dueTimers.GetNext(applied.State, now);
+        var allowsDates = ConfirmWallClock(node, isNeeded: next.AtDate.IsSome, now);
+        if (next.AtElapsedTime.IsSome || next.AtDate.IsSome)
+        {
+            // Entries that are not applied yet add to the elapsed time, so a command that is appended now gets at least this one.
+            var elapsedTime = applied.ElapsedTime + (now - node.LastCommandTime);
+            var context = new ApplyContext(applied.FeatureLevel, elapsedTime, node.Log.LastIndex.Next)
+            {
+                Term = node.CurrentTerm,
+                WallClock = new(node.Clock.GetWallClock(now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
+            };
+            var commands = dueTimers.Collect(next, applied.State, context, allowsDates, now);
+            var tickTime = GetTickTime(next, context, node, hasTimeOfTerm: applied.ClockTerm == node.CurrentTerm);
+            if (!commands.IsEmpty || tickTime <= now) Submit(node, new(node.CurrentTerm, applied.LastApplied, commands), now);
+            else WakeBy(MonotonicTime.Min(tickTime, GetDueTime(next, context, allowsDates, now)));
+        }
+
+        WakeBy(dueTimers.GetPauseEnd(now));
+        SetAlarms(
+            dueTimers.Problem is { } problem ? $"A timer holds up the later ones: {problem}. Deploy a program that corrects that" : null,
+            now - MonotonicTime.Min(now, unconfirmedSince) >= PollInterval ? WallClocks.DescribeDisagreement(node).Case as string : null);
+        if (alarms != default) WakeBy(now + PollInterval);
+    }
+
+    private void Submit(NodeState node, Input.TimersDue due, MonotonicTime now)
+    {
+        submitted = (node.Clock.LastTimerEntry, now + RetryPause);
+        WakeBy(submitted.RetryAt);
+        report(due);
+    }
+
+    /// <summary>Returns when the leader must record the time. The first tick of a term is immediate: the term may be short.</summary>
+    private static MonotonicTime GetTickTime(Timer<TCommand> next, ApplyContext context, NodeState node, bool hasTimeOfTerm)
+    {
+        if (next.AtElapsedTime.Case is not ValueTuple<TimeSpan, TCommand>(var due, _) || due <= context.ElapsedTime)
+            return MonotonicTime.Never;
+        if (!hasTimeOfTerm) return MonotonicTime.Zero;
+
+        var interval = (due - context.ElapsedTime).Ticks / TicksPerRemainingTime;
+        return node.LastCommandTime + new TimeSpan(Math.Clamp(interval, MinTickInterval.Ticks, MaxTickInterval.Ticks));
+    }
+
+    /// <summary>Returns when the next timer must be checked. One that is already due has a pause, or waits for the other clocks.</summary>
+    private static MonotonicTime GetDueTime(Timer<TCommand> next, ApplyContext context, bool allowsDates, MonotonicTime now)
+    {
+        var wait = MaxTickInterval;
+        if (next.AtElapsedTime.Case is ValueTuple<TimeSpan, TCommand>(var time, _) && time > context.ElapsedTime)
+            wait = Min(wait, time - context.ElapsedTime);
+        if (next.AtDate.Case is ValueTuple<DateTimeOffset, TCommand>(var date, _))
+            wait = Min(Min(wait, PollInterval), date > context.WallClock ? RoundUp(date - context.WallClock)
+                : allowsDates ? PollInterval
+                : RetryPause);
+        return now + wait;
+
+        static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
+
+        // The wall clock has whole milliseconds.
+        static TimeSpan RoundUp(TimeSpan duration) =>
+            TimeSpan.FromMilliseconds(Math.Ceiling(Min(duration, PollInterval).TotalMilliseconds));
+    }
+
+    /// <summary>Returns whether a majority agrees with the leader's wall clock, and asks the others again from time to time.</summary>
+    private bool ConfirmWallClock(NodeState node, bool isNeeded, MonotonicTime now)
+    {
+        var isConfirmed = isNeeded && WallClocks.IsConfirmed(node);
+        unconfirmedSince = isConfirmed || !isNeeded ? MonotonicTime.Never : MonotonicTime.Min(unconfirmedSince, now);
+        var interval = isConfirmed ? ComparisonInterval : PollInterval;
+        if (isNeeded && (lastComparison.Term != node.CurrentTerm || now - lastComparison.At >= interval))
+        {
+            lastComparison = (node.CurrentTerm, now);
+            report(new Input.CompareWallClocks());
+        }
+
+        return isConfirmed;
+    }
+
+    private void SetAlarms(string? stuck, string? wallClock)
+    {
+        if (stuck != alarms.Stuck) report(new Input.AlarmChanged(AlarmKind.TimerStuck, Optional(stuck)));
+        if (wallClock != alarms.WallClock) report(new Input.AlarmChanged(AlarmKind.WallClockDisagrees, Optional(wallClock)));
+        alarms = (stuck, wallClock);
+    }
+
+    /// <summary>An earlier wait is kept: a needless check costs less than changing the wait after each batch of commands.</summary>
+    private void WakeBy(MonotonicTime time)
+    {
+        if (time >= nextWake) return;
+
+        nextWake = time;
+        wakeAt(time);
+    }
+}

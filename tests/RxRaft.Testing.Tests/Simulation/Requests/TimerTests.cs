@@ -1,0 +1,274 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Reactive.Concurrency;
+
+namespace RxRaft.Tests;
+
+/// <summary>Three nodes whose state machine has deadlines, in virtual time.</summary>
+public sealed class TimerTests : IDisposable
+{
+    private static readonly DateTimeOffset Noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly Deadlines stateMachine = new();
+    private readonly SimulatedCluster cluster;
+
+    public TimerTests()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(stateMachine) with { ChecksDeterminism = false };
+        cluster = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
+        cluster.RunFor(Second);
+    }
+
+    private NodeId Leader => cluster.Leader.Single();
+
+    private Book State => cluster.GetNode<Book, Command, int>(Leader).ReadStale().State;
+
+    private IEnumerable<AlarmKind> Alarms =>
+        cluster.RunningNodes.SelectMany(node => cluster[node].Status.Alarms).Select(alarm => alarm.Kind);
+
+    public void Dispose() => cluster.Dispose();
+
+    [Fact]
+    public void Timer_fires_once_at_its_time_without_any_other_command()
+    {
+        Propose(new(Add: 1, After: 5 * Second));
+
+        cluster.RunFor(4.9 * Second);
+        Assert.Empty(State.Fired);
+        cluster.RunFor(10 * Second);
+
+        Assert.InRange(Assert.Single(State.Fired).Delay, TimeSpan.Zero, TimeSpan.FromMilliseconds(1));
+        Assert.Equal(0, State.IdleCommands);
+    }
+
+    [Fact]
+    public void Cluster_without_timers_writes_nothing_while_it_is_idle()
+    {
+        Propose(new(Add: 1, After: Second));
+        cluster.RunFor(2 * Second);
+        var index = cluster.GetState(Leader).LastLog;
+
+        cluster.RunFor(20 * Second);
+
+        Assert.Equal(index, cluster.GetState(Leader).LastLog);
+    }
+
+    [Fact]
+    public void Next_leader_fires_the_timer_and_not_early()
+    {
+        Propose(new(Add: 1, After: 5 * Second));
+        cluster.RunFor(Second);
+
+        cluster.Crash(Leader);
+        cluster.RunFor(3.9 * Second);
+        Assert.Empty(State.Fired);
+        cluster.RunFor(0.3 * Second);
+
+        Assert.Single(State.Fired);
+    }
+
+    [Fact]
+    public void Timer_survives_a_snapshot_and_a_restart_of_all_nodes()
+    {
+        Propose(new(Add: 1, After: 5 * Second));
+        foreach (var node in cluster.Nodes) _ = cluster[node].TakeSnapshotAsync();
+        cluster.RunFor(3 * Second);
+
+        RestartAll(outage: TimeSpan.Zero);
+        cluster.RunFor(2.7 * Second);
+
+        Assert.Single(State.Fired);
+    }
+
+    [Fact]
+    public void Repeated_restarts_do_not_postpone_a_distant_timer_without_end()
+    {
+        Propose(new(Add: 1, After: 6 * Second));
+
+        for (var i = 0; i < 40; i++)
+        {
+            RestartAll(outage: TimeSpan.Zero);
+            cluster.RunUntil(_ => cluster.Leader.IsSome, 10 * Second);
+            cluster.RunFor(0.2 * Second);
+        }
+
+        Assert.Single(State.Fired);
+    }
+
+    [Fact]
+    public void After_an_outage_a_date_is_due_at_once_but_a_duration_continues()
+    {
+        Propose(new(Add: 1, After: 5 * Second));
+        Propose(new(Add: 2, On: Noon + 5 * Second));
+
+        RestartAll(outage: TimeSpan.FromHours(1));
+        cluster.RunFor(Second);
+
+        Assert.Equal(2, Assert.Single(State.Fired).Id);
+        Assert.InRange(State.LastWallClock, Noon.AddHours(1), Noon.AddHours(1) + 3 * Second);
+    }
+
+    [Fact]
+    public void Timer_at_a_date_fires_within_milliseconds_after_it()
+    {
+        Propose(new(Add: 1, On: Noon + 5 * Second + TimeSpan.FromTicks(1)));
+
+        cluster.RunFor(10 * Second);
+
+        Assert.InRange(Assert.Single(State.Fired).Delay, TimeSpan.Zero, TimeSpan.FromMilliseconds(2));
+        Assert.Equal(0, State.IdleCommands);
+    }
+
+    [Fact]
+    public void Leader_whose_clock_jumps_holds_back_only_dates_until_it_is_corrected()
+    {
+        Propose(new(Add: 1, On: Noon + 8 * Second));
+        Propose(new(Add: 2, After: 2 * Second));
+
+        cluster.SetWallClockOffset(Leader, TimeSpan.FromHours(1));
+        cluster.RunFor(10 * Second);
+        Assert.Equal(2, Assert.Single(State.Fired).Id);
+        Assert.Equal([AlarmKind.WallClockDisagrees], Alarms);
+        Assert.True(State.LastWallClock > Noon.AddHours(1));
+
+        cluster.SetWallClockOffset(Leader, TimeSpan.Zero);
+        cluster.RunFor(Second);
+        Assert.Equal(2, State.Fired.Count);
+        Assert.Empty(Alarms);
+        Assert.True(State.LastWallClock < Noon.AddMinutes(1));
+    }
+
+    [Fact]
+    public void Wrong_clock_of_one_follower_holds_back_nothing()
+    {
+        cluster.SetWallClockOffset(cluster.Nodes.First(node => node != Leader), TimeSpan.FromHours(-1));
+        Propose(new(Add: 1, On: Noon + 4 * Second));
+
+        cluster.RunFor(3.1 * Second);
+
+        Assert.Single(State.Fired);
+        Assert.Empty(Alarms);
+    }
+
+    [Fact]
+    public void Many_timers_that_are_due_together_fire_in_order_and_in_bounded_batches()
+    {
+        Propose(new(Add: 1, After: Second, Count: 2_000));
+        var batches = new List<int>();
+        using var steps = cluster.Events.Subscribe(step =>
+        {
+            if (step is SimulationEvent.Stepped { Transition: var transition })
+                batches.AddRange(transition.Effects.OfType<Effect.Persist>().Select(write => write.Entries.Count));
+        });
+
+        cluster.RunFor(1.3 * Second);
+
+        Assert.Equal(Enumerable.Range(1, 2_000), State.Fired.Select(fired => fired.Id));
+        Assert.Equal(0, State.IdleCommands);
+        Assert.InRange(batches.Max(), 2, 512);
+    }
+
+    [Theory]
+    [InlineData(Fault.Throws, "throws InvalidOperationException: broken")]
+    [InlineData(Fault.ChangesNothing, "changes nothing")]
+    [InlineData(Fault.NextTimerThrows, "GetNextTimer throws")]
+    public void Stuck_timer_backs_off_and_has_an_alarm_until_it_is_gone(Fault fault, string cause)
+    {
+        stateMachine.Fault = fault;
+        Propose(new(Add: 1, After: Second));
+        var before = cluster.GetState(Leader).LastLog.Index;
+
+        cluster.RunFor(30 * Second);
+        Assert.InRange(cluster.GetState(Leader).LastLog.Index.Value - before.Value, 0UL, 20UL);
+        Assert.Contains(cause, Assert.Single(cluster[Leader].Status.Alarms).Message, StringComparison.Ordinal);
+
+        Propose(new(Cancel: 1));
+        Assert.Empty(Alarms);
+    }
+
+    [Fact]
+    public void Alarm_ends_with_the_leadership()
+    {
+        stateMachine.Fault = Fault.Throws;
+        Propose(new(Add: 1, After: Second));
+        cluster.RunFor(3 * Second);
+        var former = Leader;
+
+        foreach (var node in cluster.Nodes.Where(node => node != former)) cluster.Crash(node);
+        cluster.RunFor(3 * Second);
+
+        Assert.Empty(Alarms);
+    }
+
+    [Fact]
+    public void Deposed_leader_forwards_no_timer()
+    {
+        Propose(new(Add: 1, After: 2 * Second));
+        cluster.Pause(Leader, 3 * Second);
+        cluster.RunFor(Second);
+        Propose(new(Cancel: 1));
+
+        cluster.RunFor(5 * Second);
+
+        Assert.Equal((0, 0), (State.Fired.Count, State.IdleCommands));
+    }
+
+    private void Propose(Command command)
+    {
+        var result = cluster.GetNode<Book, Command, int>(Leader).ProposeAsync(command);
+        Assert.True(cluster.RunUntil(_ => result.IsCompletedSuccessfully, Second));
+    }
+
+    private void RestartAll(TimeSpan outage)
+    {
+        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        cluster.RunFor(outage);
+        foreach (var node in cluster.Nodes) cluster.Restart(node);
+    }
+
+    public enum Fault { None, Throws, ChangesNothing, NextTimerThrows }
+
+    private sealed record Command(
+        int Add = 0, TimeSpan? After = null, DateTimeOffset? On = null, int Count = 1, int Cancel = 0, int Fire = 0);
+
+    /// <param name="IdleCommands">The commands of timers that found nothing to do.</param>
+    private sealed record Book(
+        ImmutableSortedSet<(TimeSpan Due, int Id)> Durations, ImmutableSortedSet<(DateTimeOffset Due, int Id)> Dates,
+        ImmutableList<(int Id, TimeSpan Delay)> Fired, int IdleCommands, DateTimeOffset LastWallClock);
+
+    private sealed class Deadlines : JsonStateMachine<Book, Command, int>
+    {
+        public Fault Fault { get; set; }
+
+        public override Book InitialState => new([], [], [], 0, default);
+
+        public override Option<Timer<Command>> GetNextTimer(Book book) => Fault == Fault.NextTimerThrows && !book.Durations.IsEmpty
+            ? throw new InvalidOperationException("broken")
+            : Earliest(
+                book.Durations.IsEmpty ? None : At(book.Durations.Min.Due, new(Fire: book.Durations.Min.Id)),
+                book.Dates.IsEmpty ? None : At(book.Dates.Min.Due, new(Fire: book.Dates.Min.Id)));
+
+        public override (Book State, int Result) Apply(Book book, Command command, ApplyContext context) => (command switch
+        {
+            { After: { } after } => book with
+            {
+                Durations = book.Durations.Union(
+                    Enumerable.Range(command.Add, command.Count).Select(id => (context.ElapsedTime + after, id))),
+            },
+            { On: { } date } => book with { Dates = book.Dates.Add((date, command.Add)) },
+            { Cancel: > 0 } => book with { Durations = [.. book.Durations.Where(item => item.Id != command.Cancel)] },
+            _ when Fault == Fault.Throws => throw new InvalidOperationException("broken"),
+            _ when Fault == Fault.ChangesNothing => book,
+            _ => Fire(book, command.Fire, context) with { LastWallClock = context.WallClock },
+        }, 0);
+
+        private static Book Fire(Book book, int id, ApplyContext context) =>
+            book.Durations.Min is var first && first.Id == id
+                ? book with { Durations = book.Durations.Remove(first), Fired = book.Fired.Add((id, context.ElapsedTime - first.Due)) }
+            : book.Dates.Min is var date && date.Id == id
+                ? book with { Dates = book.Dates.Remove(date), Fired = book.Fired.Add((id, context.WallClock - date.Due)) }
+            : book with { IdleCommands = book.IdleCommands + 1 };
+    }
+}
