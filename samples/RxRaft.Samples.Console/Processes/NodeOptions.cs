@@ -44,6 +44,7 @@ internal sealed record NodeOptions(NodeId Self, Map<NodeId, EndPoint> Cluster, I
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = maxElectionTimeout,
             HeartbeatInterval = minElectionTimeout / 3,
+            MinTerm = 0,        // T1, T2 and so on, as in the paper: nothing here uses the term as a fencing token
         };
 
     /// <summary>Returns the command line that starts this node as a child process.</summary>

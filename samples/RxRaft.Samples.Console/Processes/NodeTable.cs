@@ -29,10 +29,10 @@ internal static class NodeTable
     [
         new(TableFormat.FormatNode(status.State.Self, status.State.Self == selectedNode)),
         new(AddColour(status.Role)),
-        new(TableFormat.FormatTerm(status.State.CurrentTerm)),
+        new($"{status.State.CurrentTerm}"),
         new(TableFormat.FormatNode(status.State.VotedFor)),
         new(TableFormat.FormatNode(status.State.LeaderId)),
-        new($"{TableFormat.FormatTerm(status.State.LastLog.Term)}{status.State.LastLog.Index}"),
+        new($"{status.State.LastLog}"),
         new($"{status.State.CommitIndex}"),
         new(Invariant($"{status.Count}")),
         new(TableFormat.FormatCountdowns(status.Countdowns, timerWidth)),
@@ -48,7 +48,7 @@ internal static class NodeTable
         [
             new(TableFormat.FormatNode(peer, peer == selectedNode)),
             new(AddColour(status.GetRole(peer))),
-            new(isLeader ? TableFormat.FormatTerm(status.State.CurrentTerm) : "-"),
+            new(isLeader ? $"{status.State.CurrentTerm}" : "-"),
             new("-"),
             new("-"),
             new(progress.Match(known => $"{known.MatchIndex}", () => "-")),

@@ -23,9 +23,6 @@ internal static class TableFormat
     public static TableColumn CreateColumn(string title, int width) =>
         new TableColumn($"[grey]{title}[/]") { Width = width, NoWrap = true, Padding = new Padding(0, 0, 1, 0) };
 
-    /// <summary>Keeps the last digits of a long term. Those of real nodes begin at the Unix time in milliseconds.</summary>
-    public static string FormatTerm(Term term) => term.Value < 1_000 ? $"{term}" : Invariant($"T…{term.Value % 100:00}");
-
     public static string FormatNode(Option<NodeId> node) => node.Match(id => $"{id}", () => "-");
 
     public static string FormatNode(NodeId node, bool isSelected) =>

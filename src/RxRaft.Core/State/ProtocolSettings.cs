@@ -60,8 +60,9 @@ public sealed record ProtocolSettings(
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// The lowest term that this node uses for an election, until it has followed a leader since its start. From 1, below 2^62.
-    /// Default: null. Outside virtual time, the node raises it to the Unix time of its start, in milliseconds.
+    /// The lowest term that this node uses for an election, until it has followed a leader since its start. Below 2^62.
+    /// Default: null. Outside virtual time, the node raises it to the Unix time of its start, in milliseconds. With 0 it does not: terms
+    /// then count from 1 as in the paper, and go back when all voters lose their data.
     /// </summary>
     /// <remarks>
     /// That keeps the term a fencing token when all voters lose their data, or return to an older copy. It fails only if a clock is
@@ -167,7 +168,7 @@ public sealed record ProtocolSettings(
             (ClockDriftBound is not (>= 0 and < 1),
                 TextFormat.Invariant($"{nameof(ClockDriftBound)} is {ClockDriftBound}: it must be at least 0 and below 1")),
             (FeatureLevelLimit < 1, TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {FeatureLevelLimit}: it must be at least 1")),
-            (MinTerm is 0 or >= 1ul << 62, TextFormat.Invariant($"{nameof(MinTerm)} is {MinTerm}: it must be at least 1 and below 2^62")),
+            (MinTerm >= 1ul << 62, TextFormat.Invariant($"{nameof(MinTerm)} is {MinTerm}: it must be below 2^62")),
             (IdempotencyKeyLifetime <= TimeSpan.Zero || IdempotencyKeyLifetime > MaxAllowedTimeout,
                 $"{Describe(nameof(IdempotencyKeyLifetime), IdempotencyKeyLifetime)}: it must be above 0 ms and at most one day"),
             (SessionLifetime <= TimeSpan.Zero || SessionLifetime > MaxAllowedTimeout,

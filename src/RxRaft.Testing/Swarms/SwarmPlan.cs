@@ -49,6 +49,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             {
                 Limits = settings.Limits with { MaxSessions = ChooseMaxSessions(seed) },
                 SessionLifetime = ChooseSessionLifetime(seed),
+                MinTerm = ChooseMinTerm(seed),
                 DeferredReplicationThreshold = ChooseDeferredReplicationThreshold(seed),
             },
             CustomizeSettings = ChooseSettingsCustomization(seed),
@@ -101,6 +102,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
                 ? "" : TextFormat.Invariant($", {settings.Limits.MaxSessions} sessions"))
             + (settings.SessionLifetime == ProtocolSettings.Paper.SessionLifetime
                 ? "" : TextFormat.Invariant($", sessions expire after {settings.SessionLifetime.TotalMilliseconds:0} ms"))
+            + (settings.MinTerm is null ? "" : ", terms that follow the clock")
             + (hasUniformLimits ? "" : ", different limits on some nodes");
     }
 
@@ -280,6 +282,9 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var random = new SeededRandom(seed ^ 0x5E5510);
         return random.NextBool(0.5) ? 1 + random.NextInt(4) : DefaultMaxSessions;
     }
+
+    /// <summary>Real nodes skip terms in their first election after a start. So do the simulated ones in half of the plans.</summary>
+    private static ulong? ChooseMinTerm(ulong seed) => new SeededRandom(seed ^ 0x7E23).NextBool(0.5) ? 1 : null;
 
     /// <summary>Chooses the lifetime of sessions. In a third of the plans it is so short that they expire during a fault.</summary>
     /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>

@@ -37,7 +37,8 @@ internal static class NodeBoot
     }
 
     /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>
-    private static ulong? GetMinTerm(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler }
-        ? Math.Max(options.Settings.MinTerm ?? 0, (ulong)Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
-        : options.Settings.MinTerm;
+    private static ulong? GetMinTerm(RaftNodeOptions options) =>
+        options is { Simulation.StartId: null, Scheduler: null or LocalScheduler, Settings.MinTerm: not 0 }
+            ? Math.Max(options.Settings.MinTerm ?? 0, (ulong)Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
+            : options.Settings.MinTerm;
 }

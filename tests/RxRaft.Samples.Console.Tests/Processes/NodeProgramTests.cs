@@ -182,6 +182,6 @@ public sealed class NodeProgramTests : IDisposable
     private TestProcess Start(int id, string cluster) => SampleProcess.Start(
         "node", "--plain", "--id", $"{id}", "--cluster", cluster, "--data", Path.Combine(root, $"{id}"), "--election-ms", "300-600");
 
-    private static (int Node, long Term) ParseLeader(Match match) =>
-        (int.Parse(match.Groups[1].Value[1..]), long.Parse(match.Groups[2].Value));
+    private static (int Node, int Term) ParseLeader(Match match) =>
+        (int.Parse(match.Groups[1].Value[1..]), int.Parse(match.Groups[2].Value));
 }

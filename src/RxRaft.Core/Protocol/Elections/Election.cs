@@ -48,7 +48,7 @@ internal static class Election
     public static Term GetElectionTerm(NodeState state)
     {
         var next = state.CurrentTerm.Next;
-        if (state.Settings.MinTerm is not { } atStart || state.LastLeaderTerm != Term.Zero) return next;
+        if (state.Settings.MinTerm is not (> 0 and var atStart) || state.LastLeaderTerm != Term.Zero) return next;
 
         // Rounded, so that two candidates usually have the same term. Otherwise the loser would depose the winner.
         var now = atStart + (ulong)state.Now.SinceStart.TotalMilliseconds;

@@ -35,6 +35,18 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         return execution.Output;
     }
 
+    /// <summary>Converts a state to a new feature level, and again with everything that can differ at another node.</summary>
+    public TState UpgradeState(TState state, int featureLevel)
+    {
+        var upgraded = stateMachine.UpgradeState(state, featureLevel);
+        var reordered = Evaluate(() => new HashOrderRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state)))!;
+        var other = OtherCulture.Run(() => stateMachine.UpgradeState(reordered, featureLevel));
+        if (Evaluate(() => FindDifference(upgraded, new HashOrderRewriter(HashOrder.Original).Rewrite(other))) is { } path)
+            Report(TextFormat.Invariant($"UpgradeState gives a different {path} for level {featureLevel} at another node. It must not ")
+                + "depend on a clock, a culture, the order of a hash collection or the shape of a tree");
+        return upgraded;
+    }
+
     private string? CompareNodes((NodeId Node, Execution Execution) first, NodeId node, Execution execution)
     {
         if (FindDifference(first.Execution, execution) is not { } path) return null;

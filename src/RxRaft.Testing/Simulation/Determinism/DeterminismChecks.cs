@@ -32,5 +32,7 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
     {
         public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
             check.Apply(node, state, command, context);
+
+        public override TState UpgradeState(TState state, int featureLevel) => check.UpgradeState(state, featureLevel);
     }
 }

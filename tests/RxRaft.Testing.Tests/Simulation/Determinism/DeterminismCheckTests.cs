@@ -89,6 +89,21 @@ public sealed class DeterminismCheckTests
         Run(ImmutableList<ImmutableSortedSet<string>>.Empty, (state, key) => (state.Add([key]), 0)));
 
     [Fact]
+    public void Upgrade_of_the_state_that_depends_on_the_order_of_a_hash_set_is_reported()
+    {
+        var stateMachine = new Machine<ImmutableHashSet<string>, int>(["a", "b"], (state, _) => (state, 0))
+        {
+            Upgrade = state => [state.First()],
+        };
+        using var cluster = new SimulatedCluster(
+            SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(stateMachine), new HistoricalScheduler()).Start();
+
+        var violation = Assert.Throws<PropertyViolationException>(() => cluster.RunFor(TimeSpan.FromSeconds(5)));
+
+        Assert.Matches("UpgradeState gives a different state", violation.Message);
+    }
+
+    [Fact]
     public void Lookups_updates_and_sorted_items_of_hash_collections_pass() => Assert.Null(Run(
         HashMap(("x", ImmutableHashSet.Create("p", "q"))), (state, key) =>
             (state.Remove("absent").Add(key, state["x"].Add(key)).Remove("b"), string.Concat(state.Keys.Order(StringComparer.Ordinal)))));
@@ -163,7 +178,13 @@ public sealed class DeterminismCheckTests
     private sealed class Machine<TState, TResult>(TState initial, Func<TState, string, (TState, TResult)> apply)
         : JsonStateMachine<TState, string, TResult>
     {
+        public Func<TState, TState>? Upgrade { get; init; }
+
         public override TState InitialState => initial;
+
+        public override int MaxFeatureLevel => Upgrade is null ? 1 : 2;
+
+        public override TState UpgradeState(TState state, int featureLevel) => Upgrade!(state);
 
         public override (TState State, TResult Result) Apply(TState state, string command, ApplyContext context) => apply(state, command);
     }
