@@ -10,9 +10,9 @@ public sealed class SwarmTestTests
     /// have been applied, so its outcome must be unknown, not rejected.
     /// </summary>
     [Theory]
-    [InlineData(241)]
-    [InlineData(417)]
-    [InlineData(947)]
+    [InlineData(133)]
+    [InlineData(447)]
+    [InlineData(915)]
     public void Command_that_only_a_later_leader_rejects_has_an_unknown_outcome(ulong seed)
     {
         Assert.EndsWith(", different limits on some nodes", SwarmPlan.FromSeed(seed).ToString(), StringComparison.Ordinal);
