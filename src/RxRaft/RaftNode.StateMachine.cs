@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -20,6 +21,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, stateMachine, () => ElapsedTime);
         client = new(channel);
         Streams = new(channel, MeasureAttempt);
+        Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
+        runtime.Observers.EndWithNode(Feed.OnStopped);
         var initial = (LogIndex.Zero, stateMachine.InitialState);
         statesForUsers = runtime.Observers.CreateStream<(LogIndex, TState)>(initial, new() { IsFrequent = true });
         states = new(initial, statesForUsers);
@@ -30,7 +33,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
             runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? stateMachine,
             runtime.Options.Storage, runtime.Clients.Pending, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
-            runtime.Options.Settings.Snapshots, progress, timers);
+            runtime.Options.Settings.Snapshots, progress, timers, Feed);
         runtime.Start(worker, monitor);
     }
 
@@ -52,6 +55,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     /// <summary>Runs <c>ProposeTo</c> for this node.</summary>
     internal CommandStreams<TCommand, TResult> Streams { get; }
+
+    internal NodeFeed<TState, TCommand, TResult> Feed { get; }
 
     /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
     internal (LogIndex Index, TState State) LatestState => states.Latest;
@@ -169,6 +174,39 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
             : throw new RaftRequestException(
                 new RequestOutcome.Rejected(RejectionCause.NoState, $"{Id} has applied nothing since its start; use another node"));
     }
+
+    /// <summary>Observes the feed: the state, and then every applied command with its result, in order, once and without a gap.</summary>
+    /// <param name="after">
+    /// The position of the last item that the subscriber has processed, from any node. If this node is behind, the feed waits. With null
+    /// it begins with a reset to the state that the node has when you subscribe, or to its first state if it has applied nothing yet.
+    /// </param>
+    /// <param name="allowReset">
+    /// With false, the feed fails instead of any reset but that first one: with a <see cref="RaftRequestException"/> whose cause is
+    /// <see cref="RejectionCause.ResetRequired"/>.
+    /// </param>
+    /// <returns>
+    /// A cold observable. After the commands that the node has applied, it completes when the node is disposed, and fails with the reason
+    /// when the node halts.
+    /// </returns>
+    /// <remarks>
+    /// All items arrive outside the node, on a thread of RxRaft, one at a time; under load in batches, about every 5 ms. In virtual time
+    /// they arrive at the instant of their step. An observer may block: it delays neither the node nor other observers, and skips nothing.
+    /// If it falls behind by more than <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>, it gets a reset.
+    /// </remarks>
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
+        Runtime.Observers.Guard(LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset));
+
+    /// <summary>Reads the feed of <see cref="Changes"/> with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
+    /// <param name="after"><inheritdoc cref="Changes" path="/param[@name='after']"/></param>
+    /// <param name="allowReset"><inheritdoc cref="Changes" path="/param[@name='allowReset']"/></param>
+    /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
+    /// <returns>
+    /// Each enumeration is a subscription, from its first <c>MoveNextAsync</c> on. It ends when the node is disposed, and throws the reason
+    /// when the node halts. The body of the loop runs outside the node, and may block.
+    /// </returns>
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+        FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        LocalSubscription<TState, TCommand, TResult>.Enumerate(Feed, after, allowReset, cancellationToken);
 
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.Clients.Read(static (TState _) => true, deadline, cancellationToken);

@@ -15,6 +15,9 @@ internal readonly record struct EntryRun(LogEntry First, PackedCommands? Packed 
     public LogEntry this[int offset] =>
         offset == 0 ? First : new(new(First.Term, First.Index + offset), Packed!.Unpack(First.Payload, offset - 1));
 
+    /// <summary>Returns the bytes of an entry that is a command, counted from 0.</summary>
+    public ReadOnlyMemory<byte> GetCommandBytes(int offset) => offset == 0 ? ((Payload.Command)First.Payload).Bytes : Packed![offset - 1];
+
     /// <summary>Returns at least one of the entries, without copying their bytes.</summary>
     public EntryRun Slice(int offset, int count) =>
         count == Count ? this : new(this[offset], count == 1 ? null : Packed!.Slice(offset, count - 1));

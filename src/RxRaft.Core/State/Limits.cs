@@ -66,6 +66,17 @@ public sealed record Limits
     /// <summary>The maximum number of committed entries that a learner may lack to become a voter. Default: 128.</summary>
     public int MaxPromotionLag { get; init; } = 128;
 
+    /// <summary>
+    /// The maximum number of applied commands that a node keeps in memory for its feed, with their results. A subscriber that is further
+    /// behind gets a reset. Default: 250,000.
+    /// </summary>
+    public int MaxFeedCommands { get; init; } = 250_000;
+
+    /// <summary>
+    /// The maximum size of these commands and results, in bytes. The size of results is estimated from samples. Default: 32 MiB.
+    /// </summary>
+    public int MaxFeedBytes { get; init; } = 32 << 20;
+
     /// <summary>One text for each limit that is not above 0, with its name and value.</summary>
     internal Seq<string> Problems => Seq<(string Name, long Value)>(
             (nameof(MaxAppendBytes), MaxAppendBytes), (nameof(MaxInflightAppends), MaxInflightAppends),
@@ -73,7 +84,8 @@ public sealed record Limits
             (nameof(MaxPendingProposals), MaxPendingProposals), (nameof(MaxBacklogBytes), MaxBacklogBytes),
             (nameof(MaxPendingReads), MaxPendingReads), (nameof(SnapshotChunkBytes), SnapshotChunkBytes),
             (nameof(MaxInflightChunks), MaxInflightChunks), (nameof(MaxSessions), MaxSessions),
-            (nameof(MaxPromotionLag), MaxPromotionLag), (nameof(MaxIdempotencyKeys), MaxIdempotencyKeys))
+            (nameof(MaxPromotionLag), MaxPromotionLag), (nameof(MaxIdempotencyKeys), MaxIdempotencyKeys),
+            (nameof(MaxFeedCommands), MaxFeedCommands), (nameof(MaxFeedBytes), MaxFeedBytes))
         .Filter(limit => limit.Value <= 0)
         .Map(limit => TextFormat.Invariant($"{limit.Name} is {limit.Value}: it must be above 0")).Strict();
 }

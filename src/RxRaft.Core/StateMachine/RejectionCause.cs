@@ -71,4 +71,7 @@ public enum RejectionCause
     /// The program of a remote client is below <see cref="IStateMachine{TState, TCommand, TResult}.MinClientFeatureLevel"/>. Upgrade it.
     /// </summary>
     ClientTooOld = 20,
+
+    /// <summary>A feed cannot continue without a reset, and its subscriber allows none.</summary>
+    ResetRequired = 21,
 }

@@ -206,6 +206,7 @@ public static class ReplicatedState
                 WallClock = builder.WallClock,
             };
             (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
+            builder.LastCommand = builder.LastApplied;
             return new(result, Other: null);
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))

@@ -44,6 +44,9 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>That of the entry that is being applied. It is not part of the state.</summary>
     internal Term Term { get; set; }
 
+    /// <summary>The last entry whose command the state machine has applied without an exception. It is not part of the state.</summary>
+    internal LogIndex LastCommand { get; set; }
+
     internal TimeSpan ElapsedTime { get; private set; }
 
     internal DateTimeOffset WallClock { get; set; }

@@ -70,9 +70,12 @@ internal sealed class NodeObservers
     public StateStream<T> CreateStream<T>(T initialValue, DeliveryRules<T> rules)
     {
         var stream = new StateStream<T>(initialValue, scheduler, rules);
-        endOtherStreams += stream.End;
+        EndWithNode(stream.End);
         return stream;
     }
+
+    /// <summary>Ends another stream with the node: with the reason of a halt, or null. Call it before the node starts.</summary>
+    public void EndWithNode(Action<Exception?> end) => endOtherStreams += end;
 
     /// <summary>Unsubscribes an observer that throws, and reports the exception.</summary>
     public IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>

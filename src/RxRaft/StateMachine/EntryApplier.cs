@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Reactive.Concurrency;
+using System.Runtime.InteropServices;
 
 namespace RxRaft;
 
@@ -9,9 +10,11 @@ namespace RxRaft;
 /// <param name="states">Publishes every state with the index of its entry.</param>
 /// <param name="progress">Tells other threads what the state machine is doing.</param>
 /// <param name="clock">Limits how often failed commands are reported.</param>
+/// <param name="feed">Gets the applied commands, if there is one.</param>
 internal sealed class EntryApplier<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, PendingRequests requests,
-    LatestValueSubject<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock)
+    LatestValueSubject<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
+    NodeFeed<TState, TCommand, TResult>? feed)
 {
     /// <summary>
     /// This many entries are applied before the first client is answered. Most state machines need only microseconds for that.
@@ -20,6 +23,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     private readonly List<(LogIndex Index, TState State)> appliedStates = new(MaxBatchSize);
     private readonly List<CommandOutcome<TResult>> outcomes = new(MaxBatchSize);
+    private readonly List<AppliedCommand<TResult>> appliedCommands = new(MaxBatchSize);
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
@@ -88,6 +92,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
         progress.ElapsedTime = replicatedState.ElapsedTime;
         states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
+        feed?.OnRestored(snapshot.LastIncluded, replicatedState.State);
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
@@ -98,6 +103,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// </summary>
     private void ApplyBatch(EntryRun run, int first, int end)
     {
+        var levelBefore = replicatedState.FeatureLevel;
         try
         {
             for (var i = first; i < end; i++)
@@ -107,18 +113,28 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 if (stopped is not null) break;
                 if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
                 appliedStates.Add((replicatedState.LastApplied, replicatedState.State));
+                if (replicatedState.LastCommand == replicatedState.LastApplied)
+                    appliedCommands.Add(new(replicatedState.LastApplied, run.GetCommandBytes(i), outcomes[^1].Result));
             }
         }
         finally
         {
             // Also for the entries before one that cannot be applied.
             progress.ElapsedTime = replicatedState.ElapsedTime;
-            if (appliedStates.Count > 0) states.PublishBatch(appliedStates);
+            if (appliedStates.Count > 0) Publish(run.First.Term, hasNewLevel: replicatedState.FeatureLevel != levelBefore);
             if (requests.Count > 0)         // followers usually have no waiting clients
                 for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(run, first + i, outcomes[i]);
             appliedStates.Clear();
+            appliedCommands.Clear();
             outcomes.Clear();
         }
+    }
+
+    private void Publish(Term term, bool hasNewLevel)
+    {
+        var (index, state) = appliedStates[^1];
+        feed?.OnApplied(CollectionsMarshal.AsSpan(appliedCommands), new(term, index), state, hasNewLevel);
+        states.PublishBatch(appliedStates);
     }
 
     private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)

@@ -26,17 +26,19 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     /// <param name="policy">Says which snapshots are verified; by default <see cref="SnapshotPolicy.Default"/>.</param>
     /// <param name="progress">Tells a monitor what the state machine is doing, if there is one.</param>
     /// <param name="timers">Fires the state machine's timers; by default they are ignored.</param>
+    /// <param name="feed">Gets the applied commands; by default they are not kept.</param>
     public StateMachineWorker(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
         LatestValueSubject<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler,
-        SnapshotPolicy? policy = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null)
+        SnapshotPolicy? policy = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null,
+        NodeFeed<TState, TCommand, TResult>? feed = null)
     {
         this.requests = requests;
         this.timers = timers;
         this.states = states;
         this.scheduler = scheduler;
         this.progress = progress ?? new();
-        applier = new(stateMachine, requests, states, this.progress, scheduler);
+        applier = new(stateMachine, requests, states, this.progress, scheduler, feed);
         snapshots = new(new(stateMachine, (policy ?? SnapshotPolicy.Default).MaxVerifiedBytes), storage, snapshotScheduler);
         digests = new(stateMachine, snapshotScheduler);
     }

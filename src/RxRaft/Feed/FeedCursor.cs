@@ -1,0 +1,131 @@
+using System.Runtime.CompilerServices;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>What a cursor has read: a reset or a mark, or else commands. There may be none, if only other entries were applied.</summary>
+/// <param name="Position">The cursor's position after the page. All commands have its history and its term.</param>
+/// <param name="Item">The reset or the mark.</param>
+/// <param name="Commands">The commands.</param>
+internal sealed record FeedPage<TState, TCommand, TResult>(
+    FeedPosition Position, FeedItem<TState, TCommand, TResult>? Item, CommandRing<TResult>.Copy Commands = default);
+
+/// <summary>The place of one subscriber in the feed of a node. One call at a time, except for <see cref="Dispose"/>.</summary>
+/// <remarks>Call <see cref="Read"/> until it returns null, and then <see cref="Wait"/>.</remarks>
+internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
+{
+    private readonly NodeFeed<TState, TCommand, TResult> feed;
+    private readonly long firstConfirmation;
+    private (LogPosition Entry, TState State) start;
+    private long lastMarked;
+    private long seenVersion;
+    private bool isPositionKnown;       // whether the window has confirmed that the position is in its history
+    private bool pausesNext;
+    private Action? waiter;
+    private bool isDisposed;
+
+    /// <param name="feed">The feed.</param>
+    /// <param name="after">Null to begin with the state that the node has now.</param>
+    public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after)
+    {
+        this.feed = feed;
+        Position = after;
+        if (after is null) start = feed.Window.Latest;
+        firstConfirmation = feed.Confirmations.AddSubscriber();
+    }
+
+    public FeedPosition? Position { get; private set; }
+
+    /// <summary>Not null when the node has stopped, and all was read. It contains the reason of a halt, or null.</summary>
+    public StrongBox<Exception?>? End { get; private set; }
+
+    /// <returns>The next page; null if the subscriber must wait.</returns>
+    public FeedPage<TState, TCommand, TResult>? Read()
+    {
+        if (pausesNext) return null;
+
+        seenVersion = feed.Signal.Version;
+        var end = feed.End;
+        var page = feed.History is not (> 0 and var history) ? null
+            : Position is { } position ? ReadAfter(position, history)
+            : ReadStart(history);
+        if (page is null) End = end;
+        else Position = page.Position;
+        return page;
+    }
+
+    /// <summary>Runs an action once, outside the node, when there may be more to read.</summary>
+    /// <remarks>After a delivery it pauses, so that a busy node wakes no thread, and the next page is worth its cost.</remarks>
+    public void Wait(Action action)
+    {
+        if (pausesNext)
+        {
+            pausesNext = false;
+            feed.Observers.RunAfterPause(action);
+            return;
+        }
+
+        waiter = action;
+        feed.Signal.Wait(seenVersion, action);
+    }
+
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref isDisposed, true)) return;
+
+        feed.Confirmations.RemoveSubscriber();
+        if (waiter is { } action) feed.Signal.Cancel(action);
+    }
+
+    private static FeedPage<TState, TCommand, TResult> CreateReset(FeedPosition position, TState state, ResetCause cause) =>
+        new(position, new FeedItem<TState, TCommand, TResult>.Reset(position, state, cause));
+
+    private FeedPage<TState, TCommand, TResult>? ReadStart(ulong history)
+    {
+        // A node that had applied nothing may still restore a snapshot. Its initial state would then look like lost data.
+        if (start.Entry == LogPosition.Zero)
+        {
+            var first = feed.Window.Read(LogPosition.Zero);
+            if (first.Last == LogPosition.Zero) return null;
+            if (first.Reset is var (state, _)) start = (first.Last, state);
+        }
+
+        var reset = CreateReset(new(history, start.Entry), start.State, ResetCause.Start);
+        start = default;
+        return reset;
+    }
+
+    private FeedPage<TState, TCommand, TResult>? ReadAfter(FeedPosition position, ulong history)
+    {
+        // Before the window is read, so that the window has all that the confirmation covers.
+        var confirmation = feed.Confirmations.Latest is { } latest && latest.Number >= firstConfirmation ? latest : null;
+        if (Mark(position, confirmation) is { } mark) return mark;
+
+        var page = position.History == history ? feed.Window.Read(position.Entry) : ReadOtherHistory();
+
+        // Only a node that is current can tell a position of another history from one that it has not reached yet.
+        if (page.Reset is (_, ResetCause.OtherHistory) && confirmation is null) return null;
+
+        isPositionKnown = true;
+        if (page.Reset is var (state, cause)) return CreateReset(new(history, page.Last), state, cause);
+        if (page.Last == position.Entry) return Mark(position, confirmation);
+
+        pausesNext = page.IsAtEnd;
+        return new(new(history, page.Last), Item: null, page.Commands);
+    }
+
+    private WindowPage<TState, TResult> ReadOtherHistory()
+    {
+        var (entry, state) = feed.Window.Latest;
+        return new(entry) { Reset = (state, ResetCause.OtherHistory) };
+    }
+
+    private FeedPage<TState, TCommand, TResult>? Mark(FeedPosition position, FeedConfirmation? confirmation)
+    {
+        if (!isPositionKnown || confirmation is null || confirmation.Number == lastMarked) return null;
+        if (position.Index < confirmation.Index || !feed.Confirmations.IsRecent(confirmation)) return null;
+
+        lastMarked = confirmation.Number;
+        return new(position, new FeedItem<TState, TCommand, TResult>.CaughtUp(position));
+    }
+}

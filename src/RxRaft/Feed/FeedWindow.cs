@@ -1,0 +1,132 @@
+using System.Collections.Generic;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>The latest state of a node, and the commands that have led to it, as far as the limits allow. Thread-safe.</summary>
+/// <remarks>
+/// Subscribers read history and live commands from here in the same way, so there is no switch between the two. The window does not know
+/// its subscribers, and never waits for one: they hold its lock only to find their place, and copy the commands outside it.
+/// </remarks>
+internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits limits)
+{
+    private const int MaxPageCommands = 1_024;
+    private const int MaxPageBytes = 64 << 10;
+
+    private readonly Lock gate = new();
+    private readonly CommandRing<TResult> commands = new(limits.MaxFeedCommands, limits.MaxFeedBytes);
+
+    /// <summary>For each term from that of <see cref="Floor"/> on, its first known entry.</summary>
+    private readonly List<LogPosition> termStarts = [LogPosition.Zero];
+
+    /// <summary>The only old states in the window. With them, a subscriber misses no command at a new feature level.</summary>
+    private readonly List<(LogPosition Entry, TState State)> upgrades = [];
+
+    private (LogPosition Entry, TState State) latest = (LogPosition.Zero, initialState);
+    private LogIndex restoredAt;
+
+    public (LogPosition Entry, TState State) Latest
+    {
+        get { lock (gate) return latest; }
+    }
+
+    /// <summary>The window has all commands after this index.</summary>
+    private LogIndex Floor => LogIndex.Max(restoredAt, commands.LastRemoved);
+
+    /// <summary>Adds the next entries, which are all of one term.</summary>
+    /// <param name="applied">The commands among them that the state machine has applied.</param>
+    /// <param name="resultSize">The bytes that each of their results counts.</param>
+    /// <param name="last">The last entry.</param>
+    /// <param name="state">The state after it.</param>
+    /// <param name="isUpgrade">Whether this is a single entry that has changed the state without a command.</param>
+    public void Append(ReadOnlySpan<AppliedCommand<TResult>> applied, int resultSize, LogPosition last, TState state, bool isUpgrade)
+    {
+        lock (gate)
+        {
+            if (last.Term != latest.Entry.Term) termStarts.Add(new(last.Term, latest.Entry.Index.Next));
+            if (isUpgrade) upgrades.Add((last, state));
+            foreach (ref readonly var command in applied) commands.Add(command, resultSize);
+            latest = (last, state);
+
+            while (termStarts.Count > 1 && termStarts[1].Index <= Floor) termStarts.RemoveAt(0);
+            while (upgrades.Count > 0 && upgrades[0].Entry.Index <= Floor) upgrades.RemoveAt(0);
+        }
+    }
+
+    /// <summary>Begins again at a snapshot, because the commands that it replaces are unknown.</summary>
+    public void Restore(LogPosition last, TState state)
+    {
+        lock (gate)
+        {
+            commands.Clear();
+            upgrades.Clear();
+            termStarts.Clear();
+            termStarts.Add(last);
+            restoredAt = last.Index;
+            latest = (last, state);
+        }
+    }
+
+    /// <summary>Returns what follows an entry.</summary>
+    public WindowPage<TState, TResult> Read(LogPosition after)
+    {
+        CommandRing<TResult>.Range range;
+        LogPosition last;
+        bool isAtEnd;
+        lock (gate)
+        {
+            if (FindReset(after) is { } reset) return reset;
+            if (after == latest.Entry) return new(after) { IsAtEnd = true };
+
+            var end = FindPageEnd(after.Index.Next);
+            range = commands.Find(after.Index, ref end, MaxPageCommands, MaxPageBytes);
+            last = new(GetTerm(end), end);
+            isAtEnd = last == latest.Entry;
+        }
+
+        var copy = range.ToCopy();
+        lock (gate) return FindReset(after) ?? new(last) { Commands = copy, IsAtEnd = isAtEnd };        // it may have been overwritten
+    }
+
+    private WindowPage<TState, TResult>? FindReset(LogPosition after)
+    {
+        if (after.Index < Floor)
+            return new(latest.Entry) { Reset = (latest.State, after.Term <= GetTerm(Floor) ? ResetCause.TooOld : ResetCause.OtherHistory) };
+        if (after.Index > latest.Entry.Index || after.Term != GetTerm(after.Index))
+            return new(latest.Entry) { Reset = (latest.State, ResetCause.OtherHistory) };
+
+        foreach (var (entry, state) in upgrades)
+            if (entry.Index == after.Index.Next) return new(entry) { Reset = (state, ResetCause.Upgrade) };
+        return null;
+    }
+
+    /// <summary>A page has one term, and ends before an upgrade.</summary>
+    private LogIndex FindPageEnd(LogIndex first)
+    {
+        var end = latest.Entry.Index;
+        for (var i = termStarts.Count - 1; termStarts[i].Index > first; i--) end = termStarts[i].Index.Previous;
+        foreach (var (entry, _) in upgrades)
+            if (entry.Index > first) return LogIndex.Min(end, entry.Index.Previous);
+        return end;
+    }
+
+    private Term GetTerm(LogIndex index)
+    {
+        var i = termStarts.Count - 1;
+        while (termStarts[i].Index > index) i--;
+        return termStarts[i].Term;
+    }
+}
+
+/// <summary>What follows an entry in a <see cref="FeedWindow{TState, TResult}"/>: commands of one term, or a state.</summary>
+/// <param name="Last">The last entry that the page covers.</param>
+internal readonly record struct WindowPage<TState, TResult>(LogPosition Last)
+{
+    public CommandRing<TResult>.Copy Commands { get; init; }
+
+    /// <summary>With <see cref="ResetCause.OtherHistory"/>, the window does not know the entry. The node may also just be behind.</summary>
+    public (TState State, ResetCause Cause)? Reset { get; init; }
+
+    /// <summary>Whether the node had applied nothing more.</summary>
+    public bool IsAtEnd { get; init; }
+}

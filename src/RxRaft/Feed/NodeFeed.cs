@@ -1,0 +1,73 @@
+using System.Reactive.Concurrency;
+using System.Runtime.CompilerServices;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>The feed of one node. The thread that applies commands fills it, and each subscriber reads it with a cursor.</summary>
+internal sealed class NodeFeed<TState, TCommand, TResult>
+{
+    private readonly LocalNodeView node;
+    private readonly ResultSizes<TResult> resultSizes;
+    private volatile StrongBox<Exception?>? end;
+
+    public NodeFeed(
+        IStateMachine<TState, TCommand, TResult> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers,
+        ObserverScheduler observers)
+    {
+        this.node = node;
+        resultSizes = new(stateMachine.ResultSerializer);
+        CommandSerializer = stateMachine.CommandSerializer;
+        Observers = observers;
+        Window = new(stateMachine.InitialState, node.State.Settings.Limits);
+        Signal = new(observers);
+        Confirmations = new(
+            node, timers, () => requests.Read((TState _) => Window.Latest.Entry.Index, requests.CreateDeadline(), CancellationToken.None),
+            Signal.Raise);
+    }
+
+    public ISerializer<TCommand> CommandSerializer { get; }
+
+    public ObserverScheduler Observers { get; }
+
+    public FeedWindow<TState, TResult> Window { get; }
+
+    public FeedSignal Signal { get; }
+
+    public FeedConfirmations Confirmations { get; }
+
+    /// <summary>0 until the node has joined a cluster. A restore puts the new identity into every configuration of the old log.</summary>
+    public ulong History => node.State.Configuration.Metadata.Identity.Value;
+
+    /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
+    public StrongBox<Exception?>? End => end;
+
+    /// <summary>Adds the next entries, which are all of one term.</summary>
+    /// <param name="applied">The commands among them that the state machine has applied.</param>
+    /// <param name="last">The last entry.</param>
+    /// <param name="state">The state after it.</param>
+    /// <param name="hasNewLevel">Whether this is a single entry that has raised the feature level.</param>
+    public void OnApplied(ReadOnlySpan<AppliedCommand<TResult>> applied, LogPosition last, TState state, bool hasNewLevel)
+    {
+        var resultSize = 0;
+        foreach (ref readonly var command in applied) resultSize = resultSizes.Estimate(command.Result);
+        Window.Append(applied, resultSize, last, state, isUpgrade: hasNewLevel && !IsSame(Window.Latest.State, state));
+        Signal.Raise();
+    }
+
+    public void OnRestored(LogPosition last, TState state)
+    {
+        Window.Restore(last, state);
+        Signal.Raise();
+    }
+
+    /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
+    public void OnStopped(Exception? reason)
+    {
+        end = new(reason);
+        Signal.Raise();
+    }
+
+    private static bool IsSame(TState before, TState after) =>
+        typeof(TState).IsValueType ? Equals(before, after) : ReferenceEquals(before, after);
+}

@@ -1,0 +1,112 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+public sealed class FeedWindowTests
+{
+    [Fact]
+    public void Window_has_exactly_the_latest_commands_that_fit()
+    {
+        for (var seed = 0; seed < 100; seed++)
+        {
+            var random = new Random(seed);
+            var limits = new Limits { MaxFeedCommands = random.Next(1, 50), MaxFeedBytes = random.Next(1, 1_500) };
+            var window = new FeedWindow<int, ulong>(0, limits);
+            var kept = new List<AppliedCommand<ulong>>();
+            var floor = LogPosition.Zero;
+            for (var index = 1UL; index < 200; index++)
+            {
+                kept.Add(Append(window, index, random.Next(100)));
+                while (kept.Count > limits.MaxFeedCommands || kept.Sum(command => command.Bytes.Length) > limits.MaxFeedBytes)
+                {
+                    floor = GetPosition(kept[0].Index.Value);
+                    kept.RemoveAt(0);
+                }
+
+                Assert.True(kept.Select(Describe).SequenceEqual(ReadAll(window, floor).Select(Describe)), $"seed {seed}, index {index}");
+                if (floor.Index.Value > 1) Assert.Equal(ResetCause.TooOld, window.Read(GetPosition(floor.Index.Value - 1)).Reset?.Cause);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Reader_never_gets_a_command_that_was_overwritten_while_it_copied()
+    {
+        var window = new FeedWindow<int, ulong>(0, new() { MaxFeedCommands = 8 });
+        using var done = new CancellationTokenSource();
+        var writer = Task.Factory.StartNew(() =>
+        {
+            for (var index = 1UL; !done.IsCancellationRequested; index++) Append(window, index, length: 4_000);
+        }, TaskCreationOptions.LongRunning);
+
+        try
+        {
+            for (var reads = 0; reads < 5_000; reads++)
+            {
+                var page = window.Read(GetPosition(Math.Max(8, window.Latest.Entry.Index.Value) - 8));
+                for (var i = 0; i < page.Commands.Count; i++)
+                {
+                    var (index, bytes, result) = page.Commands[i];
+                    Assert.True(result == index.Value && !bytes.Span.ContainsAnyExcept((byte)result), $"{index} is torn");
+                }
+            }
+        }
+        finally
+        {
+            await done.CancelAsync();
+            await writer;
+        }
+    }
+
+    [Theory]
+    [InlineData(1_000, 1_002)]
+    [InlineData(1_000_000, 32 << 10)]
+    public void Results_count_with_their_serialized_size_up_to_a_limit(int length, int expected) =>
+        Assert.Equal(expected, new ResultSizes<string>(new SystemTextJsonSerializer<string>()).Estimate(new('x', length)));
+
+    [Fact]
+    public void Large_results_of_small_commands_push_old_ones_out()
+    {
+        var window = new FeedWindow<int, string>(0, new() { MaxFeedBytes = 2_500 });
+
+        for (var index = 1UL; index <= 3; index++)
+            window.Append([new(new(index), new byte[1], "large")], resultSize: 1_000, GetPosition(index), state: 0, isUpgrade: false);
+
+        Assert.Equal(ResetCause.TooOld, window.Read(LogPosition.Zero).Reset?.Cause);
+        Assert.Equal(2, window.Read(GetPosition(1)).Commands.Count);
+    }
+
+    /// <summary>Each term has 16 entries.</summary>
+    private static LogPosition GetPosition(ulong index) => new(new((index + 15) / 16), new(index));
+
+    private static string Describe(AppliedCommand<ulong> command) =>
+        $"{command.Index} {command.Result} {Convert.ToBase64String(command.Bytes.Span)}";
+
+    private static AppliedCommand<ulong> Append(FeedWindow<int, ulong> window, ulong index, int length)
+    {
+        var bytes = new byte[length];
+        bytes.AsSpan().Fill((byte)index);
+        var command = new AppliedCommand<ulong>(new(index), bytes, index);
+        window.Append([command], resultSize: 0, GetPosition(index), state: 0, isUpgrade: false);
+        return command;
+    }
+
+    private static IEnumerable<AppliedCommand<ulong>> ReadAll(FeedWindow<int, ulong> window, LogPosition after)
+    {
+        while (after != window.Latest.Entry)
+        {
+            var page = window.Read(after);
+            Assert.Null(page.Reset);
+            for (var i = 0; i < page.Commands.Count; i++)
+            {
+                Assert.Equal(GetPosition(page.Commands[i].Index.Value).Term, page.Last.Term);
+                yield return page.Commands[i];
+            }
+
+            after = page.Last;
+        }
+    }
+}
