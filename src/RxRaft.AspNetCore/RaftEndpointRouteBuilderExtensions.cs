@@ -60,6 +60,8 @@ public static class RaftEndpointRouteBuilderExtensions
             .Describe(prefix + "TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
         restricted.MapPut("snapshot", endpoints.TakeSnapshot)
             .Describe(prefix + "TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
+        restricted.MapPut("outbox", endpoints.StartOutbox)
+            .Describe(prefix + "StartRaftOutbox", "Starts the outbox of a cluster that was restored under another name.", 409, 504);
         restricted.MapGet("backup", endpoints.DownloadBackup).WithName(prefix + "DownloadRaftBackup")
             .WithSummary("Downloads a backup from this node. With stale=true it needs no leader, and may lack recent writes.")
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(400);

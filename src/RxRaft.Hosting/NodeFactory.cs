@@ -6,7 +6,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>Opens the storage, the journal and the transport of a node, and starts the node.</summary>
 internal sealed class NodeFactory(
-    INodeEnvironment environment, IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history)
+    INodeEnvironment environment, IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history,
+    HostedOutboxes outboxes)
 {
     /// <summary>Starts a node. If anything fails, everything that was opened is closed again.</summary>
     /// <param name="stopNode">Stops the node when the application disposes it.</param>
@@ -26,11 +27,11 @@ internal sealed class NodeFactory(
             loggerFactory.CreateExceptionSafeLogger(LogMessages.TransportCategory));
 
         var resources = environment.Open(options, resolved, eventLogger);
+        RaftNode? node = null;
         try
         {
-            RaftNode? node = null;
             var metrics    = new RaftMetrics(
-                meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport);
+                meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport, outboxes);
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
 
@@ -46,10 +47,12 @@ internal sealed class NodeFactory(
                 AllowSynchronousContinuations = resolved.AllowSynchronousContinuations,
                 Host                          = new(telemetry, stopNode) { LogObserverFailure = LogObserverFailure },
             });
+            outboxes.Start(node, options, environment.Time);
             return new(node, resources, storage, telemetry);
         }
         catch (Exception)
         {
+            node?.StopImmediately();
             resources.CloseAsync().GetAwaiter().GetResult();
             throw;
         }

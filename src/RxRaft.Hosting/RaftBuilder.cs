@@ -6,7 +6,7 @@ using RxRaft.Client;
 namespace RxRaft.Hosting;
 
 /// <summary>Adds further services to a Raft node. Returned by <c>AddRaft</c>.</summary>
-public sealed class RaftBuilder
+public class RaftBuilder
 {
     internal RaftBuilder(IServiceCollection services) => Services = services;
 
@@ -42,4 +42,53 @@ public sealed class RaftBuilder
 
     /// <summary>Null without a state machine.</summary>
     internal Action<RaftHost, IEnumerable<RemoteQuery>>? StartServing { get; set; }
+}
+
+/// <summary>Adds further services to a Raft node with a state machine. Returned by <c>AddRaft</c>.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <typeparam name="TCommand">Its commands.</typeparam>
+/// <typeparam name="TResult">Their results.</typeparam>
+public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
+{
+    internal RaftBuilder(IServiceCollection services) : base(services) { }
+
+    /// <summary>Lets the leader do the work that waits in an <see cref="Outbox{T}"/> of the state, each item at least once.</summary>
+    /// <typeparam name="TItem">Describes the work.</typeparam>
+    /// <typeparam name="THandler">
+    /// Resolved anew for each attempt, in its own scope. Registered as scoped unless the application has registered it before.
+    /// </typeparam>
+    /// <param name="pending">Selects the outbox; null while the state has none. Called after commands, so it must be quick.</param>
+    /// <param name="done">
+    /// Creates the command that is proposed when the handler has returned, from the item's key. <c>Apply</c> must pass that key to
+    /// <see cref="Outbox{T}.Remove"/>. The command may be applied twice.
+    /// </param>
+    /// <remarks>
+    /// An item that keeps failing raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
+    /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
+    /// </remarks>
+    public RaftBuilder<TState, TCommand, TResult> AddOutbox<TItem, THandler>(
+        Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done) where THandler : class, IOutboxHandler<TItem>
+    {
+        ArgumentNullException.ThrowIfNull(pending);
+        ArgumentNullException.ThrowIfNull(done);
+        Services.TryAddScoped<THandler>();
+        Services.AddSingleton<OutboxFactory>((node, settings, alarms, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
+            (RaftNode<TState, TCommand, TResult>)node, pending, done, host.HandleAsync<TItem, THandler>,
+            settings, alarms, host.LogFailure));
+        return AddLeaderService<OutboxService>();
+    }
+
+    /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>
+    public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<T>() where T : class, ILeaderService
+    {
+        base.AddLeaderService<T>();
+        return this;
+    }
+
+    /// <inheritdoc cref="RaftBuilder.ServeClients"/>
+    public new RaftBuilder<TState, TCommand, TResult> ServeClients(params IEnumerable<RemoteQuery> queries)
+    {
+        base.ServeClients(queries);
+        return this;
+    }
 }

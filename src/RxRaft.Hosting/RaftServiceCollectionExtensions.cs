@@ -44,7 +44,7 @@ public static class RaftServiceCollectionExtensions
     /// <see cref="RaftNode{TState, TCommand, TResult}"/> and an observable of it.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
-    public static RaftBuilder AddRaft<TState, TCommand, TResult>(
+    public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
         this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -56,7 +56,7 @@ public static class RaftServiceCollectionExtensions
     /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
     /// <param name="stateMachine">Creates the state machine. Called once, when the host starts.</param>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
-    public static RaftBuilder AddRaft<TState, TCommand, TResult>(
+    public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
         this IServiceCollection services, IConfiguration section,
         Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> stateMachine)
     {
@@ -69,7 +69,7 @@ public static class RaftServiceCollectionExtensions
     /// <param name="configure">Sets the options. Called once.</param>
     /// <param name="stateMachine">Must behave the same on every node.</param>
     /// <inheritdoc cref="AddRaft{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})"/>
-    public static RaftBuilder AddRaft<TState, TCommand, TResult>(
+    public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
         this IServiceCollection services, Action<RaftOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -154,12 +154,12 @@ public static class RaftServiceCollectionExtensions
         return builder => builder.Configure(configure);
     }
 
-    private static RaftBuilder AddNode<TState, TCommand, TResult>(
+    private static RaftBuilder<TState, TCommand, TResult> AddNode<TState, TCommand, TResult>(
         this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,
         Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> createStateMachine)
     {
-        var builder = services.AddNode(
-            configureOptions, provider => options => RaftNode.Run(options, createStateMachine(provider)));
+        services.AddNode(configureOptions, provider => options => RaftNode.Run(options, createStateMachine(provider)));
+        var builder = new RaftBuilder<TState, TCommand, TResult>(services);
         services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
@@ -191,6 +191,7 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton(createNodeStarter);
         services.AddSingleton<INodeEnvironment, SystemEnvironment>();
         services.AddSingleton(_ => new NodeHistory(DefaultScheduler.Instance));
+        services.AddSingleton<HostedOutboxes>();
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
         services.AddSingleton(provider => new RaftOperations(provider.GetRequiredService<RaftHost>()));

@@ -7,7 +7,7 @@ public sealed record Alarm(AlarmKind Kind, string Message)
 {
     /// <summary>Returns a text for clients and health checks. It leaves out messages that may quote the data of other clients.</summary>
     internal string DescribeForClients() => $"Alarm {Kind}: "
-        + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled or AlarmKind.TimerStuck
+        + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled or AlarmKind.TimerStuck or AlarmKind.OutboxStuck
             ? "the node's log names the cause"
             : Message);
 }
@@ -45,4 +45,10 @@ public enum AlarmKind
 
     /// <summary>The leader's wall clock disagrees with a majority, so it holds back the timers that wait for a date.</summary>
     WallClockDisagrees = 13,
+
+    /// <summary>An item of the leader's outbox keeps failing, or its handler hangs. The later items of its group wait.</summary>
+    OutboxStuck = 14,
+
+    /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>
+    OutboxPaused = 15,
 }

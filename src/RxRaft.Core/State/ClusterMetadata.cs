@@ -33,6 +33,9 @@ public sealed record ClusterMetadata(
     /// <summary>The members whose address has changed, or was set by an operator.</summary>
     public Map<NodeId, AddressChange> AddressChanges { get; init; } = [];
 
+    /// <summary>Whether outboxes wait for an operator. A copy of a cluster must not send the mails of the original.</summary>
+    public bool IsOutboxPaused { get; init; }
+
     /// <summary>Whether there is no cluster yet, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 0;
 

@@ -53,6 +53,10 @@ public abstract record Input
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record TrustStorage(RequestId Request) : Input;
 
+    /// <summary>An operator ends the pause of the outbox: see <see cref="ClusterMetadata.IsOutboxPaused"/>.</summary>
+    /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
+    public sealed record StartOutbox(RequestId Request) : Input;
+
     /// <summary>An operator requests a snapshot of all entries that this node knows to be committed.</summary>
     /// <param name="Request">Identifies the answer.</param>
     public sealed record TakeSnapshot(RequestId Request) : Input;

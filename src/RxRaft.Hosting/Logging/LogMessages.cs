@@ -77,6 +77,10 @@ internal static partial class LogMessages
     [LoggerMessage(16, LogLevel.Warning, "{Service} did not return within {Timeout} after it was cancelled")]
     public static partial void LeaderServiceStopTimedOut(this ILogger logger, string service, TimeSpan timeout);
 
+    [LoggerMessage(33, LogLevel.Warning,
+        "Attempt {Attempt} of the outbox item {Key} failed, and is repeated. {Omitted} earlier failures were not logged")]
+    public static partial void OutboxAttemptFailed(this ILogger logger, Exception failure, int attempt, string key, long omitted);
+
     [LoggerMessage(30, LogLevel.Warning, "{Problem}")]
     public static partial void QuorumLost(this ILogger logger, string problem);
 

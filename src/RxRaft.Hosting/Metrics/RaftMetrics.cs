@@ -23,8 +23,10 @@ internal sealed class RaftMetrics
 
     /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
     /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
+    /// <param name="outboxes">The source of the outbox metrics.</param>
     public RaftMetrics(
-        IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport)
+        IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
+        HostedOutboxes? outboxes = null)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -45,6 +47,7 @@ internal sealed class RaftMetrics
         meter.CreateObservableCounter(
             "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
         NodeGauges.Add(meter, getState);
+        OutboxMetrics.Add(meter, () => getState() is null || outboxes is null ? [] : outboxes.Measure());
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
     }
 

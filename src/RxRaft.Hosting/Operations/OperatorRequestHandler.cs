@@ -69,19 +69,21 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
                     : new(RaftOperationFailure.Rejected, $"No other voter can take over from {node.Id}: start or add one first");
             case OperatorRequest.Remove or OperatorRequest.Transfer:
                 return new(RaftOperationFailure.NotMember, $"{target} is not a member: the members are {members}");
+            case OperatorRequest.StartOutbox:
+                return ToReply(await node.StartOutboxAsync().ConfigureAwait(false));
             default:
                 return new(RaftOperationFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
         }
     }
 
+    private async Task<OperatorReply> ChangeAsync(MembershipChange change) =>
+        ToReply(await node.ChangeMembershipAsync(change).ConfigureAwait(false));
+
     /// <remarks>The leader may start a change of its own at any moment, so only its answer shows that one is in the way.</remarks>
-    private async Task<OperatorReply> ChangeAsync(MembershipChange change)
-    {
-        var outcome = await node.ChangeMembershipAsync(change).ConfigureAwait(false);
-        return outcome is RequestOutcome.Rejected(RejectionCause.ChangeInProgress, var reason)
+    private static OperatorReply ToReply(RequestOutcome change) =>
+        change is RequestOutcome.Rejected(RejectionCause.ChangeInProgress, var reason)
             ? new(RaftOperationFailure.Unavailable, $"The leader is busy, so try again: {reason}")
-            : OperatorReply.From(outcome);
-    }
+            : OperatorReply.From(change);
 
     private async Task<OperatorReply> TransferAsync(NodeId target) =>
         OperatorReply.From(await node.TransferLeadershipAsync(target).ConfigureAwait(false));

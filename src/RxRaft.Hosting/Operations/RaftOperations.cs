@@ -53,6 +53,12 @@ public sealed class RaftOperations
     public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Transfer, target?.Value), cancellationToken);
 
+    /// <summary>Starts the outboxes of a cluster that was restored under another name, for good. Succeeds if they are not paused.</summary>
+    /// <remarks>All items that wait are then done, also those that the original cluster has done since the backup.</remarks>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public Task StartOutboxAsync(CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.StartOutbox), cancellationToken);
+
     /// <summary>Takes a snapshot at this node, which shortens its log (§5.1). Needs no leader.</summary>
     /// <exception cref="RaftOperationException">The request has failed.</exception>
     public async Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>

@@ -13,12 +13,17 @@ internal static class HostingOptionsValidation
                 + "it must be at least 0"),
             (options.RequestTimeout < TimeSpan.Zero || options.RequestTimeout > TimeSpan.FromDays(1),
                 $"{nameof(options.RequestTimeout)} is {options.RequestTimeout}: it must be between 0 (no limit) and one day"),
+            (options.OutboxConcurrency < 1,
+                TextFormat.Invariant($"{nameof(options.OutboxConcurrency)} is {options.OutboxConcurrency}: it must be at least 1")),
             (options.DataDirectory is { Length: 0 },
                 $"{nameof(options.DataDirectory)} is '': remove it to keep everything in memory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
         .Concat(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
             (nameof(options.LeaderServiceRestartDelay), options.LeaderServiceRestartDelay),
-                ($"{nameof(options.Health)}:{nameof(options.Health.ReadTimeout)}", options.Health.ReadTimeout),
+            (nameof(options.OutboxTimeout), options.OutboxTimeout),
+            (nameof(options.OutboxRetryDelay), options.OutboxRetryDelay),
+            (nameof(options.OutboxMaxRetryDelay), options.OutboxMaxRetryDelay),
+            ($"{nameof(options.Health)}:{nameof(options.Health.ReadTimeout)}", options.Health.ReadTimeout),
             ($"{nameof(options.Health)}:{nameof(options.Health.MaxWriteTime)}", options.Health.MaxWriteTime))
             .Choose(FindDurationProblem))
         .Concat(options.BindingProblems)

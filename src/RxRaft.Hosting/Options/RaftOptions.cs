@@ -99,6 +99,18 @@ public class RaftOptions
     /// <summary>Time before a failed leader service runs again. By default 5 s.</summary>
     public TimeSpan LeaderServiceRestartDelay { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How many items of each outbox are done at the same time; at least 1. Retries get half of that. By default 16.</summary>
+    public int OutboxConcurrency { get; set; } = OutboxSettings.Default.Concurrency;
+
+    /// <summary>Time after which the handler of an outbox item is cancelled, which counts as a failure. By default 1 min.</summary>
+    public TimeSpan OutboxTimeout { get; set; } = OutboxSettings.Default.Timeout;
+
+    /// <summary>The pause after the first failure of an outbox item. It doubles with each further one. By default 1 s.</summary>
+    public TimeSpan OutboxRetryDelay { get; set; } = OutboxSettings.Default.RetryDelay;
+
+    /// <summary>The longest such pause. By default 1 min.</summary>
+    public TimeSpan OutboxMaxRetryDelay { get; set; } = OutboxSettings.Default.MaxRetryDelay;
+
     /// <summary>
     /// Whether the host stops if the node halts, so that both can be restarted. By default on. It also sets
     /// <see cref="Environment.ExitCode"/> to 1, unless it is already set. A <c>Main</c> that returns its own exit code can check

@@ -66,6 +66,15 @@ internal static class ChangeCommands
                 + $"{Output.FormatBytes(status.Node.SnapshotBytes)}.");
         });
 
+    public static Command CreateStartOutbox() =>
+        new Command("start-outbox", "Start the outbox of a cluster that was restored under another name.")
+            .WithChange(async (_, client, output, cancellationToken) =>
+            {
+                var change = client.ChangeAsync(HttpMethod.Put, "outbox", body: null, cancellationToken);
+                var status = await ShowWaitAsync(change, "Starting the outbox", output);
+                output.Print(status, $"The outbox of {status.Cluster} is started.");
+            });
+
     public static Command CreateBootstrap() =>
         new Command("bootstrap", "Create an EMPTY cluster of blank nodes, without the listed ones that do not answer.")
             .WithChange(async (_, client, output, cancellationToken) =>

@@ -61,6 +61,9 @@ internal sealed class LeaseTracker(Func<MonotonicTime> now, IScheduler timers, O
         return false;
     }
 
+    /// <summary>Returns whether a lease of this term is held. Reads the clock, too.</summary>
+    public bool IsHeld(Term term) => Volatile.Read(ref current) is { } lease && lease.Term == term && IsHeld(lease);
+
     /// <summary>Tells a listener the current lease, or null, and each change. A timer reports the end while there are listeners.</summary>
     public IDisposable Watch(Action<Lease?> listener)
     {

@@ -40,7 +40,7 @@ internal static class DataDirectory
     /// <param name="backup">The path of the backup. It is verified before anything is written.</param>
     /// <param name="directory">A missing or empty directory, or one with an unfinished restore.</param>
     /// <param name="node">The id of the node that will use the directory. It need not have been a member.</param>
-    /// <param name="cluster">The name of the new cluster; by default the old one.</param>
+    /// <param name="cluster">The name of the new cluster; by default the old one. With another, its outbox is paused.</param>
     /// <param name="progress">Receives a number of bytes that grows to the length of the backup.</param>
     /// <param name="cancellationToken">Ends the work. As after a failure, the written data is deleted.</param>
     /// <exception cref="InvalidBackupException">The backup is missing, incomplete, damaged or too new.</exception>
@@ -56,7 +56,7 @@ internal static class DataDirectory
         using var file = BackupFile.Open(backup);
         var old   = BackupFile.Read(file, backup, bytes => Report(bytes / 2));
         var name  = cluster ?? old.Cluster;
-        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow);
+        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, isCopy: name != old.Cluster);
         try
         {
             var files = RealFileSystem.OpenExisting(RealFileSystem.OpenOrCreate(directory).Directory, FileAccess.ReadWrite);

@@ -10,12 +10,16 @@ internal static class NewCluster
     /// <summary>A distance between terms that exceeds the number of elections in any cluster.</summary>
     private const ulong TermsAhead = 1_000_000_000;
 
-    public static PersistentState Create(RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now)
+    /// <param name="isCopy">Whether the new cluster has another name, so that the old one may still exist.</param>
+    public static PersistentState Create(RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now, bool isCopy = false)
     {
         var (identity, disk) = (ClusterIdentity.FromRandom(SegmentHeader.NewSalt()), new DiskId(SegmentHeader.NewSalt()));
         var latest   = old.Configuration.Metadata;
         var timeouts = latest.Timeouts;
-        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), []);
+        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), [])
+        {
+            IsOutboxPaused = isCopy || latest.IsOutboxPaused,
+        };
 
         var snapshot = old.Snapshot with { Configuration = Replace(old.Snapshot.Configuration) };
         LogEntry[] entries = [.. old.EntriesAfter(old.Base.Index)];

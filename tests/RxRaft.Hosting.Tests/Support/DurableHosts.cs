@@ -5,6 +5,7 @@ using System.Net;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -20,6 +21,12 @@ internal sealed class DurableHosts(string cluster = "test", int snapshotEntries 
     private readonly Dictionary<int, IHost> hosts = [];
 
     public RaftNode<Arr<string>, string, int> this[int id] => hosts[id].Services.GetRequiredService<RaftNode<Arr<string>, string, int>>();
+
+    /// <summary>Adds the node, with its section of the configuration.</summary>
+    public Action<IServiceCollection, IConfiguration> AddNode { get; init; } =
+        (services, section) => services.AddRaft(section, ListStateMachine.Instance);
+
+    public T GetService<T>(int id) where T : notnull => hosts[id].Services.GetRequiredService<T>();
 
     /// <summary>Returns the data directory of a node, or another path beside it.</summary>
     public string GetPath(object name) => Path.Combine(root, $"{name}");
@@ -37,7 +44,7 @@ internal sealed class DurableHosts(string cluster = "test", int snapshotEntries 
                 ("Snapshots:Entries", $"{snapshotEntries}"), ("Snapshots:TrailingEntries", "0"),
             ]);
             builder.Logging.AddFakeLogging();
-            builder.Services.AddRaft(section, ListStateMachine.Instance);
+            AddNode(builder.Services, section);
             builder.Services.AddHealthChecks().AddRaftReadiness();
             await (hosts[id] = builder.Build()).StartAsync();
         }
@@ -58,7 +65,7 @@ internal sealed class DurableHosts(string cluster = "test", int snapshotEntries 
         return file.Name;
     }
 
-    public Task WaitFor(int id, Func<NodeState, bool> condition) => this[id].Transitions
+    public Task WaitFor(int id, Func<NodeState, bool> condition) => GetService<RaftNode>(id).Transitions
         .FirstAsync(step => condition(step.State)).Timeout(TestHosts.MaxWait).ToTask(TestHosts.ContinuationScheduler);
 
     public Task WaitForLog(int id, string text) => WaitFor(id, _ => hosts[id].Services.GetFakeLogCollector().GetSnapshot()

@@ -13,7 +13,14 @@ namespace RxRaft.Protocol;
 internal static class Membership
 {
     /// <summary>Starts a change at the request of an operator.</summary>
-    public static Transition OnChangeMembership(NodeState state, RequestId request, MembershipChange requestedChange)
+    public static Transition OnChangeMembership(NodeState state, RequestId request, MembershipChange requestedChange) =>
+        StartChange(state, request, requestedChange, startsOutbox: false);
+
+    /// <summary>Starts a change that keeps the members. The pause of the outbox is part of the configuration.</summary>
+    public static Transition OnStartOutbox(NodeState state, RequestId request) =>
+        StartChange(state, request, new MembershipChange.Add(state.Self), startsOutbox: true);
+
+    private static Transition StartChange(NodeState state, RequestId request, MembershipChange requestedChange, bool startsOutbox)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
         if (leader.Requests.Change.IsSome || HasUncommittedConfiguration(state) || state.Configuration is not Simple current)
@@ -24,13 +31,14 @@ internal static class Membership
             return state.Reject(request, RejectionCause.ChangeInProgress,
                 $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended");
 
-        var target = requestedChange.ApplyTo(current);
+        var target = startsOutbox ? current : requestedChange.ApplyTo(current);
         if ((FindProblem(target) || MemberAddresses.FindProblem(current.Metadata, requestedChange)).Case is string problem)
             return state.Reject(request, RejectionCause.InvalidRequest, problem);
 
         var change = new PendingMembershipChange(request, target.Voters, target.Learners, GetCatchUpDeadline(state))
         {
             Address = requestedChange.NamedAddress,
+            StartsOutbox = startsOutbox,
         };
         return WithChange(state, leader, change)
             .WithReason(new Reason.MembershipChangeStarted(change.TargetConfiguration))
@@ -68,7 +76,7 @@ internal static class Membership
         if (leaderRequests.Change.Case is not PendingMembershipChange change) return state.ToTransition();
 
         var isCommitted = state.Configuration.Equals(change.TargetConfiguration) && !HasUncommittedConfiguration(state)
-            && !MemberAddresses.IsPending(state.Configuration, change);
+            && !MemberAddresses.IsPending(state.Configuration, change) && !MustStartOutbox(state, change);
         return state.Answer(change.Request, isCommitted ? new RequestOutcome.Done() : new RequestOutcome.Unknown());
     }
 
@@ -79,9 +87,13 @@ internal static class Membership
 
     private static bool HasUncommittedConfiguration(NodeState state) => state.Log.ConfigurationIndex > state.CommitIndex;
 
+    private static bool MustStartOutbox(NodeState state, PendingMembershipChange change) =>
+        change.StartsOutbox && state.Configuration.Metadata.IsOutboxPaused;
+
     private static Transition ContinueChange(NodeState state, Leader leader, Simple current, PendingMembershipChange change)
     {
         if (MemberAddresses.IsPending(current, change)) return AppendConfiguration(state, current);
+        if (MustStartOutbox(state, change)) return AppendConfiguration(state, current, current.Metadata with { IsOutboxPaused = false });
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
         if (change.RollbackCause.Case is Set<NodeId> missing)
             return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.NoQuorum,

@@ -45,6 +45,7 @@ internal static class GeneratedMessages
             {
                 FeatureLevel = 1 + removed.Count,
                 Addresses = toMap(toSeq(voters).Map(id => (id, $"{id}:7000"))),
+                IsOutboxPaused = removed.Count() % 2 == 1,
                 AddressChanges = toMap(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
 

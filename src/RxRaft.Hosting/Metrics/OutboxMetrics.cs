@@ -1,0 +1,23 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The metrics of a node's outboxes. They are computed only when they are collected.</summary>
+internal static class OutboxMetrics
+{
+    public static void Add(Meter meter, Func<IEnumerable<OutboxMeasurement>> getOutboxes)
+    {
+        // Every node has the same items, so these two are gauges: a sum over the nodes would be wrong.
+        meter.CreateObservableGauge(
+            "rxraft.outbox.backlog", () => Measure(outbox => (long)outbox.Backlog), "{item}", "Items that wait in an outbox");
+        meter.CreateObservableGauge(
+            "rxraft.outbox.age", () => Measure(outbox => outbox.Age.TotalSeconds), "s", "Time since the oldest of them was added");
+        meter.CreateObservableCounter(
+            "rxraft.outbox.failures", () => Measure(outbox => outbox.Failures), "{attempt}", "Attempts that failed at this node");
+
+        IEnumerable<Measurement<T>> Measure<T>(Func<OutboxMeasurement, T> getValue) where T : struct =>
+            getOutboxes().Select(outbox => new Measurement<T>(getValue(outbox), RaftMetrics.Tag("rxraft.outbox.name", outbox.Name)));
+    }
+}

@@ -1,0 +1,60 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Creates the runner of one call of <c>AddOutbox</c>.</summary>
+internal delegate IOutboxRunner OutboxFactory(RaftNode node, OutboxSettings settings, OutboxAlarms alarms, HostedOutboxes host);
+
+/// <summary>The outboxes of a host's node, with their scopes and their log.</summary>
+internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServiceScopeFactory scopes, ILoggerFactory loggerFactory)
+{
+    private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+    private readonly ReportLimit logLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
+    private volatile IOutboxRunner[] runners = [];
+    private TimeProvider time = TimeProvider.System;
+
+    /// <exception cref="InvalidOperationException">Two outboxes have the same name.</exception>
+    public void Start(RaftNode node, RaftOptions options, TimeProvider nodeTime)
+    {
+        var settings = new OutboxSettings(
+            options.OutboxConcurrency, options.OutboxTimeout, options.OutboxRetryDelay, options.OutboxMaxRetryDelay);
+        var alarms = new OutboxAlarms(node.Runtime.Report);
+        time = nodeTime;
+        runners = [.. factories.Select(create => create(node, settings, alarms, this))];
+        if (Measure().GroupBy(outbox => outbox.Name).FirstOrDefault(named => named.Count() > 1) is { Key: var name })
+            throw new InvalidOperationException(
+                $"Two outboxes are named '{name}', so their keys would collide: give each its own name, and call AddOutbox once for each");
+    }
+
+    public Task RunAsync(Term term, CancellationToken leaseLost) =>
+        Task.WhenAll(runners.Select(runner => runner.RunAsync(term, leaseLost)));
+
+    public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
+
+    public async Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, Term term, CancellationToken cancellationToken)
+        where THandler : IOutboxHandler<TItem>
+    {
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(item, term, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <remarks>When a receiver is down, a whole backlog fails at once.</remarks>
+    public void LogFailure(string key, int attempt, Exception failure)
+    {
+        long? omitted;
+        lock (logLimit) omitted = logLimit.Count(time.GetUtcNow());
+        if (omitted is { } count) logger.OutboxAttemptFailed(failure, attempt, key, count);
+    }
+}
+
+/// <summary>Runs all outboxes while the node is the leader.</summary>
+internal sealed class OutboxService(HostedOutboxes outboxes) : ILeaderService
+{
+    public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => outboxes.RunAsync(leadership.Term, leadershipLost);
+}

@@ -1,0 +1,19 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Does the work that waits in an <see cref="Outbox{T}"/>. Add it with <c>AddOutbox</c>.</summary>
+/// <typeparam name="T">Describes the work, for example a mail.</typeparam>
+public interface IOutboxHandler<T>
+{
+    /// <summary>Does the work of one item. If it returns, the item is removed; if it throws, it is called again after a pause.</summary>
+    /// <param name="item">It is done <b>at least once</b>, so pass its key to the receiver, which must ignore repetitions.</param>
+    /// <param name="term">A fencing token: a receiver that rejects lower terms than it has seen is safe from a deposed leader.</param>
+    /// <param name="cancellationToken">Cancelled when the node loses its lease, and after <see cref="RaftOptions.OutboxTimeout"/>.</param>
+    /// <remarks>
+    /// Called on the thread pool, only while the node holds the leader's lease. Each call has a new scope of services. Up to
+    /// <see cref="RaftOptions.OutboxConcurrency"/> calls run at the same time. To give up an item that can never succeed, return.
+    /// </remarks>
+    Task HandleAsync(OutboxItem<T> item, Term term, CancellationToken cancellationToken);
+}

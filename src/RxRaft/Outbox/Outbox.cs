@@ -1,0 +1,90 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Text.Json.Serialization;
+
+namespace RxRaft;
+
+/// <summary>Work that waits in a state until the leader has done it, such as mails to send. Immutable.</summary>
+/// <typeparam name="T">Describes the work. It must be immutable, like the rest of the state.</typeparam>
+/// <remarks>
+/// <c>Apply</c> adds an item together with the change that causes it, so no failure can separate the two. <c>AddOutbox</c> of
+/// RxRaft.Hosting does each item <b>at least once</b>, and then proposes a command that removes it.
+/// Adding and removing take logarithmic time.
+/// </remarks>
+public sealed class Outbox<T>
+{
+    private const int MaxNameLength = 32;
+
+    private static readonly Comparer<OutboxItem<T>> KeyOrder =
+        Comparer<OutboxItem<T>>.Create((first, second) => Nullable.Compare(OutboxKey.Parse(first.Key), OutboxKey.Parse(second.Key)));
+
+    /// <summary>Creates an empty outbox.</summary>
+    /// <param name="name">
+    /// 1 to 32 ASCII letters, digits, <c>-</c> or <c>_</c>. It begins each key, and names the outbox in metrics and alarms.
+    /// Each outbox of a state needs its own name.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public Outbox(string name) : this(name, []) { }
+
+    /// <summary>Creates an outbox again from its properties. For serializers.</summary>
+    /// <param name="name">Its <see cref="Name"/>.</param>
+    /// <param name="items">Its <see cref="Items"/>.</param>
+    /// <exception cref="ArgumentException">The name is invalid, or the items are not those of an outbox in their order.</exception>
+    [JsonConstructor]
+    public Outbox(string name, ImmutableList<OutboxItem<T>> items)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(items);
+        if (name.Length is 0 or > MaxNameLength || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_'))
+            throw new ArgumentException($"The name is '{name}': use 1 to {MaxNameLength} ASCII letters, digits, - or _", nameof(name));
+
+        OutboxKey? previous = null;
+        foreach (var item in items)
+        {
+            var key = OutboxKey.Parse(item.Key);
+            if (Nullable.Compare(previous, key) >= 0)
+                throw new ArgumentException($"The key '{item.Key}' is invalid or out of order: add new items with Add", nameof(items));
+            previous = key;
+        }
+
+        (Name, Items) = (name, items);
+    }
+
+    private Outbox(Outbox<T> previous, ImmutableList<OutboxItem<T>> items) => (Name, Items) = (previous.Name, items);
+
+    /// <summary>The name with which the outbox was created.</summary>
+    public string Name { get; }
+
+    /// <summary>The items that wait or are being done, oldest first.</summary>
+    public ImmutableList<OutboxItem<T>> Items { get; }
+
+    /// <summary>Returns the outbox with one more item, which gets a new key. One command can add any number of items.</summary>
+    /// <param name="value">Describes the work.</param>
+    /// <param name="context">That of the current call of <c>Apply</c>.</param>
+    /// <param name="group">The item waits until the earlier ones of this group are removed. Null if it need not wait.</param>
+    public Outbox<T> Add(T value, ApplyContext context, string? group = null)
+    {
+        var key = new OutboxKey(context.Term.Value, context.Index.Value, Number: 0);
+        if (!Items.IsEmpty && OutboxKey.Parse(Items[^1].Key) is { } last && last.CompareTo(key) >= 0)
+            key = last with { Number = last.Number + 1 };
+        return new(this, Items.Add(new(key.Format(Name), value, group, context.WallClock)));
+    }
+
+    /// <summary>Returns the outbox without the item of this key; the same outbox if it has none, as when a command is repeated.</summary>
+    /// <remarks>Any command may remove an item, to give it up. An attempt that has already begun continues.</remarks>
+    public Outbox<T> Remove(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return IndexOf(key) is >= 0 and var index ? new(this, Items.RemoveAt(index)) : this;
+    }
+
+    internal bool Contains(string key) => IndexOf(key) >= 0;
+
+    /// <summary>Returns the position of the first item that was added after the one with this key, which may be gone.</summary>
+    internal int FindFirstAfter(string key) => Search(key) is var index && index >= 0 ? index + 1 : ~index;
+
+    private int IndexOf(string key) => Search(key) is >= 0 and var index && Items[index].Key == key ? index : -1;
+
+    private int Search(string key) => Items.BinarySearch(new(key, default!, Group: null, default), KeyOrder);
+}

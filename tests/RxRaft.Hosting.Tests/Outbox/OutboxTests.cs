@@ -1,0 +1,198 @@
+using System.Diagnostics.Metrics;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting;
+
+public sealed class OutboxTests
+{
+    [Fact]
+    public void Each_item_is_handled_in_a_scope_of_its_own_and_then_removed()
+    {
+        using var post = new PostOffice().Add("a", "b").Add("c").Run(1);
+
+        Assert.Equal(["a", "b", "c"], post.Texts.Order());
+        Assert.Equal(3, post.Deliveries.DistinctBy(delivery => delivery.Item.Key).Count());
+        Assert.All(post.Deliveries, delivery => Assert.Equal((post.Leader.Id, post.Leader.Status.Term), (delivery.Node, delivery.Term)));
+        Assert.Equal(3, post.DisposedCount);
+        Assert.Empty(post.Waiting);
+    }
+
+    [Fact]
+    public void Work_of_a_leader_that_is_cut_off_is_cancelled_and_repeated_with_the_same_key_in_a_higher_term()
+    {
+        using var post = new PostOffice(delivery => delivery.Sleep(20)).Add("a").Run(1);
+        post.Cluster.Network.IsolateNode(post.Leader.Id);
+        post.Cluster.RunUntil(_ => post.Deliveries.Count > 1, TimeSpan.FromSeconds(10));
+
+        Assert.Equal([true, false], post.Deliveries.Select(delivery => delivery.Token.IsCancellationRequested));
+        Assert.Equal(post.Deliveries[0].Item, post.Deliveries[1].Item);
+        Assert.True(post.Deliveries[1].Term > post.Deliveries[0].Term);
+        Assert.Empty(post.Run(21).Waiting);
+    }
+
+    [Fact]
+    public void New_leader_does_not_work_on_a_state_that_lacks_committed_commands()
+    {
+        using var post = new PostOffice(delivery => delivery.Sleep(0.5)).Add("a").Run(0.4);
+        var (old, next) = (post.Leader, post.Cluster.Nodes.First(node => node != post.Leader.Id));
+        post.Cluster.FreezeStateMachine(next, TimeSpan.FromSeconds(1));
+        post.Run(0.3);
+        _ = old.TransferLeadershipAsync(next);
+        post.Run(3);
+
+        Assert.Equal(next, post.Leader.Id);
+        Assert.Equal(["a"], post.Texts);
+    }
+
+    [Fact]
+    public void Item_that_fails_has_growing_pauses_and_holds_up_only_its_group()
+    {
+        using var post = new PostOffice(FailIfBad, configure: options => options.OutboxMaxRetryDelay = TimeSpan.FromSeconds(5));
+        post.Add("x:bad", "x:2", "y:1", "y:2", "y:3", "free").Run(18);
+
+        Assert.Equal([1, 2, 4, 5, 5], post.GetPauses("x:bad"));
+        Assert.Equal(["y:1", "y:2", "y:3"], post.Texts.Where(text => text[0] == 'y'));
+        Assert.Equal(["x:bad", "x:2"], post.Waiting);
+        Assert.DoesNotContain("x:2", post.Texts);
+    }
+
+    [Fact]
+    public void Item_that_keeps_failing_is_visible_until_a_command_removes_it()
+    {
+        using var post = new PostOffice(FailIfBad).Add("x:bad", "x:2").Run(14);
+        Assert.Empty(post.Leader.Status.Alarms);
+
+        var (key, alarm) = (post.Deliveries[0].Item.Key, Assert.Single(post.Run(2).Leader.Status.Alarms));
+        Assert.Equal(new(AlarmKind.OutboxStuck, $"The outbox item {key} keeps failing: its handler ends with IOException: secret"), alarm);
+        var health = post.Cluster.Invoke(post.Leader.Id, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync());
+        post.Cluster.RunUntil(_ => health.IsCompleted, TimeSpan.FromSeconds(1));
+        Assert.Equal((HealthStatus.Degraded, "Alarm OutboxStuck: the node's log names the cause"), Describe(health));
+        Assert.Equal((2, 5), (Measure<long>(post, "backlog"), Measure<long>(post, "failures")));
+        Assert.Equal(16, Measure<double>(post, "age"), tolerance: 0.5);
+
+        post.Propose(new(Remove: key)).Run(0.5);
+        Assert.Empty(post.Leader.Status.Alarms);
+        Assert.Empty(post.Waiting);
+
+        static (HealthStatus, string?) Describe(Task<HealthReport> report) =>
+            (report.Result.Status, report.Result.Entries.Single().Value.Description);
+    }
+
+    [Fact]
+    public void Concurrency_is_limited()
+    {
+        using var post = new PostOffice(delivery => delivery.Sleep(1), configure: options => options.OutboxConcurrency = 2);
+
+        Assert.Equal(["a", "b"], post.Add("a", "b", "c", "d", "e").Run(0.9).Texts);
+        Assert.Equal(4, post.Run(1).Deliveries.Count);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Command_that_does_not_remove_its_item_is_repeated_after_pauses_but_the_work_is_not(bool throws)
+    {
+        var commandCount = 0;
+        using var post = new PostOffice(done: _ =>
+        {
+            commandCount++;
+            return new(Throws: throws);
+        });
+        post.Add("a").Run(20);
+
+        Assert.Equal(["a"], post.Texts);
+        Assert.Equal(5, commandCount);
+        Assert.Contains("its work is done, but its removal ends with", Assert.Single(post.Leader.Status.Alarms).Message);
+    }
+
+    [Fact]
+    public void Handler_that_takes_too_long_is_cancelled_and_one_that_ignores_that_raises_the_alarm()
+    {
+        using var post = new PostOffice(
+            delivery => delivery.Item.Value == "slow" ? delivery.Sleep(100) : Task.Delay(TimeSpan.FromSeconds(15), delivery.Time),
+            configure: options => options.OutboxTimeout = TimeSpan.FromSeconds(3));
+        post.Add("slow", "deaf").Run(14);
+
+        Assert.Equal([4, 5], post.GetPauses("slow"));
+        Assert.Contains("hangs", Assert.Single(post.Leader.Status.Alarms).Message);
+        Assert.Equal(["slow"], post.Run(2).Waiting);
+        Assert.Empty(post.Leader.Status.Alarms);
+    }
+
+    [Fact]
+    public async Task Host_does_not_start_if_two_outboxes_have_one_name()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => TestHosts.Start(1, (builder, raft) => builder.Services
+            .AddRaft(raft, new PostStateMachine())
+            .AddOutbox<string, Postman>(outbox => outbox, key => new(Remove: key))
+            .AddOutbox<string, Postman>(outbox => outbox, key => new(Remove: key))));
+
+        Assert.StartsWith("Two outboxes are named 'post'", failure.Message);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Copy_under_another_name_stays_paused_until_an_operator_starts_it()
+    {
+        var (sent, isReceiverUp) = (new TaskCompletionSource<string>(), false);
+        using var original = Create("test");
+        await original.Start(1, 2, 3);
+        await GetNode(original, 1).ProposeAsync(new(["a"]));
+        var key = GetNode(original, 1).ReadStale().State.Items[0].Key;
+        var backup = await original.Save(await original.GetService<RaftOperations>(1).CreateBackupAsync());
+        original.Stop(1, 2, 3);
+        isReceiverUp = true;
+
+        using var copy = Create("staging");
+        DataDirectory.Restore(backup, copy.GetPath(1), new(1), new("staging"));
+        await copy.Start(1);
+        await copy.WaitFor(1, state => state.HasAlarm(AlarmKind.OutboxPaused));
+        await copy.GetService<RaftOperations>(1).TakeSnapshotAsync();
+        backup = await copy.Save(await copy.GetService<RaftOperations>(1).CreateBackupAsync());
+        copy.Stop(1);
+
+        using var second = Create("staging");
+        DataDirectory.Restore(backup, second.GetPath(1), new(1));
+        await second.Start(1, 2, 3);
+        for (var id = 1; id <= 3; id++) await second.WaitFor(id, state => state.Configuration == ClusterConfiguration.Of(1, 2, 3));
+        second.Stop(1, 2, 3);
+        await second.Start(2, 3);
+        await Task.WhenAny(
+            second.WaitFor(2, state => state.HasAlarm(AlarmKind.OutboxPaused)),
+            second.WaitFor(3, state => state.HasAlarm(AlarmKind.OutboxPaused))).Unwrap();
+        Assert.False(sent.Task.IsCompleted);
+
+        await second.GetService<RaftOperations>(2).StartOutboxAsync();
+        Assert.Equal(key, await sent.Task.WaitAsync(TestHosts.MaxWait));
+        for (var id = 2; id <= 3; id++)
+            await second.WaitFor(id, state => !state.HasAlarm(AlarmKind.OutboxPaused) && !state.CommittedMetadata.IsOutboxPaused);
+
+        DurableHosts Create(string name) => new(name)
+        {
+            AddNode = (services, section) => services
+                .AddScoped(_ => new Postman((item, _, _) =>
+                    isReceiverUp ? Task.FromResult(sent.TrySetResult(item.Key)) : throw new IOException()))
+                .AddRaft(section, new PostStateMachine()).AddOutbox<string, Postman>(outbox => outbox, done => new(Remove: done)),
+        };
+
+        static RaftNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, int id) =>
+            hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(id);
+    }
+
+    private static Task FailIfBad(Delivery delivery) =>
+        delivery.Item.Value.EndsWith("bad", StringComparison.Ordinal) ? throw new IOException("secret") : Task.CompletedTask;
+
+    private static T Measure<T>(PostOffice post, string name) where T : struct => post.Cluster.Invoke(post.Leader.Id, services =>
+    {
+        using var collector = new MetricCollector<T>(services.GetRequiredService<IMeterFactory>(), "RxRaft", $"rxraft.outbox.{name}");
+        collector.RecordObservableInstruments();
+        Assert.Equal("post", collector.LastMeasurement!.Tags["rxraft.outbox.name"]);
+        return collector.LastMeasurement.Value;
+    });
+}

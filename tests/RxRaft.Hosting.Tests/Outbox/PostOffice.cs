@@ -1,0 +1,103 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Reactive.Testing;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting;
+
+/// <param name="Add">The texts of new letters. The part before a colon is the group.</param>
+/// <param name="Remove">A key.</param>
+public sealed record PostCommand(string[]? Add = null, string? Remove = null, bool Throws = false);
+
+internal sealed class PostStateMachine : JsonStateMachine<Outbox<string>, PostCommand, int>
+{
+    public override Outbox<string> InitialState => new("post");
+
+    public override (Outbox<string> State, int Result) Apply(Outbox<string> outbox, PostCommand command, ApplyContext context)
+    {
+        if (command.Throws) throw new InvalidOperationException("no");
+        foreach (var text in command.Add ?? []) outbox = outbox.Add(text, context, text.Split(':') is [var group, _] ? group : null);
+        return (command.Remove is { } key ? outbox.Remove(key) : outbox, 0);
+    }
+}
+
+internal sealed record Delivery(NodeId Node, OutboxItem<string> Item, Term Term, TimeSpan At, TimeProvider Time, CancellationToken Token)
+{
+    public Task Sleep(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Time, Token);
+}
+
+internal sealed class Postman(Func<OutboxItem<string>, Term, CancellationToken, Task> deliver, Action? onDisposed = null)
+    : IOutboxHandler<string>, IDisposable
+{
+    public Task HandleAsync(OutboxItem<string> item, Term term, CancellationToken cancellationToken) =>
+        deliver(item, term, cancellationToken);
+
+    public void Dispose() => onDisposed?.Invoke();
+}
+
+/// <summary>Three simulated hosts with an outbox, whose handler is a function of the test.</summary>
+internal sealed class PostOffice : IDisposable
+{
+    public PostOffice(Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
+        Cluster = new(options.WithServices(Register), new TestScheduler());
+        Cluster.Start();
+        Run(5);
+
+        void Register(NodeId node, IServiceCollection services)
+        {
+            services.AddHealthChecks().AddRaft();
+            services.AddScoped(provider => new Postman(
+                (item, term, token) =>
+                {
+                    Deliveries.Add(new(node, item, term, Now, provider.GetRequiredService<TimeProvider>(), token));
+                    return deliver?.Invoke(Deliveries[^1]) ?? Task.CompletedTask;
+                },
+                () => DisposedCount++));
+            services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
+                .AddOutbox<string, Postman>(outbox => outbox, done ?? (key => new(Remove: key)));
+        }
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    private TimeSpan Now => Cluster.Now;
+
+    /// <summary>Every call of a handler.</summary>
+    public List<Delivery> Deliveries { get; } = [];
+
+    public int DisposedCount { get; private set; }
+
+    public IEnumerable<string> Texts => Deliveries.Select(delivery => delivery.Item.Value);
+
+    public RaftNode<Outbox<string>, PostCommand, int> Leader => Cluster.GetNode<Outbox<string>, PostCommand, int>(Cluster.Leader.Single());
+
+    public IEnumerable<string> Waiting => Leader.ReadStale().State.Items.Select(item => item.Value);
+
+    public PostOffice Add(params string[] texts) => Propose(new(texts));
+
+    public PostOffice Propose(PostCommand command)
+    {
+        _ = Leader.ProposeAsync(command);
+        return this;
+    }
+
+    public PostOffice Run(double seconds)
+    {
+        Cluster.RunFor(TimeSpan.FromSeconds(seconds));
+        return this;
+    }
+
+    /// <summary>Returns the pauses between the attempts for a text, in whole seconds.</summary>
+    public IEnumerable<int> GetPauses(string text)
+    {
+        var times = Deliveries.Where(delivery => delivery.Item.Value == text).Select(delivery => delivery.At).ToList();
+        return times.Zip(times.Skip(1), (first, second) => (int)Math.Round((second - first).TotalSeconds));
+    }
+
+    public void Dispose() => Cluster.Dispose();
+}
