@@ -45,6 +45,15 @@ internal sealed class ConnectionPool : IAsyncDisposable
             return [.. links.Values.Where(link => link.Status is null).Select(link => $"{link.Address}: {link.Problem ?? "connecting"}")];
     }
 
+    /// <summary>Returns the route, the open connections from the best to the worst, and whether a first attempt has not ended.</summary>
+    public (Route Route, List<NodeConnection> Connections, bool IsConnecting) GetConnections()
+    {
+        lock (gate)
+            return (
+                route, [.. links.Values.Where(link => link.Status is not null).OrderByDescending(Rank).Select(link => link.Connection!)],
+                links.Values.Any(link => link is { Status: null, Problem: null }));
+    }
+
     public async ValueTask DisposeAsync()
     {
         Link[] open;
@@ -122,9 +131,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
             hasChanged = !link.Stop.IsCancellationRequested && (problem != link.Problem || connection != link.Connection);
             (link.Connection, link.Status, link.Problem) = (connection, status, problem);
 
-            // Of equal nodes, the current one stays.
-            var best = links.Values.Where(other => other.Status is not null)
-                .MaxBy(other => (Route.Rank(other.Connection!.Node, other.Status!), other.Connection == route.Connection));
+            var best = links.Values.Where(other => other.Status is not null).MaxBy(Rank);
             SetRoute(best?.Connection, best?.Status?.Term ?? 0, best?.Status?.Leader ?? 0);
             if (best?.Status is { Members.Count: > 0 } known && !isDisposed) UpdateLearnedLinks(known);
         }
@@ -133,6 +140,10 @@ internal sealed class ConnectionPool : IAsyncDisposable
         if (hasChanged && options.OnConnectionChanged is not null)
             reports = reports.ContinueWith(_ => ReportChange(new(link.Address, problem)), TaskScheduler.Default);
     }
+
+    /// <summary>Of equal nodes, the current one stays.</summary>
+    private ((bool, bool, ulong, bool), bool) Rank(Link link) =>
+        (Route.Rank(link.Connection!.Node, link.Status!), link.Connection == route.Connection);
 
     private void SetRoute(NodeConnection? connection, ulong term, ulong leader)
     {

@@ -15,6 +15,7 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
 
     private readonly Channel<Request> requests = Channel.CreateUnbounded<Request>(new() { SingleReader = true });
     private readonly ConcurrentDictionary<ulong, Action<Reply>> receivers = new();
+    private readonly CancellationTokenSource closed = new();        // never disposed: its token is used after the end
     private ulong lastId;
     private long elapsedTicks;
     private int unansweredPings;
@@ -23,6 +24,9 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
 
     /// <summary>The latest <see cref="ApplyContext.ElapsedTime"/> that the node has reported.</summary>
     public long ElapsedTicks => Volatile.Read(ref elapsedTicks);
+
+    /// <summary>Cancelled when the connection has ended.</summary>
+    public CancellationToken Closed => closed.Token;
 
     private int MaxFrameBytes => (int)Math.Min(welcome.MaxFrameBytes, int.MaxValue);
 
@@ -61,10 +65,14 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
     /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
     /// <param name="request">It is copied, so that it can be repeated.</param>
     /// <param name="onReply">Must be quick: it runs where the connection is read. It is not called when the connection ends.</param>
-    public IDisposable Send(Request request, Action<Reply> onReply)
+    public IDisposable Send(Request request, Action<Reply> onReply) => Send(request, onReply, out _);
+
+    /// <summary>Like <see cref="Send(Request, Action{Reply})"/>, and returns the id for <see cref="GrantCredit"/>.</summary>
+    public IDisposable Send(Request request, Action<Reply> onReply, out ulong id)
     {
+        id = Interlocked.Increment(ref lastId);
         var copy = request.Clone();
-        copy.Id = Interlocked.Increment(ref lastId);
+        copy.Id = id;
         if (FrameHeader.HeaderLength + copy.CalculateSize() is var length && length > MaxFrameBytes)
         {
             onReply(Rejections.CreateReply(
@@ -77,9 +85,12 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
         return Disposable.Create(() =>
         {
             receivers.TryRemove(copy.Id, out _);
-            if (copy.Observe is not null) requests.Writer.TryWrite(new() { Id = copy.Id, Cancel = new() });
+            if (copy.Observe is not null || copy.Subscribe is not null) requests.Writer.TryWrite(new() { Id = copy.Id, Cancel = new() });
         });
     }
+
+    /// <summary>Allows the node to send more messages of a subscription.</summary>
+    public void GrantCredit(ulong id, uint messages) => requests.Writer.TryWrite(new() { Id = id, Credit = messages });
 
     /// <summary>Exchanges messages until the connection ends, and then throws the reason.</summary>
     public Task RunAsync(TimeSpan silenceTimeout, Action<Status> onStatus, CancellationToken cancellationToken)
@@ -98,6 +109,7 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
         messages.Dispose();
         socket.Dispose();
         stream.Dispose();
+        closed.Cancel();
     }
 
     private static async Task ReadPrefaceAsync(Stream stream, TlsAuthenticator? tls, CancellationToken cancellationToken)

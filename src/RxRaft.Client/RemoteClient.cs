@@ -59,12 +59,14 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     private readonly RequestSender sender;
     private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
     private readonly RaftClient<TCommand, TResult> client;
+    private readonly RemoteFeed<TState, TCommand, TResult> feed;
 
     internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
         client = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: true));
         Streams = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: false));
+        feed = new(sender, stateMachine);
     }
 
     /// <summary>Runs <c>ProposeTo</c> for this client.</summary>
@@ -164,6 +166,58 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RemoteQuery<TState, TArgument, T> query, TArgument argument) =>
         Observe(Encode(query, argument), query.ResultSerializer);
 
+    /// <summary>Observes the feed: the state, and then every applied command with its result, in order, once and without a gap.</summary>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">
+    /// With false, the feed fails instead of any reset but that first one, with <see cref="RejectionCause.ResetRequired"/>.
+    /// </param>
+    /// <returns>
+    /// A cold observable, which completes when the client is disposed. It fails with a <see cref="RaftRequestException"/> if a node rejects
+    /// the client or the filter, or if a state or a command cannot be read. A result that cannot be sent or read is marked as missing.
+    /// </returns>
+    /// <remarks>
+    /// The subscription moves between the nodes, and waits while none can be reached. It accepts a reset only when the cluster has a leader
+    /// and no connected node has delivered the next command. A state may be larger than a frame. Observers run on the thread pool, one item
+    /// at a time. A slow one delays nothing else and skips nothing, until it is further behind than <see cref="Limits.MaxFeedCommands"/>
+    /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and its exception is written to standard error.
+    /// </remarks>
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
+        feed.Observe(filter: null, after, allowReset);
+
+    /// <summary>Observes a part of the feed, which the node selects. Marks carry the position past the other commands.</summary>
+    /// <param name="filter">A filter that the nodes offer.</param>
+    /// <param name="argument">Its argument.</param>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <inheritdoc cref="Changes(FeedPosition?, bool)"/>
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+        RemoteFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
+        bool allowReset = true) =>
+        feed.Observe(Encode(filter, argument), after, allowReset);
+
+    /// <summary>Reads the feed with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
+    /// <returns>Each enumeration is a subscription like one of <see cref="Changes(FeedPosition?, bool)"/>, and ends as that does.</returns>
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+        FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        feed.ReadAsync(filter: null, after, allowReset, cancellationToken);
+
+    /// <summary>Reads a part of the feed, which the node selects, with <c>await foreach</c>.</summary>
+    /// <param name="filter">A filter that the nodes offer.</param>
+    /// <param name="argument">Its argument.</param>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <inheritdoc cref="ReadChangesAsync(FeedPosition?, bool, CancellationToken)"/>
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
+        RemoteFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
+        CancellationToken cancellationToken = default) =>
+        feed.ReadAsync(Encode(filter, argument), after, allowReset, cancellationToken);
+
     /// <summary>Ends all requests and observations, and closes the connections.</summary>
     public ValueTask DisposeAsync() => sender.DisposeAsync();
 
@@ -171,6 +225,12 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(query);
         return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
+    }
+
+    private static Wire.Query Encode<TArgument>(RemoteFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
+    {
+        ArgumentNullException.ThrowIfNull(filter);
+        return new() { Name = filter.Name, Argument = filter.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
     }
 
     private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>

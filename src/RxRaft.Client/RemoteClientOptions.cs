@@ -25,7 +25,10 @@ public sealed record RemoteClientOptions
     /// <summary>The time for a command or a read, with all its retries. Above 0, or null for no limit. Default: 10 s.</summary>
     public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
 
-    /// <summary>A connection on which nothing arrives for this time is replaced. 100 ms to 1 min. Default: 2 s.</summary>
+    /// <summary>
+    /// A connection on which nothing arrives for this time is replaced. A feed moves to another node when a mark is late by this time.
+    /// 100 ms to 1 min. Default: 2 s.
+    /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Called on the thread pool when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>

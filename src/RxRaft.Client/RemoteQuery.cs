@@ -2,7 +2,10 @@ using System.Buffers;
 
 namespace RxRaft.Client;
 
-/// <summary>A function that remote clients can call. Create a <see cref="RemoteQuery{TState, TArgument, TResult}"/>.</summary>
+/// <summary>A function that remote clients can call.</summary>
+/// <remarks>
+/// Create a <see cref="RemoteQuery{TState, TArgument, TResult}"/>, or a <see cref="RemoteFilter{TState, TCommand, TResult, TArgument}"/>.
+/// </remarks>
 public abstract class RemoteQuery
 {
     private protected RemoteQuery(string name) => Name = name;

@@ -15,6 +15,11 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
 
     public Route Route => pool.Route;
 
+    public ConnectionPool Pool => pool;
+
+    /// <summary>A node whose feed sends nothing for this time, not even a mark, is behind or has no leader.</summary>
+    public TimeSpan MaxFeedSilence => FeedConfirmations.Interval + options.SilenceTimeout;
+
     /// <summary>Gets the cluster's identity from each value and new session, before they are used. An exception ends the request.</summary>
     public Action<ulong>? CheckClusterIdentity { get; set; }
 
@@ -126,6 +131,9 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         return pool.DescribeProblems() is { Count: > 0 } problems ? $"{cause} ({string.Join("; ", problems)})" : cause;
     }
 
+    public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
+        + TextFormat.Invariant($"(its MaxFeatureLevel is {version.MaxFeatureLevel}): {failure.Message}");
+
     private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         try
@@ -134,8 +142,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         }
         catch (Exception failure)
         {
-            var reason = "this client cannot read the result, and may be too old for it "
-                + TextFormat.Invariant($"(its MaxFeatureLevel is {version.MaxFeatureLevel}): {failure.Message}");
+            var reason = DescribeUnreadable("the result", failure);
             return request.Command is null
                 ? new RequestOutcome<T>.Rejected(RejectionCause.QueryFailed, reason)
                 : new RequestOutcome<T>.ResultLost(reason);

@@ -8,7 +8,10 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>The connection of one remote client, at a node. It limits the memory and the time that the client can use.</summary>
-/// <remarks>It runs on a <see cref="SocketThread"/>, which other clients may share. Only queries run elsewhere.</remarks>
+/// <remarks>
+/// It runs on a <see cref="SocketThread"/>, which other clients may share. Reads, observations and feeds run the
+/// application's code, so they run elsewhere. Each of the three has its own queue, and delays neither the others nor commands and pings.
+/// </remarks>
 internal sealed class ClientConnection(MessageStream stream, ClientVersion client, IRequestHandler handler, ClientAdmission limits)
 {
     /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is written.</summary>
@@ -22,9 +25,13 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     /// <summary>An item for each permit in use. A waiter of a <see cref="SemaphoreSlim"/> would continue on the thread pool.</summary>
     private readonly Channel<bool> permits = Channel.CreateBounded<bool>(Permits);
 
-    private readonly Channel<Func<Reply?>> replies = Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
-    private readonly Channel<Func<Reply?>> queryReplies = Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
+    private readonly Channel<Func<Reply?>> replies = CreateQueue();
+    private readonly Channel<Func<Reply?>> readReplies = CreateQueue();
+    private readonly Channel<Func<Reply?>> observationReplies = CreateQueue();
+    private readonly Channel<Func<Reply?>> feedReplies = CreateQueue();
     private readonly ConcurrentDictionary<ulong, (CancellationTokenSource Cancelled, long Bytes)> observations = new();
+    private readonly ConcurrentDictionary<ulong, IFeedSender> subscriptions = new();        // each is also one of the observations
+    private readonly StateEncoder states = new();
     private readonly TaskCompletionSource failed = new();
     private long lastFrameAt = Stopwatch.GetTimestamp();
 
@@ -36,16 +43,23 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         await new ClientConnection(messages, client, handler, limits).RunAsync().ConfigureAwait(false);
     }
 
+    private static Channel<Func<Reply?>> CreateQueue() => Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
+
     private Task RunAsync() => stream.RunLoopsAsync(
     [
         ReadRequestsAsync,
         WatchSilenceAsync,
         SendStatusChangesAsync,
-        ended => stream.WriteAllAsync(replies.Reader, Proto.Kind.ClientReply, create => create(), mayBeSlow: false, ended),
-        ended => stream.WriteAllAsync(queryReplies.Reader, Proto.Kind.ClientReply, create => create(), mayBeSlow: true, ended),
+        ended => WriteAllAsync(replies, mayBeSlow: false, ended),
+        ended => WriteAllAsync(readReplies, mayBeSlow: true, ended),
+        ended => WriteAllAsync(observationReplies, mayBeSlow: true, ended),
+        ended => WriteAllAsync(feedReplies, mayBeSlow: true, ended),
         handler.Completion.WaitAsync,
         failed.Task.WaitAsync,
     ], CancellationToken.None);
+
+    private Task WriteAllAsync(Channel<Func<Reply?>> queue, bool mayBeSlow, CancellationToken ended) =>
+        stream.WriteAllAsync(queue.Reader, Proto.Kind.ClientReply, create => create(), mayBeSlow, ended);
 
     private async Task WatchSilenceAsync(CancellationToken ended)
     {
@@ -66,6 +80,12 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
             if (request.Cancel is not null)
             {
                 if (observations.TryRemove(request.Id, out var observation)) observation.Cancelled.Cancel();
+                continue;
+            }
+
+            if (request.HasCredit)
+            {
+                subscriptions.GetValueOrDefault(request.Id)?.Grant(request.Credit);
                 continue;
             }
 
@@ -106,7 +126,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     {
         try
         {
-            if (request.Observe is not null) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
+            if (request.Observe is not null || request.Subscribe is not null) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
             else Post(request, await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false), cost);
         }
         catch (OperationCanceledException)
@@ -131,7 +151,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
                 Rejected = new()
                 {
                     Cause = (int)RejectionCause.InvalidRequest,
-                    Reason = $"a client may have {MaxObservations} observations, each with its own id, "
+                    Reason = $"a client may have {MaxObservations} observations and subscriptions, each with its own id, "
                         + $"and with {MaxObservationMebibytes} MiB of arguments in total",
                 },
             }, cost);
@@ -141,6 +161,12 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         try
         {
             using var link = ended.Register(cancelled.Cancel);
+            if (request.Subscribe is not null)
+            {
+                await SendFeedAsync(request, cost, cancelled.Token).ConfigureAwait(false);
+                return;
+            }
+
             var createReply = await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false);
             replies.Writer.TryWrite(() => Release(cost, reply: null));
             await SendChangesAsync(request.Id, createReply, cancelled.Token).ConfigureAwait(false);
@@ -151,13 +177,35 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         }
     }
 
+    private async Task SendFeedAsync(Request request, int cost, CancellationToken cancelled)
+    {
+        var id = request.Id;
+        try
+        {
+            var output = new FeedOutput(turn => feedReplies.Writer.TryWrite(() => WithId(id, turn())), states);
+            using var sender = handler.Subscribe(request.Subscribe, client, output);
+            subscriptions[id] = sender;
+            replies.Writer.TryWrite(() => Release(cost, reply: null));
+            sender.Grant(request.Subscribe.Credit);
+            await new TaskCompletionSource().Task.WaitAsync(cancelled).ContinueOn(stream.Thread);
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+        {
+            Post(request, () => Rejections.CreateReply(cause, reason), cost);
+        }
+        finally
+        {
+            subscriptions.TryRemove(id, out _);
+        }
+    }
+
     private async Task SendChangesAsync(ulong id, DeferredReply createReply, CancellationToken cancelled)
     {
         var (lastHash, hasEnded) = (System.Array.Empty<byte>(), false);      // not the value: each could fill a frame
         while (true)
         {
             var (change, start) = (handler.NextState, Stopwatch.GetTimestamp());
-            await SendAsync(queryReplies, id, CreateReplyIfChanged, cancelled).ContinueOn(stream.Thread);
+            await SendAsync(observationReplies, id, CreateReplyIfChanged, cancelled).ContinueOn(stream.Thread);
             if (hasEnded) return;
 
             // Under load, an observation uses at most a fifth of the time for which it had to wait for the connection.
@@ -192,7 +240,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
 
     private void Post(Request request, DeferredReply createReply, int cost)
     {
-        var (queue, id) = (request.Read is null && request.ReadStale is null ? replies : queryReplies, request.Id);
+        var (queue, id) = (request.Read is null && request.ReadStale is null ? replies : readReplies, request.Id);
         queue.Writer.TryWrite(() => Release(cost, WithId(id, createReply())));
     }
 

@@ -6,7 +6,7 @@ public static class ClientServing
     /// <summary>Serves remote clients at the port of a node, until it stops. In a host, use <c>RaftBuilder.ServeClients</c>.</summary>
     /// <param name="node">The node.</param>
     /// <param name="transport">Its transport. Its certificates and its rule for plain text apply to clients, too.</param>
-    /// <param name="queries">The queries that clients may call; the same at every node. Clients can always read the whole state.</param>
+    /// <param name="queries">Queries and filters; the same at every node. Clients can always read the whole state and feed.</param>
     /// <exception cref="ArgumentException">
     /// Two queries have one name, a query is for another type of state, or the transport is that of another node.
     /// </exception>
@@ -23,6 +23,8 @@ public static class ClientServing
         {
             if (!query.StateType.IsAssignableFrom(typeof(TState)))
                 throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
+            if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
+                throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
             if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
         }
 

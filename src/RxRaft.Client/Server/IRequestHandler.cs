@@ -21,4 +21,8 @@ internal interface IRequestHandler
 
     /// <summary>Makes one attempt to execute a request. The reply to a query uses the latest state each time it is created.</summary>
     Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
+
+    /// <summary>Begins a subscription to the feed.</summary>
+    /// <exception cref="RaftRequestException">The client or its filter is rejected.</exception>
+    IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output);
 }

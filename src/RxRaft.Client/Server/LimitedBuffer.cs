@@ -7,7 +7,7 @@ namespace RxRaft.Client;
 internal sealed class LimitedBuffer : IBufferWriter<byte>
 {
     /// <summary>Room for the frame's header and the other fields of a message.</summary>
-    private const int EnvelopeBytes = 128;
+    public const int EnvelopeBytes = 128;
 
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly int maxFrameBytes;

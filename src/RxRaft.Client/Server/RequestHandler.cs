@@ -10,11 +10,14 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly RaftNode<TState, TCommand, TResult> node;
     private readonly TcpTransport transport;
     private readonly Dictionary<string, RemoteQuery> queries;
+    private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly ChangeSignal statusChanged = new(), stateChanged = new();
 
     public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RemoteQuery> queries)
     {
         (this.node, this.transport, this.queries) = (node, transport, queries);
+        var maxFrameBytes = transport.Clients.MaxFrameBytes;
+        feed = new(node.Feed, node.StateMachine.StateSerializer, new(node.StateMachine, maxFrameBytes), maxFrameBytes);
 
         // Both subscriptions end with the node.
         node.Runtime.Observers.States
@@ -68,6 +71,17 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         {
             return () => Rejections.CreateReply(cause, reason);
         }
+    }
+
+    public IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output)
+    {
+        if (FindTooOld(client) is { } tooOld) throw new RaftRequestException(tooOld);
+
+        var filter = request.Filter is { } query ? BindNamed(query, BindFilter) : null;
+        return new FeedSender<TState, TCommand, TResult>(feed, output, request, filter, () => FindRejection(client));
+
+        static BoundFilter<TState, TCommand, TResult> BindFilter(RemoteQuery known, ReadOnlyMemory<byte> argument) =>
+            (known as IFeedFilter<TState, TCommand, TResult>)?.Bind(argument) ?? throw new InvalidOperationException("It is not a filter");
     }
 
     private static ulong GetLeader(NodeState state) => state.LeaderId.IfNone(default(NodeId)).Value;
@@ -190,7 +204,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         var write = query.Name.Length == 0
             ? (state, output) => node.StateMachine.StateSerializer.Serialize((TState)state!, output)
-            : BindNamed(query);
+            : BindNamed(query, static (known, argument) => known.Bind(argument));
         var subject = query.Name.Length == 0 ? "the whole state" : $"the query '{query.Name}'";
         return () =>
         {
@@ -211,7 +225,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         };
     }
 
-    private Action<object?, IBufferWriter<byte>> BindNamed(Query query)
+    private T BindNamed<T>(Query query, Func<RemoteQuery, ReadOnlyMemory<byte>, T> bind)
     {
         if (!queries.TryGetValue(query.Name, out var known))
             throw Reject($"{node.Id} has no query '{Handshake.SanitizeForLog(query.Name)}': "
@@ -219,7 +233,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
         try
         {
-            return known.Bind(query.Argument.Memory);
+            return bind(known, query.Argument.Memory);
         }
         catch (Exception failure)
         {

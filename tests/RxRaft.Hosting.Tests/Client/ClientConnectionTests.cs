@@ -185,6 +185,8 @@ public sealed class ClientConnectionTests : IDisposable
 
         public Task NextState => never;
 
+        public IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output) => throw new NotSupportedException();
+
         public Reply GetStatus() => new() { Status = new() };
 
         public async Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)

@@ -1,0 +1,329 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
+using System.Threading;
+using System.Threading.Tasks;
+using static RxRaft.Client.ServingCluster;
+using Item = RxRaft.FeedItem<System.Collections.Immutable.ImmutableList<string>, string, double>;
+
+namespace RxRaft.Client;
+
+public sealed class RemoteFeedTests
+{
+    private static readonly NodeId S1 = new(1);
+
+    private static readonly RemoteFilter<ImmutableList<string>, string, double, string> StartingWith = new(
+        "starting with", (lines, prefix) => lines.FindAll(line => line.StartsWith(prefix, StringComparison.Ordinal)),
+        (line, _, prefix) => line.StartsWith(prefix, StringComparison.Ordinal));
+
+    [Fact]
+    public async Task Subscription_moves_between_nodes_without_losing_or_repeating_a_command()
+    {
+        await using var cluster = Start(new(3));
+        var client = cluster.Connect(new Lines());
+        var items = await SubscribeAsync(client.Changes());
+        using var stop = new CancellationTokenSource();
+        var callers = Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(async () =>
+        {
+            for (var i = 0; !stop.IsCancellationRequested; i++) await client.ProposeAsync($"{caller}.{i}");
+        })));
+
+        for (var round = 0; round < 2; round++)
+        {
+            var count = items.Count;
+            await WaitUntil(() => items.Count > count + 100);
+            var leader = await cluster.WaitForLeader();
+            await cluster.Stop(leader);
+            cluster.Start(leader, new Lines());
+        }
+
+        await stop.CancelAsync();
+        await callers;
+        await client.ProposeAsync("last");
+        await WaitUntil(() => GetCommands(items).LastOrDefault() == "last");
+        Assert.Equal(await client.ReadStateAsync(), GetCommands(items));
+        Assert.Single(items.OfType<Item.Reset>());
+    }
+
+    [Fact]
+    public async Task Client_tries_the_other_nodes_before_it_accepts_a_reset()
+    {
+        // Only the last node to start keeps enough commands. The client knows only the leader, which is another one.
+        var started = 0;
+        await using var cluster = Start(new(3) { ConfigureNode = settings => ++started == 3 ? settings : KeepTwo(settings) });
+        var leader = await cluster.WaitForLeader();
+        while (leader != S1)
+        {
+            await cluster[leader].TransferLeadershipAsync(S1);
+            leader = await cluster.WaitForLeader();
+        }
+
+        var writer = cluster.Connect(new Lines());
+        var start = (await writer.Changes().FirstAsync()).Position;
+        foreach (var line in "abcd") await writer.ProposeAsync($"{line}");
+
+        var client = cluster.Connect(new Lines(), options => options with { Addresses = [$"{cluster.Addresses[S1]}"] });
+
+        Assert.Equal(["a", "b", "c", "d"], GetCommands(await ReadUntilCaughtUpAsync(client.Changes(start, allowReset: false))));
+    }
+
+    [Fact]
+    public async Task Position_that_no_node_has_gets_a_reset_or_an_error()
+    {
+        await using var cluster = Start(new(1) { ConfigureNode = KeepTwo });
+        var client = cluster.Connect(new Lines());
+        var start = (await client.Changes().FirstAsync()).Position;
+        foreach (var line in "abc") await client.ProposeAsync($"{line}");
+
+        var reset = Assert.IsType<Item.Reset>(await client.Changes(start).FirstAsync());
+
+        Assert.Equal((ResetCause.TooOld, 3), (reset.Cause, reset.State.Count));
+        await AssertRejectedAsync(RejectionCause.ResetRequired, client.Changes(start, allowReset: false));
+    }
+
+    [Fact]
+    public async Task Subscriber_is_reset_when_the_cluster_has_lost_its_data()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        await client.ProposeAsync("old");
+        var items = await SubscribeAsync(client.Changes());
+
+        await cluster.Stop(S1, losesStorage: true);
+        cluster.Start(S1, new Lines());
+
+        await WaitUntil(() => items.OfType<Item.Reset>().Count() == 2);
+        var resets = items.OfType<Item.Reset>().Select(reset => (reset.Cause, reset.State.Count));
+        Assert.Equal([(ResetCause.Start, 1), (ResetCause.OtherHistory, 0)], resets);
+    }
+
+    [Fact]
+    public async Task State_larger_than_a_frame_arrives_as_one_item()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        var lines = Enumerable.Range(0, 6).Select(i => new string((char)('a' + i), 900_000)).ToList();
+        foreach (var line in lines) await client.ProposeAsync(line);
+
+        // Together they exceed what a connection serializes ahead.
+        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.Changes().FirstAsync().ToTask())).WaitAsync(MaxWait);
+
+        Assert.All(resets, reset => Assert.True(lines.SequenceEqual(Assert.IsType<Item.Reset>(reset).State)));
+    }
+
+    [Fact]
+    public async Task Message_that_is_cut_between_two_fragments_is_sent_again_as_a_whole()
+    {
+        using var mayContinue = new ManualResetEventSlim();
+        var calls = 0;
+        var blocking = new RemoteFilter<ImmutableList<string>, string, double, int>(
+            "blocking", (lines, _) => Interlocked.Increment(ref calls) > 1 || mayContinue.Wait(MaxWait) ? lines : [], (_, _, _) => true);
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new Lines(), blocking);
+        var client = cluster.Connect(new Lines());
+        await client.ProposeAsync("a");
+        var items = ReadUntilCaughtUpAsync(client.Changes(blocking, 0));
+        await WaitUntil(() => Volatile.Read(ref calls) == 1);       // the first fragment has been sent
+
+        await cluster.Stop(S1);
+        cluster.Start(S1, new Lines(), blocking);
+
+        var replayed = await items;
+        mayContinue.Set();
+        Assert.Equal(["a"], Assert.Single(replayed.OfType<Item.Reset>()).State.Concat(GetCommands(replayed)));
+    }
+
+    [Fact]
+    public async Task Result_that_cannot_be_serialized_is_marked_as_missing()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        var start = (await client.Changes().FirstAsync()).Position;
+        await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(""));
+        await client.ProposeAsync("a");
+
+        var applied = (await ReadUntilCaughtUpAsync(client.Changes(start))).OfType<Item.Applied>().ToList();
+
+        Assert.Equal([("", false), ("a", true)], applied.Select(item => (item.Command, item.HasResult)));
+        Assert.Throws<ResultLostException>(() => applied[0].Result);
+    }
+
+    [Fact]
+    public async Task Filter_selects_at_the_node_and_marks_move_the_position_past_the_rest()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        foreach (var line in new[] { "a1", "b1" }) await client.ProposeAsync(line);
+        var reset = Assert.IsType<Item.Reset>(await client.Changes(StartingWith, "a").FirstAsync());
+        foreach (var line in new[] { "b2", "a2", "b3" }) await client.ProposeAsync(line);
+
+        var items = await ReadUntilCaughtUpAsync(client.Changes(StartingWith, "a", reset.Position));
+
+        Assert.Equal(["a1"], reset.State);
+        Assert.Equal(["a2"], GetCommands(items));
+        Assert.Empty(GetCommands(await ReadUntilCaughtUpAsync(client.Changes(items[^1].Position))));
+    }
+
+    [Fact]
+    public async Task Filter_that_is_unknown_or_throws_fails_its_subscription()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        var start = (await client.Changes().FirstAsync()).Position;
+        await client.ProposeAsync("a");
+        var unknown = new RemoteFilter<ImmutableList<string>, string, double, int>("unknown", (lines, _) => lines, (_, _, _) => true);
+
+        await AssertRejectedAsync(RejectionCause.InvalidRequest, client.Changes(unknown, 0));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes(StartingWith, null!));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes(StartingWith, null!, start));
+    }
+
+    [Fact]
+    public async Task Subscriber_that_does_not_read_gets_a_few_messages_and_delays_nobody()
+    {
+        var filtered = 0;
+        var counting = new RemoteFilter<ImmutableList<string>, string, double, int>(
+            "counting", (lines, _) => lines, (_, _, _) => Interlocked.Increment(ref filtered) > 0);
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new Lines(), counting);
+        var client = cluster.Connect(new Lines());
+        await using var slow = client.ReadChangesAsync(counting, 0).GetAsyncEnumerator();
+        await slow.MoveNextAsync();
+        var fast = await SubscribeAsync(client.Changes());
+
+        for (var i = 0; i < 30; i++) await client.ProposeAsync(new('x', 40_000));       // one message each
+        await WaitUntil(() => GetCommands(fast).Count() == 30);
+
+        Assert.InRange(Volatile.Read(ref filtered), 0, 8);
+        var results = new List<double>();
+        while (results.Count < 30 && await slow.MoveNextAsync())
+            if (slow.Current is Item.Applied applied) results.Add(applied.Result);
+        Assert.Equal(Enumerable.Range(1, 30).Select(count => (double)count), results);
+    }
+
+    [Fact]
+    public async Task Observation_and_filter_that_block_delay_neither_commands_nor_reads()
+    {
+        using var mayContinue = new ManualResetEventSlim();
+        using var blocked = new CountdownEvent(2);
+        var query = new RemoteQuery<ImmutableList<string>, bool, int>("count", (lines, blocks) => !blocks || Block() ? lines.Count : 0);
+        var filter = new RemoteFilter<ImmutableList<string>, string, double, int>("all", (lines, _) => lines, (_, _, _) => Block());
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new Lines(), query, filter);
+        var client = cluster.Connect(new Lines(), options => options with { RequestTimeout = MaxWait / 4 });
+        await client.ProposeAsync("a");
+        using var observation = client.Observe(query, true).Subscribe(_ => { });
+        await SubscribeAsync(client.Changes(filter, 0));
+        await client.ProposeAsync("b");
+        await WaitUntil(() => blocked.IsSet);
+
+        Assert.Equal(3, await client.ProposeAsync("c"));
+        Assert.Equal(3, await client.ReadAsync(query, false));
+
+        await client.DisposeAsync();
+        mayContinue.Set();
+
+        bool Block()
+        {
+            if (!blocked.IsSet) blocked.Signal();
+            return mayContinue.Wait(MaxWait);
+        }
+    }
+
+    [Fact]
+    public async Task Subscription_leaves_a_node_whose_feed_is_silent()
+    {
+        using var mayContinue = new ManualResetEventSlim();
+        await using var cluster = new ServingCluster(3);
+        var calls = 0;
+        var blockingOnce = new RemoteFilter<ImmutableList<string>, string, double, int>(
+            "blocking", (lines, _) => lines, (_, _, _) => Interlocked.Increment(ref calls) > 1 || mayContinue.Wait(MaxWait));
+        foreach (var id in cluster.Addresses.Keys) cluster.Start(id, new Lines(), blockingOnce);
+        var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(200) });
+        await client.ProposeAsync("a");
+        var items = await SubscribeAsync(client.Changes(blockingOnce, 0));
+
+        await client.ProposeAsync("b");
+
+        await WaitUntil(() => GetCommands(items).Contains("b")).WaitAsync(MaxWait / 2);
+        mayContinue.Set();
+    }
+
+    [Fact]
+    public async Task Old_client_skips_new_members_and_marks_a_result_but_fails_at_a_state_that_it_cannot_read()
+    {
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new NewShop());
+        var (writer, client) = (cluster.Connect(new NewShop()), cluster.Connect(new OldShop()));
+        await writer.ProposeAsync(new());
+        await WaitUntil(() => cluster[S1].State.CommittedMetadata.FeatureLevel == 2);
+        await writer.ProposeAsync(new());
+        var start = await client.Changes().FirstAsync();
+
+        await writer.ProposeAsync(new(Note: "new"));
+        await writer.ProposeAsync(new(NewShop.Kind.MoveToCellar));
+
+        var applied = await client.Changes(start.Position)
+            .OfType<FeedItem<OldShop.Stock, OldShop.Order, OldShop.Stock>.Applied>().Take(2).ToList();
+        Assert.Equal((3, false), (applied[0].Result.Count, applied[1].HasResult));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes());
+    }
+
+    [Fact]
+    public async Task Subscription_completes_with_the_client_and_an_enumeration_can_be_cancelled()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        using var cancellation = new CancellationTokenSource();
+        var all = client.Changes().Count().ToTask();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+        {
+            await foreach (var _ in client.ReadChangesAsync().WithCancellation(cancellation.Token)) await cancellation.CancelAsync();
+        });
+        await client.DisposeAsync();
+
+        await all.WaitAsync(MaxWait);
+    }
+
+    private static ProtocolSettings KeepTwo(ProtocolSettings settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
+
+    private static ServingCluster Start(ServingCluster cluster)
+    {
+        foreach (var id in cluster.Addresses.Keys.Order()) cluster.Start(id, new Lines(), StartingWith);
+        return cluster;
+    }
+
+    private static IEnumerable<string> GetCommands(IEnumerable<Item> items) => items.OfType<Item.Applied>().Select(item => item.Command);
+
+    /// <summary>Returns when the first item has arrived. The subscription ends with its client.</summary>
+    private static async Task<ConcurrentQueue<Item>> SubscribeAsync(IObservable<Item> feed)
+    {
+        var items = new ConcurrentQueue<Item>();
+        feed.Subscribe(items.Enqueue);
+        await WaitUntil(() => !items.IsEmpty);
+        return items;
+    }
+
+    private static Task<IList<Item>> ReadUntilCaughtUpAsync(IObservable<Item> feed) =>
+        feed.TakeUntil(item => item is Item.CaughtUp).ToList().ToTask().WaitAsync(MaxWait);
+
+    private static async Task AssertRejectedAsync<T>(RejectionCause cause, IObservable<T> feed)
+    {
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => feed.ToTask().WaitAsync(MaxWait));
+        Assert.Equal(cause, Assert.IsType<RequestOutcome.Rejected>(failure.Outcome).Cause);
+    }
+
+    /// <summary>Collects lines, and returns their number. For an empty line the result is not a number, which JSON cannot write.</summary>
+    private sealed class Lines : JsonStateMachine<ImmutableList<string>, string, double>
+    {
+        public override ImmutableList<string> InitialState => [];
+
+        public override (ImmutableList<string> State, double Result) Apply(
+            ImmutableList<string> lines, string line, ApplyContext context) =>
+            (lines.Add(line), line == "" ? double.NaN : lines.Count + 1);
+    }
+}
