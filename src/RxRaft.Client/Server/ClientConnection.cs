@@ -126,7 +126,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     {
         try
         {
-            if (request.Observe is not null || request.Subscribe is not null) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
+            if (request is not { Observe: null, Subscribe: null }) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
             else Post(request, await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false), cost);
         }
         catch (OperationCanceledException)

@@ -20,6 +20,9 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// <summary>Whether one more client sends streams of commands, whose order is checked.</summary>
     public bool HasStreams { get; init; }
 
+    /// <summary>The number of subscribers of the feed, which move between the nodes.</summary>
+    public int SubscriberCount { get; init; }
+
     /// <summary>The request timeout of all nodes; null if they have none. With one, clients also make single attempts.</summary>
     public TimeSpan? RequestTimeout { get; init; }
 
@@ -64,6 +67,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             .ChooseStateChecks(seed)
             .ChooseRestarts(seed)
             .ChooseRequestTimeout(seed)
+            .ChooseSubscribers(seed)
             .ChooseKeys(seed);
     }
 
@@ -91,6 +95,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
             + (settings.StateCheckInterval == ProtocolSettings.Paper.StateCheckInterval ? "" : ", frequent state checks")
             + (HasStreams ? ", streams of commands" : "")
+            + (SubscriberCount > 0 ? ", subscribers of the feed" : "")
             + (RequestTimeout is { } timeout ? TextFormat.Invariant($", request timeout {timeout.TotalMilliseconds:0} ms") : "")
             + (KeyLifetime is { } lifetime ? TextFormat.Invariant($", keys for {lifetime.TotalMilliseconds:0} ms") : "")
             + (settings.LeaseReads ? ", lease reads" : "")
@@ -265,6 +270,20 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             },
         });
         return plan with { KeyLifetime = lifetime };
+    }
+
+    /// <summary>Chooses subscribers of the feed, and windows that they often leave. Uses its own random numbers.</summary>
+    private SwarmPlan ChooseSubscribers(ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0xFEED);
+        if (!random.NextBool(0.25)) return this;
+
+        var size = random.NextBool(0.7) ? 1 + random.NextInt(12) : Limits.Default.MaxFeedCommands;
+        var plan = Customize(node => node with
+        {
+            Settings = node.Settings with { Limits = node.Settings.Limits with { MaxFeedCommands = size + (int)node.Id.Value - 1 } },
+        });
+        return plan with { SubscriberCount = 1 + random.NextInt(3) };
     }
 
     private SwarmPlan Customize(Func<RaftNodeOptions, RaftNodeOptions> change) =>

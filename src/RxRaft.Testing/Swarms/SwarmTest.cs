@@ -53,6 +53,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
+        var feedCheck = new FeedCheck<TState, TCommand, TResult>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
         onCreated?.Invoke(cluster.Cluster);
         var random = new SeededRandom(seed).Fork();
         var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Faults)
@@ -65,9 +66,9 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             KeyLifetime = plan.KeyLifetime,
             HasSingleAttempts = plan.RequestTimeout is not null,
         };
-        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck);
+        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck);
         return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(),
-            failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure);
+            failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure);
     }
 
     /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
@@ -142,18 +143,21 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
 
     private static Option<SimulationFailure> RunPlan(
         SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, FaultInjector faultInjector,
-        Workload<TState, TCommand, TResult> workload, AppliedCommandCheck<TState, TCommand, TResult> commandCheck)
+        Workload<TState, TCommand, TResult> workload, AppliedCommandCheck<TState, TCommand, TResult> commandCheck,
+        FeedCheck<TState, TCommand, TResult> feedCheck)
     {
         try
         {
             cluster.Cluster.Start();
             if (plan.HasStreams) workload.StartStreams();
             workload.StartClients(plan.ClientCount);
+            for (var i = 0; i < plan.SubscriberCount; i++) feedCheck.AddSubscriber();
             faultInjector.Inject(plan.FaultCount);
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
             faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
+            feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             return commandCheck.FindDisorder() || CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

@@ -9,16 +9,25 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
     : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
 {
     private readonly Dictionary<LogIndex, TCommand> applied = [];       // by any node
+    private readonly Dictionary<LogIndex, TResult> results = [];
     private readonly List<TCommand> proposed = [];
     private readonly List<(TCommand[] Commands, int Certain, int Possible)> streams = [];
     private readonly List<(TCommand Command, bool IsCertain, bool IsPossible)> requests = [];
+
+    /// <summary>The commands that any node has applied without an exception.</summary>
+    public IReadOnlyDictionary<LogIndex, TCommand> Applied => applied;
 
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
         var result = base.Apply(state, command, context);
         applied[context.Index] = command;
+        results[context.Index] = result.Result;
         return result;
     }
+
+    /// <summary>Whether a command with this result is the one that was applied at an index. Compares by value.</summary>
+    public bool WasApplied(LogIndex index, TCommand command, TResult result) =>
+        applied.TryGetValue(index, out var actual) && AreEqual(actual, command) && AreEqual(results[index], result);
 
     /// <summary>Records a command of any client.</summary>
     public void AddCommand(TCommand command) => proposed.Add(command);
@@ -101,6 +110,9 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
 
         return None;
     }
+
+    private static bool AreEqual<T>(T first, T second) =>
+        EqualityComparer<T>.Default.Equals(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
 
     private static string? FindProblem((int Number, LogIndex[] Indexes)[] commands, int certain, int possible)
     {

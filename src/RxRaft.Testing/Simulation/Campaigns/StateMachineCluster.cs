@@ -48,9 +48,16 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     /// <summary>The last state that each node has applied, with the index of its last entry.</summary>
     public Map<NodeId, (LogIndex Index, TState State)> LatestStates { get; private set; } = [];
 
+    /// <summary>The highest index that any node has applied so far.</summary>
+    public LogIndex HighestApplied { get; private set; }
+
     /// <summary>Gets a running node, to propose commands to it or read from it.</summary>
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public RaftNode<TState, TCommand, TResult> this[NodeId node] => Cluster.GetNode<TState, TCommand, TResult>(node);
+
+    /// <summary>Returns whether the nodes have had this state after an entry.</summary>
+    public bool WasApplied(LogIndex index, TState state) =>
+        statesByIndex.TryGetValue(index, out var actual) && stateComparer.Equals(actual, state);
 
     /// <summary>Returns a random running node.</summary>
     public NodeId ChooseRunningNode(SeededRandom random) => Cluster.RunningNodes[random.NextInt(Cluster.RunningNodes.Count)];
@@ -119,6 +126,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     private void OnStateApplied(NodeId node, LogIndex index, TState state)
     {
         LatestStates = LatestStates.AddOrUpdate(node, (index, state));
+        HighestApplied = LogIndex.Max(HighestApplied, index);
         if (statesByIndex.TryAdd(index, state) || stateComparer.Equals(statesByIndex[index], state)) return;
 
         throw new InvalidOperationException(Serialize(state).SequenceEqual(Serialize(statesByIndex[index]))

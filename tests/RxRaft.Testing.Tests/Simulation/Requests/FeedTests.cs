@@ -181,15 +181,23 @@ public sealed class FeedTests : IDisposable
     }
 
     [Fact]
-    public void Position_of_another_cluster_is_reset_even_if_its_index_exists_here()
+    public void Restored_cluster_is_another_history_even_for_the_entries_that_it_replays()
     {
+        var before = Subscribe(Leader);
         Propose(1, 2);
-        var position = Subscribe(Leader)[0].Position;
+        var old = cluster.GetDurableState(Leader);
+        var node = new NodeId(1);
+        cluster.Dispose();
+        cluster = new(SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new Sum()), new HistoricalScheduler());
+        cluster.RestoreStorage(node, new(Storage.NewCluster.Create(old.Log, old.CurrentTerm, node, DateTimeOffset.UnixEpoch), default));
+        cluster.Start();
 
-        var items = Subscribe(Leader, position with { History = position.History + 1 });
+        var (fresh, continued) = (Subscribe(node), Subscribe(node, before[^1].Position));
         cluster.RunFor(Second);
 
-        Assert.Equal("OtherHistory 3", Describe(items));
+        Assert.Equal("Start 0, +1=1, +2=3", Describe(fresh));
+        Assert.DoesNotContain(fresh, item => item.Position.History == before[^1].Position.History);
+        Assert.Equal("OtherHistory 3", Describe(continued));
     }
 
     [Theory]
