@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Authentication;
 using OpenTelemetry.Metrics;
-using RxRaft;
 using FlagNode = RxRaft.RaftNode<System.Collections.Immutable.ImmutableDictionary<string, bool>, FeatureFlags.SetFlag, bool>;
 
 namespace FeatureFlags;
@@ -19,6 +18,7 @@ internal static class FlagService
         builder.Services.AddOpenApi();
 
         var app = builder.Build();
+        app.UseRaftProblems();
         app.MapRaft(new() { OperatorPolicy = "operators" });
         app.MapRaftDashboard();
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
@@ -26,7 +26,7 @@ internal static class FlagService
         app.MapPrometheusScrapingEndpoint();
         app.MapOpenApi();
 
-        var flags = app.MapGroup("/flags").AddEndpointFilter(ReportOutage);
+        var flags = app.MapGroup("/flags");
         flags.MapGet("", async (FlagNode node, bool stale = false) =>
             stale ? node.ReadStale().State : await node.ReadAsync(all => all));
         flags.MapPut("{name:maxlength(100)}", async (FlagNode node, string name, bool on) =>
@@ -34,17 +34,5 @@ internal static class FlagService
         flags.MapDelete("{name:maxlength(100)}", async (FlagNode node, string name) =>
             await node.ProposeAsync(new(name, null)) ? Results.NoContent() : Results.NotFound()).RequireAuthorization("operators");
         return app;
-    }
-
-    private static async ValueTask<object?> ReportOutage(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
-    {
-        try
-        {
-            return await next(context);
-        }
-        catch (RaftRequestException failure)
-        {
-            return Results.Problem(failure.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
-        }
     }
 }

@@ -8,8 +8,8 @@ using RxRaft.AspNetCore;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Adds the endpoints with which operators inspect and change a cluster.</summary>
-public static class RaftEndpointRouteBuilderExtensions
+/// <summary>Adds the endpoints for operators, the feed for browsers, and the answers to requests that the cluster cannot serve.</summary>
+public static partial class RaftEndpointRouteBuilderExtensions
 {
     /// <summary>What protects the status of each node. Its dashboard shows the same, and must not be open by mistake.</summary>
     private static readonly ConditionalWeakTable<RaftOperations, IEndpointFilter> StatusFilters = [];

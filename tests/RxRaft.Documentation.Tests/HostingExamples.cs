@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using System.Net.ServerSentEvents;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
@@ -73,6 +75,42 @@ public sealed class HostingExamples
         Assert.Equal(200, (int)(await client.GetAsync("/raft")).StatusCode);
         Assert.Equal(200, (int)(await client.GetAsync("/raft/dashboard")).StatusCode);
         Assert.Equal(403, (int)(await client.GetAsync("/raft/backup")).StatusCode);
+    }
+
+    [Fact]
+    public async Task Browser_gets_the_balance_of_one_account_and_continues_after_its_last_event()
+    {
+        var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank());
+        await using var app = builder.Build();
+
+        // example
+        app.UseRaftProblems();
+        // end
+
+        // example
+        app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/events",
+            reset: (accounts, http) => accounts.GetValueOrDefault($"{http.GetRouteValue("name")}"),
+            applied: (item, http) => item.Command.Account == $"{http.GetRouteValue("name")}" ? item.Result : null);
+        // end
+
+        await app.StartAsync();
+        var node = app.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
+        await node.ProposeAsync(new("ada", 1));
+        var reset = await ReadFirstEvent(lastId: null);
+        await node.ProposeAsync(new("bob", 20));
+        await node.ProposeAsync(new("ada", 300));
+        var next = await ReadFirstEvent(reset.EventId);
+
+        Assert.Equal([("reset", "1"), ("applied", "301")], [(reset.EventType, reset.Data), (next.EventType, next.Data)]);
+
+        async Task<SseItem<string>> ReadFirstEvent(string? lastId)
+        {
+            using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 });
+            if (lastId is not null) client.DefaultRequestHeaders.Add("Last-Event-ID", lastId);
+            await using var events = await client.GetStreamAsync($"{app.Urls.Single()}/accounts/ada/events");
+            return await SseParser.Create(events).EnumerateAsync().FirstAsync();
+        }
     }
 
     [Fact]

@@ -15,7 +15,7 @@ namespace RxRaft.Tool;
 public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleReplica>
 {
     private static readonly string[] Restricted =
-        ["PUT members/2", "DELETE members/2", "PUT leader", "PUT snapshot", "GET backup", "PUT bootstrap"];
+        ["PUT members/2", "DELETE members/2", "PUT leader", "PUT snapshot", "PUT outbox", "GET backup", "PUT bootstrap"];
 
     private readonly HttpClient http = fixture.Replicas.Http;
     private readonly string url = fixture.Replicas.GetUrl(1), otherUrl = $"http://{FreePorts.GetEndPoint()}";

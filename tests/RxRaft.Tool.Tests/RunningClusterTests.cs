@@ -106,6 +106,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     {
         var (follower, file) = (replicas.Followers[0], replicas.GetPath("flags.backup"));
         await replicas.SetFlag(follower, "a");
+        (await replicas.RunAt(follower, "start-outbox")).Succeeds("The outbox of flags is started");
         (await replicas.RunAt(follower, "snapshot")).Succeeds($"S{follower} has a snapshot");
         await replicas.SetFlag(replicas.Leader, "b");
         (await replicas.RunAt(follower, "backup", file)).Succeeds($"from S{follower}");

@@ -1,0 +1,110 @@
+using System.Collections.Generic;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>Serves a feed as server-sent events. It reads the next item only when the connection has room, so it queues nothing.</summary>
+internal sealed class FeedEndpoint<TState, TCommand, TResult>(
+    Func<HttpContext, FeedPosition?, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
+    Func<TState, HttpContext, object?> projectReset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> projectApplied)
+{
+    /// <summary>A node that is cut off sends no marks. The browser then reconnects, and a load balancer can choose another node.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
+
+    /// <summary>Timers cannot wait for more than 49 days.</summary>
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(30);
+
+    public async Task ServeAsync(HttpContext http)
+    {
+        var services = http.RequestServices;
+        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+
+        // The web server waits for open requests before the host stops, and authorizes each request only once.
+        using var expiry = new CancellationTokenSource(GetLifetime(http, time), time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(
+            http.RequestAborted, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping, expiry.Token);
+        var events = new EventWriter(http.Response, services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
+        try
+        {
+            events.Start();
+            await events.FlushAsync(end.Token).ConfigureAwait(false);
+            for (var after = FindPosition(http.Request); await ForwardAsync(http, after, events, time, end).ConfigureAwait(false);)
+                after = null;
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // The browser is gone, or shall reconnect.
+        }
+    }
+
+    private static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
+        http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc - time.GetUtcNow() is { } left
+            ? new(Math.Clamp(left.Ticks, 0, MaxLifetime.Ticks))
+            : Timeout.InfiniteTimeSpan;
+
+    /// <remarks>A browser keeps its URL when it reconnects, so the header counts first. Any other text leads to a reset.</remarks>
+    private static FeedPosition? FindPosition(HttpRequest request) =>
+        FeedPosition.TryParse(request.Headers.TryGetValue("Last-Event-ID", out var id) ? id : request.Query["after"], out var position)
+            ? position
+            : null;
+
+    /// <returns>True if the browser needs a reset; false if the feed has ended.</returns>
+    private async Task<bool> ForwardAsync(
+        HttpContext http, FeedPosition? after, EventWriter events, TimeProvider time, CancellationTokenSource end)
+    {
+        var items = read(http, after, end.Token).GetAsyncEnumerator(end.Token);
+        await using var disposal = items.ConfigureAwait(false);
+        while (true)
+        {
+            end.Token.ThrowIfCancellationRequested();
+            var next = items.MoveNextAsync();
+            if (!await (next.IsCompleted ? next : FlushAndWaitAsync(next.AsTask(), events, time, end)).ConfigureAwait(false)) return false;
+            if (!TryWrite(items.Current, http, events)) return true;
+            if (events.IsFull) await events.FlushAsync(end.Token).ConfigureAwait(false);
+        }
+    }
+
+    private static async ValueTask<bool> FlushAndWaitAsync(
+        Task<bool> next, EventWriter events, TimeProvider time, CancellationTokenSource end)
+    {
+        try
+        {
+            await events.FlushAsync(end.Token).ConfigureAwait(false);
+            await ((Task)next).WaitAsync(MaxSilence, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            // An enumerator must not be disposed while it waits.
+            if (!next.IsCompleted) await end.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await next.ConfigureAwait(false);
+    }
+
+    /// <returns>False if the projection needs a result that is missing. It would fail again after each reconnection.</returns>
+    private bool TryWrite(FeedItem<TState, TCommand, TResult> item, HttpContext http, EventWriter events)
+    {
+        try
+        {
+            if (item is FeedItem<TState, TCommand, TResult>.Reset reset)
+                events.Write("reset", item.Position, projectReset(reset.State, http));
+            else if (item is not FeedItem<TState, TCommand, TResult>.Applied applied)
+                events.Write("caught-up", item.Position, data: null);
+            else if (projectApplied(applied, http) is { } data)
+                events.Write("applied", item.Position, data);
+            return true;
+        }
+        catch (ResultLostException) when (item is FeedItem<TState, TCommand, TResult>.Applied { HasResult: false })
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using System.Collections.Generic;
+using System.Threading.Tasks;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using static Microsoft.AspNetCore.Http.StatusCodes;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>The middleware that tells the callers of an application what has become of their commands and reads.</summary>
+internal sealed partial class RequestProblems(RequestDelegate next, ILogger logger)
+{
+    public async Task InvokeAsync(HttpContext http)
+    {
+        try
+        {
+            await next(http).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ResultLostException && !http.Response.HasStarted)
+        {
+            var (status, outcome, detail) = Describe(failure);
+            LogFailure(logger, http.Request.Method, http.Request.Path, status, failure.Message);
+
+            var members = new Dictionary<string, object?> { ["outcome"] = outcome };
+            if (failure is RaftRequestException { Outcome: RequestOutcome.Rejected(var cause, _) }) members["cause"] = cause.ToString();
+            http.Response.Clear();
+            http.Response.Headers.CacheControl = "no-store";
+            await Results.Problem(detail, statusCode: status, extensions: members).ExecuteAsync(http).ConfigureAwait(false);
+        }
+    }
+
+    private static (int Status, string Outcome, string Detail) Describe(Exception failure) => failure switch
+    {
+        ResultLostException =>
+            (Status409Conflict, "Applied", "The change was made, but its result is not available. Do not repeat it: read the current state"),
+        RaftRequestException { Outcome: RequestOutcome.Rejected(RejectionCause.TooLarge, _) } =>
+            (Status413PayloadTooLarge, "Rejected", "The request is too large, and has had no effect"),
+        RaftRequestException { Outcome: RequestOutcome.Rejected or RequestOutcome.NotLeader or RequestOutcome.Busy } =>
+            (Status503ServiceUnavailable, "Rejected", "The service cannot serve this request now, and it has had no effect"),
+        _ => (Status503ServiceUnavailable, "Unknown",
+            "The service did not answer in time. A change may have been made, or still be made: check that before you repeat it"),
+    };
+
+    [LoggerMessage(1, LogLevel.Warning, "{Method} {Path} is answered with {Status}: {Problem}", EventName = "RaftRequestFailed")]
+    private static partial void LogFailure(ILogger logger, string method, PathString path, int status, string problem);
+}
