@@ -10,7 +10,7 @@ internal static class ReplicatedClock
 {
     /// <summary>Adds the time and the wall clock to the first command among a leader's new entries.</summary>
     public static Payload.Command AddTime(NodeState state, Payload.Command command) =>
-        state.Now == state.LastCommandTime
+        state.Now == state.LastCommandTime && EndsWithCommand(state.Log)
             ? command
             : command with { TimeSincePrevious = state.Now - state.LastCommandTime, WallClock = state.Clock.GetWallClock(state.Now) };
 
@@ -21,4 +21,7 @@ internal static class ReplicatedClock
             if (entries.GetRun(i).First.Payload is Payload.Command or Payload.ClockTick) return state.Now;
         return state.LastCommandTime;
     }
+
+    /// <summary>Only a command records the wall clock. A tick, a snapshot and the start also set the time, but do not.</summary>
+    private static bool EndsWithCommand(RaftLog log) => log.LastIndex > log.Base.Index && log[log.LastIndex].Payload is Payload.Command;
 }

@@ -29,6 +29,19 @@ public sealed class TimerEntriesTests
         Assert.Equal(Ms(2), Assert.IsType<Payload.Command>(log[log.LastIndex].Payload).TimeSincePrevious);
     }
 
+    /// <remarks>The inputs of one batch have the same time. The previous command may be from before an outage.</remarks>
+    [Fact]
+    public void Command_at_the_same_time_as_a_tick_gets_the_wall_clock()
+    {
+        var leader = Given.Leader().Process(new Input.WallClockChanged(TimeSpan.FromDays(1))).State;
+        var ticked = Raft.Step(leader, Due(leader, []) with { At = leader.Now + Ms(7) }).State;
+
+        var log = Raft.Step(ticked, new Input.Propose(Commands) { At = ticked.Now }).State.Log;
+
+        var command = Assert.IsType<Payload.Command>(log[log.LastIndex].Payload);
+        Assert.Equal((long)(TimeSpan.FromDays(1) + ticked.Now.SinceStart).TotalMilliseconds, command.WallClock);
+    }
+
     [Fact]
     public void Follower_neither_appends_nor_forwards_them()
     {
