@@ -10,6 +10,9 @@ namespace RxRaft;
 /// <summary>Extends the options of System.Text.Json where it would lose data without an error.</summary>
 internal static class JsonOptions
 {
+    /// <summary>A state must hold the deepest command, 64 levels, below its own members and with the labels of its collections.</summary>
+    private const int DefaultStateDepth = 256;
+
     /// <summary>Options cache the contracts of their types, which are expensive to create.</summary>
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> ForMessages = [], ForStates = [];
 
@@ -37,6 +40,7 @@ internal static class JsonOptions
         };
         if (isForState)
         {
+            if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
             copy.Converters.Add(new RawJsonConverter());
             copy.Converters.Add(new OptionalJsonConverter());
         }

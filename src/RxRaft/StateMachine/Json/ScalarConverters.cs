@@ -41,14 +41,36 @@ internal sealed class RawJsonConverter : JsonConverter<JsonElement>
     }
 }
 
-/// <summary>Distinguishes the JSON value null from no value: a value is written as an array of one item.</summary>
+/// <summary>Distinguishes the JSON value null from no value: it is written as <c>["$JsonElement",null]</c>.</summary>
+/// <remarks>Other values get that label only if they look like one. So an upgrade can make a member nullable.</remarks>
 internal sealed class OptionalJsonConverter : JsonConverter<JsonElement?>
 {
-    public override JsonElement? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize<JsonElement[]>(ref reader, options) is [var value]
-            ? value
-            : throw new JsonException("A JsonElement? in a state is null, or an array of one item");
+    private const string Label = "$JsonElement";
 
-    public override void Write(Utf8JsonWriter writer, JsonElement? value, JsonSerializerOptions options) =>
-        JsonSerializer.Serialize<JsonElement[]>(writer, [value!.Value], options);
+    private readonly RawJsonConverter raw = new();
+
+    public override JsonElement? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        var value = JsonElement.ParseValue(ref reader);
+        return HasLabel(value) ? value[1] : value;
+    }
+
+    public override void Write(Utf8JsonWriter writer, JsonElement? value, JsonSerializerOptions options)
+    {
+        var element = value!.Value;
+        if (element.ValueKind != JsonValueKind.Null && !HasLabel(element))
+        {
+            raw.Write(writer, element, options);
+            return;
+        }
+
+        writer.WriteStartArray();
+        writer.WriteStringValue(Label);
+        raw.Write(writer, element, options);
+        writer.WriteEndArray();
+    }
+
+    private static bool HasLabel(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Array && value.GetArrayLength() == 2
+        && value[0].ValueKind == JsonValueKind.String && value[0].ValueEquals(Label);
 }

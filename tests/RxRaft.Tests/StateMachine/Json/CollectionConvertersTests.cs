@@ -73,6 +73,34 @@ public sealed class CollectionConvertersTests
     public void Json_null_is_not_confused_with_no_value() => Assert.Equal(
         [JsonValueKind.Null, null], Restore<JsonElement?[]>([JsonElement.Parse("null"), null]).Select(json => json?.ValueKind));
 
+    /// <remarks>An upgrade makes a member nullable before it removes it, and both releases must read the snapshots of the other.</remarks>
+    [Theory]
+    [InlineData("""{"a":1}""")]
+    [InlineData("[1]")]
+    [InlineData("[null]")]
+    public void Json_value_is_written_in_the_same_way_when_its_member_becomes_nullable(string json)
+    {
+        var optional = SystemTextJsonSerializer<JsonElement?>.ForState();
+
+        Assert.Equal(json, Write(optional, JsonElement.Parse(json)));
+        Assert.Equal(json, optional.Deserialize(Encoding.UTF8.GetBytes(json))?.GetRawText());
+    }
+
+    [Theory]
+    [InlineData("""["$JsonElement",null]""")]
+    [InlineData("""[ "$JsonElement", 1 ]""")]
+    public void Json_value_that_looks_like_the_label_of_null_is_restored(string json) =>
+        Assert.Equal(json, Restore<JsonElement?>(JsonElement.Parse(json))?.GetRawText());
+
+    [Fact]
+    public void Deepest_value_of_a_command_fits_into_a_state_with_its_labels()
+    {
+        var tree = Enumerable.Range(0, 30).Aggregate(new Tree([]), (child, _) => new([child]));
+        _ = new SystemTextJsonSerializer<Tree>().ToBytes(tree);
+
+        Assert.Equal(ValueDigest.Compute(tree), ValueDigest.Compute(Restore(tree)));
+    }
+
     [Fact]
     public void Json_value_keeps_its_text() => Assert.Equal("""{ "å": 1 }""", Restore(JsonElement.Parse("""{ "å": 1 }""")).ToString());
 
@@ -117,6 +145,8 @@ public sealed class CollectionConvertersTests
     private static string Write<T>(ISerializer<T> serializer, T value) => Encoding.UTF8.GetString(serializer.ToBytes(value).Span);
 
     private sealed record Sums([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] decimal Optional, decimal Usual);
+
+    private sealed record Tree(IReadOnlyList<Tree> Children);
 
     private sealed class Annotated
     {
