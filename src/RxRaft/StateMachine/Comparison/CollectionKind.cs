@@ -28,6 +28,9 @@ internal sealed class CollectionKind
     private readonly ComparerProperty? keyComparer;
     private readonly ComparerProperty? valueComparer;
 
+    /// <summary>The type of the keys if the collection is sorted by code of the application; otherwise null.</summary>
+    private readonly Type? inspectedKey;
+
     /// <summary>The class of .NET or LanguageExt that has the behaviour: the type itself, or one from which it is derived.</summary>
     private readonly Type? libraryClass;
 
@@ -46,6 +49,8 @@ internal sealed class CollectionKind
             IsSorted = IsLanguageExt ? GetName(libraryClass) is "LanguageExt.Map" or "LanguageExt.Set" : IsNamed("Sorted");
             keyComparer = ComparerProperty.Find(libraryClass, "KeyComparer") ?? ComparerProperty.Find(libraryClass, "Comparer");
             valueComparer = ComparerProperty.Find(libraryClass, "ValueComparer");
+            var key = !IsSorted ? null : IsLanguageExt ? libraryClass.GenericTypeArguments[HasTypeClass ? 1 : 0] : keyComparer?.ItemType;
+            inspectedKey = key is null || CultureDependence.IsSimpleKey(key) ? null : key;
             if (ValueShape.IsOneOf(libraryClass, typeof(ReadOnlyDictionary<,>))) wrapped = libraryClass.GetProperty("Dictionary", Instance);
             if (ValueShape.IsOneOf(libraryClass, typeof(ReadOnlySet<>))) wrapped = libraryClass.GetProperty("Set", Instance);
         }
@@ -76,6 +81,9 @@ internal sealed class CollectionKind
 
     private bool IsLanguageExt => libraryClass is not null && ValueShape.IsInNamespace(libraryClass, nameof(LanguageExt));
 
+    /// <summary>The collections of LanguageExt have no comparer. The first type argument can be a type class that replaces it.</summary>
+    private bool HasTypeClass => IsLanguageExt && libraryClass!.GenericTypeArguments.Length == (IsNamed("Map") ? 3 : 2);
+
     public static CollectionKind For(Type type) => Kinds.GetOrAdd(type, static type => new(type));
 
     /// <summary>Returns the collection behind one that <see cref="IsWrapper"/>.</summary>
@@ -93,6 +101,7 @@ internal sealed class CollectionKind
     /// <returns>The rest of a sentence that begins with the name of the collection; null if it does not depend on a culture.</returns>
     public string? FindCultureDependence(object collection)
     {
+        if (inspectedKey is not null && AreKeysOrderedByCulture(collection, inspectedKey)) return DescribeCultureInKeys(inspectedKey);
         if (IsLanguageExt && HasKeys) return FindCultureDependenceOfLanguageExt(libraryClass!.GenericTypeArguments);
         if (keyComparer is null || !CultureDependence.IsFoundIn(keyComparer.Read(collection), keyComparer.ItemType)) return null;
 
@@ -101,12 +110,17 @@ internal sealed class CollectionKind
             : DescribeCultureInKeys(keyComparer.ItemType);
     }
 
-    /// <summary>These collections have no comparer. The first type argument can be a type class that replaces it.</summary>
+    private bool AreKeysOrderedByCulture(object collection, Type key)
+    {
+        var keys = libraryClass!.GetProperty("Keys")?.GetValue(collection) ?? collection;
+        var comparer = HasTypeClass ? Activator.CreateInstance(libraryClass.GenericTypeArguments[0]) : keyComparer?.Read(collection);
+        return CultureDependence.IsFoundInKeys((IEnumerable)keys, comparer, key);
+    }
+
     private string? FindCultureDependenceOfLanguageExt(Type[] arguments)
     {
-        var hasTypeClass = arguments.Length == (IsNamed("Map") ? 3 : 2);
-        var key = arguments[hasTypeClass ? 1 : 0];
-        var depends = hasTypeClass
+        var key = arguments[HasTypeClass ? 1 : 0];
+        var depends = HasTypeClass
             ? CultureDependence.IsFoundInTypeClass(arguments[0], key)
             : IsSorted && CultureDependence.IsFoundInDefaultOrder(key);
         if (!depends) return null;

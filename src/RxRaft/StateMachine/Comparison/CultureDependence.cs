@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Globalization;
@@ -12,6 +13,7 @@ namespace RxRaft;
 /// <remarks>
 /// Such a comparer orders differently under another culture, with another version of ICU, and without ICU. The invariant culture is no
 /// exception. The code of an application is tried with made-up keys, so that an empty collection reveals the problem, too.
+/// Not every key can be made up, so it is also tried with the real ones.
 /// </remarks>
 internal static class CultureDependence
 {
@@ -42,7 +44,18 @@ internal static class CultureDependence
         ByKeyOrTypeClass.GetOrAdd(typeClass, static (typeClass, key) => typeClass.Name.Contains("Culture", StringComparison.Ordinal)
             || Invoke(nameof(InspectTypeClass), key, Activator.CreateInstance(typeClass)!), key);
 
-    private static bool Invoke(string method, Type key, params object[] arguments) =>
+    /// <summary>Compares each key of a sorted collection with the next one. These comparisons decide its order.</summary>
+    /// <param name="keys">In their order.</param>
+    /// <param name="comparer">An <c>IComparer</c> or an <c>Ord</c> of the key; null for the default order.</param>
+    /// <param name="key">The type of the keys.</param>
+    public static bool IsFoundInKeys(IEnumerable keys, object? comparer, Type key) => Invoke(nameof(InspectKeys), key, keys, comparer);
+
+    /// <summary>Returns whether a key is a number, a text or a time, whose order needs no inspection of real keys.</summary>
+    public static bool IsSimpleKey(Type key) =>
+        key == typeof(string) || key.IsEnum
+        || (key.IsValueType && ValueShape.IsLibraryType(key) && key.GenericTypeArguments.All(IsSimpleKey));
+
+    private static bool Invoke(string method, Type key, params object?[] arguments) =>
         (bool)typeof(CultureDependence).GetMethod(method, Static)!.MakeGenericMethod(key).Invoke(null, arguments)!;
 
     private static bool InspectDefaultOrder<T>() => Probe<T>((left, right) => Comparer<T>.Default.Compare(left, right) == 0);
@@ -58,27 +71,42 @@ internal static class CultureDependence
         _ => Probe<T>(((IEqualityComparer<T>)comparer).Equals),
     };
 
+    private static bool InspectKeys<T>(IEnumerable keys, object? comparer) => RunWithSpy(() =>
+    {
+        Comparison<T> compare = comparer is Ord<T> order ? order.Compare : (comparer as IComparer<T> ?? Comparer<T>.Default).Compare;
+        foreach (var (left, right) in keys.Cast<T>().Zip(keys.Cast<T>().Skip(1))) _ = compare(left, right);
+        return false;
+    });
+
     /// <summary>Compares keys that differ in one string at a time, because a comparison ends at the first difference.</summary>
-    private static bool Probe<T>(Func<T, T, bool> areEqual)
+    private static bool Probe<T>(Func<T, T, bool> areEqual) => RunWithSpy(() =>
+    {
+        var original = new KeyFactory(changedNumber: -1, "");
+        var key = (T)original.Create(typeof(T))!;
+        for (var number = 0; number < original.StringCount; number++)
+        {
+            bool IsEqualWith(string text) => areEqual(key, (T)new KeyFactory(number, text).Create(typeof(T))!);
+
+            // The spy cannot see the use of a fixed culture.
+            if (!IsEqualWith("b") && !IsEqualWith("ab") && IsEqualWith(TextWithSoftHyphen) && !IsEqualWith("a-")) return true;
+        }
+
+        return false;
+    });
+
+    /// <returns>Whether the comparisons have returned true, or have used the current culture.</returns>
+    private static bool RunWithSpy(Func<bool> comparisons)
     {
         var (culture, spy) = (CultureInfo.CurrentCulture, new SpyCulture());
         var context = System.Threading.ExecutionContext.Capture();
         CultureInfo.CurrentCulture = spy;
         try
         {
-            var original = new KeyFactory(changedNumber: -1, "");
-            var key = (T)original.Create(typeof(T))!;
-            for (var number = 0; number < original.StringCount; number++)
-            {
-                bool IsEqualWith(string text) => areEqual(key, (T)new KeyFactory(number, text).Create(typeof(T))!);
-
-                // The spy cannot see the use of a fixed culture.
-                if (!IsEqualWith("b") && !IsEqualWith("ab") && IsEqualWith(TextWithSoftHyphen) && !IsEqualWith("a-")) return true;
-            }
+            if (comparisons()) return true;
         }
         catch (Exception)
         {
-            // The comparer does not accept made-up keys. Only what it did before counts.
+            // The comparer does not accept these keys. Only what it did before counts.
         }
         finally
         {

@@ -2,6 +2,8 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.IO;
+using System.Linq;
+using System.Text.Json.Serialization;
 using System.Threading.Tasks;
 using LanguageExt.ClassInstances;
 
@@ -55,11 +57,25 @@ public sealed class CulturesTests
         message => Assert.Contains(ByCulture, message, StringComparison.Ordinal));
 
     [Fact]
+    public void Keys_that_cannot_be_made_up_are_refused_when_a_culture_decides_their_order()
+    {
+        Route[] routes = [new(["a", "b"]), new(["a", "C"])];
+        Owner[] owners = [new User("a"), new User("B")];
+
+        Assert.All(
+            [
+                Start(routes.ToImmutableSortedSet()), Start(toMap(routes.Select(route => (route, 1)))),
+                Start(owners.ToImmutableSortedSet()), Start(toSet(owners.Select(owner => (1, owner)))),
+            ],
+            message => Assert.Contains(ByCulture, message, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Keys_that_are_compared_ordinally_are_accepted() => Assert.All(
         [
             Start(Map<OrdinalKey, int>()), Start(ImmutableSortedSet<(int, OrdinalKey)>.Empty), Start(HashMap<(string, int), int>()),
             Start(default(Map<OrdStringOrdinal, string, int>)), Start(ImmutableHashSet<CarelessKey>.Empty),
-            Start(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase)),
+            Start(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase)), Start(toSet<OrdinalKey>([new("a"), new("B")])),
         ],
         Assert.Null);
 
@@ -114,6 +130,19 @@ public sealed class CulturesTests
         public int CompareTo(CarelessKey? other) =>
             Tenant != other!.Tenant ? string.CompareOrdinal(Tenant, other.Tenant) : Comparer<string>.Default.Compare(Name, other.Name);
     }
+
+    private sealed record Route(string[] Parts) : IComparable<Route>
+    {
+        public int CompareTo(Route? other) => Parts.Zip(other!.Parts, Comparer<string>.Default.Compare).FirstOrDefault(order => order != 0);
+    }
+
+    [JsonDerivedType(typeof(User), "user")]
+    private abstract record Owner(string Name) : IComparable<Owner>
+    {
+        public int CompareTo(Owner? other) => Comparer<string>.Default.Compare(Name, other!.Name);
+    }
+
+    private sealed record User(string Name) : Owner(Name);
 
     private readonly record struct OrdinalKey(string Name) : IComparable<OrdinalKey>
     {
