@@ -64,15 +64,15 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     public Seq<Proposal> Collect(Timer<TCommand> next, TState state, ApplyContext context, bool allowsDates, MonotonicTime now)
     {
         List<Proposal>? batch = null;
-        for (var bytes = 0; SelectDue(next, context, allowsDates, now) is var (backoff, due, command, serialized);)
+        for (var bytes = 0; SelectDue(next, context, allowsDates, now) is var (backoff, due, serialized);)
         {
             (batch ??= []).Add(new(new Payload.Command(requests.Ids.Next(), FirstUnanswered: 0, serialized)));
             bytes += serialized.Length;
 
-            var (after, problem) = TryApply(state, command, context with { Index = context.Index + (batch.Count - 1) });
+            var (after, problem) = TryApply(state, serialized, context with { Index = context.Index + (batch.Count - 1) });
             var following = problem is null ? GetNext(after, now) : next;
             if (problem is null && IsStillNext(following, backoff, due, serialized))
-                problem = AreEqual(state, after) ? "changes nothing"
+                problem = AreEqual(state, after, byValue: backoff.TryBeginComparison(now)) ? "changes nothing"
                     : backoff.HasRepeatedTooLong(now) ? "has stayed the next one for a minute"
                     : null;
             if (problem is not null) backoff.OnFailure($"its command {Format(serialized)} {problem}", now);
@@ -106,7 +106,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         var (bytes, problem) = Serialize(command);
         backoff.OnDue(due, bytes, now);
         if (now < backoff.PauseEnd) return null;
-        if (problem is null) return new(backoff, due, command, bytes);
+        if (problem is null) return new(backoff, due, bytes);
 
         backoff.OnFailure($"its command cannot be proposed: {problem}", now);
         return null;
@@ -128,10 +128,12 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         }
     }
 
-    private (TState State, string? Problem) TryApply(TState state, TCommand command, ApplyContext context)
+    /// <summary>Applies what the log will contain. That copy may be equal to nothing in the state, although the original is.</summary>
+    private (TState State, string? Problem) TryApply(TState state, ReadOnlyMemory<byte> bytes, ApplyContext context)
     {
         try
         {
+            var command = stateMachine.CommandSerializer.Deserialize(bytes);
             return (stateMachine.Apply(state, command, context with { IsLookahead = true }).State, null);
         }
         catch (Exception failure)
@@ -148,11 +150,14 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         return ofSameKind.Exists(timer => timer.Due == due && Serialize(timer.Command).Bytes.Span.SequenceEqual(command.Span));
     }
 
-    private static bool AreEqual(TState before, TState after)
+    /// <param name="byValue">Whether to recognize a copy, such as a list that was filtered in vain. That reads both states.</param>
+    private bool AreEqual(TState before, TState after, bool byValue)
     {
+        ulong GetDigest(TState state) => ValueDigest.Compute(stateMachine.GetComparedValue(state));
+
         try
         {
-            return EqualityComparer<TState>.Default.Equals(before, after);
+            return EqualityComparer<TState>.Default.Equals(before, after) || (byValue && GetDigest(before) == GetDigest(after));
         }
         catch (Exception)
         {
@@ -163,5 +168,5 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     private string Format(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
 
     /// <param name="Due">In ticks of its clock.</param>
-    private sealed record DueTimer(TimerBackoff Backoff, long Due, TCommand Command, ReadOnlyMemory<byte> Bytes);
+    private sealed record DueTimer(TimerBackoff Backoff, long Due, ReadOnlyMemory<byte> Bytes);
 }

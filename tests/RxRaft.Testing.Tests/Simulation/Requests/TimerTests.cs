@@ -189,6 +189,33 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
+    public void Timer_whose_command_returns_a_copy_of_the_state_backs_off_too()
+    {
+        stateMachine.Fault = Fault.CopiesState;
+        Propose(new(Add: 1, After: Second));
+
+        cluster.RunFor(2 * Second);
+        Assert.Contains("changes nothing", Assert.Single(cluster[Leader].Status.Alarms).Message, StringComparison.Ordinal);
+        var before = cluster.GetState(Leader).LastLog.Index;
+
+        cluster.RunFor(10 * Second);
+        Assert.InRange(cluster.GetState(Leader).LastLog.Index.Value - before.Value, 0UL, 10UL);
+    }
+
+    [Fact]
+    public void Timer_whose_command_works_only_before_it_is_serialized_backs_off_too()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Jobs()) with { ChecksDeterminism = false };
+        using var jobs = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
+
+        jobs.RunFor(3 * Second);
+
+        var leader = jobs.Leader.Single();
+        Assert.InRange(jobs.GetState(leader).LastLog.Index.Value, 0UL, 20UL);
+        Assert.Contains("changes nothing", Assert.Single(jobs[leader].Status.Alarms).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Alarm_ends_with_the_leadership()
     {
         stateMachine.Fault = Fault.Throws;
@@ -228,7 +255,7 @@ public sealed class TimerTests : IDisposable
         foreach (var node in cluster.Nodes) cluster.Restart(node);
     }
 
-    public enum Fault { None, Throws, ChangesNothing, NextTimerThrows }
+    public enum Fault { None, Throws, ChangesNothing, CopiesState, NextTimerThrows }
 
     private sealed record Command(
         int Add = 0, TimeSpan? After = null, DateTimeOffset? On = null, int Count = 1, int Cancel = 0, int Fire = 0);
@@ -237,6 +264,19 @@ public sealed class TimerTests : IDisposable
     private sealed record Book(
         ImmutableSortedSet<(TimeSpan Due, int Id)> Durations, ImmutableSortedSet<(DateTimeOffset Due, int Id)> Dates,
         ImmutableList<(int Id, TimeSpan Delay)> Fired, int IdleCommands, DateTimeOffset LastWallClock);
+
+    /// <summary>Arrays are compared by reference, so a job from the log is equal to none in the state.</summary>
+    private sealed record Job(string[] Tags);
+
+    private sealed class Jobs : JsonStateMachine<ImmutableList<Job>, Job, int>
+    {
+        public override ImmutableList<Job> InitialState => [new(["mail"])];
+
+        public override Option<Timer<Job>> GetNextTimer(ImmutableList<Job> jobs) => jobs.IsEmpty ? None : At(Second, jobs[0]);
+
+        public override (ImmutableList<Job> State, int Result) Apply(ImmutableList<Job> jobs, Job job, ApplyContext context) =>
+            (jobs.Remove(job), 0);
+    }
 
     private sealed class Deadlines : JsonStateMachine<Book, Command, int>
     {
@@ -261,6 +301,7 @@ public sealed class TimerTests : IDisposable
             { Cancel: > 0 } => book with { Durations = [.. book.Durations.Where(item => item.Id != command.Cancel)] },
             _ when Fault == Fault.Throws => throw new InvalidOperationException("broken"),
             _ when Fault == Fault.ChangesNothing => book,
+            _ when Fault == Fault.CopiesState => book with { Durations = [.. book.Durations] },
             _ => Fire(book, command.Fire, context) with { LastWallClock = context.WallClock },
         }, 0);
 
