@@ -60,6 +60,23 @@ public sealed class StarvationTests
         await using var second = await waiter;
     }
 
+    /// <remarks>The other leases are so long that no renewal reminds the leader of its timer.</remarks>
+    [Fact]
+    public async Task Leader_without_a_thread_pool_frees_the_lock_of_a_holder_that_has_died()
+    {
+        using var hosts = new LockHosts(voters: 1);
+        using var leader = StartHolder(hosts, "voter-1");
+        Assert.Equal("held", await leader.ReadLineAsync());
+        await using var survivor = hosts.Connect(expiry: TimeSpan.FromHours(1));
+        RaftLockHandle abandoned;
+        await using (var dying = hosts.Connect(expiry: TimeSpan.FromSeconds(1)))
+            abandoned = await dying.CreateLock("b").AcquireAsync(LockHosts.MaxWait);
+
+        await using var next = await survivor.CreateLock("b").AcquireAsync(TimeSpan.FromSeconds(30));
+
+        Assert.True(next.FencingToken > abandoned.FencingToken);
+    }
+
     [Fact]
     public async Task Holder_without_a_thread_pool_learns_that_its_lock_is_lost()
     {
