@@ -19,6 +19,7 @@ internal static class Program
             InProcessCommitCost.CreateCommand(),
             JournalCost.CreateCommand(),
             StreamThroughput.CreateCommand(),
+            FeedBenchmark.CreateCommand(),
             StoreThroughput.CreateCommand(),
             FailoverTime.CreateCommand(),
             IdleCost.CreateCommand(),
@@ -28,6 +29,7 @@ internal static class Program
             CreateMicrobenchmark("loglength"),
             CreateMicrobenchmark("virtualtime"),
             DotNextProcesses.CreateNodeCommand(),
+            TimerDelay.CreateNodeCommand(),
             LockServers.CreateVoterCommand(),
             LockComparison.CreateHolderCommand(),
         };

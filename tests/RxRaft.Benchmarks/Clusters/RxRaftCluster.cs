@@ -27,6 +27,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
     private readonly List<Journal> journals = [];
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-benchmark-");
     private RaftNode<long, ReadOnlyMemory<byte>, long>? leader;
+    private bool servesClients;
 
     /// <param name="storage">Where the nodes store their logs.</param>
     /// <param name="allowSynchronousContinuations">Whether callers continue on the thread that completes their request.</param>
@@ -78,7 +79,9 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
     /// <summary>Lets the nodes serve remote clients, and connects one.</summary>
     public RemoteClient<long, ReadOnlyMemory<byte>, long> ConnectClient()
     {
-        foreach (var (node, transport) in Enumerable.Zip(nodes, transports)) node.ServeClients(transport);
+        if (!servesClients)
+            foreach (var (node, transport) in Enumerable.Zip(nodes, transports)) node.ServeClients(transport);
+        servesClients = true;
         return RemoteClient.Connect(
             new() { Cluster = ClusterId, Addresses = [$"{transports[0].LocalEndPoint}"] }, new CountingStateMachine());
     }

@@ -30,12 +30,19 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
     /// <param name="duration">Duration of the measurement.</param>
     public async Task<Throughput> MeasureAsync(string test, int callers, TimeSpan duration)
     {
-        var endPoints = string.Join(',', NodeIds.Select(id => $"127.0.0.1:{GetPort(id)}"));
-        var leader    = (await RunDriverAsync("-endpoints", endPoints)).Trim();
+        var leader    = await FindLeaderAsync();
         var length    = FormattableString.Invariant($"{duration.TotalSeconds}s");
         var result    = (await RunDriverAsync("-endpoints", leader, "-test", test, "-callers", $"{callers}", "-length", length))
             .Split(' ').Select(number => double.Parse(number, CultureInfo.InvariantCulture)).ToList();
         return new(result[0], result[1], result[2]);
+    }
+
+    /// <summary>Puts a number of values while watchers at the leader watch all keys.</summary>
+    /// <returns>The deliveries per second, until each watcher has got every value.</returns>
+    public async Task<double> MeasureWatchAsync(int watchers, int callers, int commands)
+    {
+        string[] test = ["-test", "watch", "-watchers", $"{watchers}", "-callers", $"{callers}", "-commands", $"{commands}"];
+        return double.Parse(await RunDriverAsync(["-endpoints", await FindLeaderAsync(), .. test]), CultureInfo.InvariantCulture);
     }
 
     public override async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
@@ -55,6 +62,9 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
         "--initial-cluster", string.Join(',', NodeIds.Select(node => $"n{node}={GetPeerUrl(node)}"))]), package: "etcd-server");
 
     private string DriverPath => Path.Combine(RootDirectory, "driver");
+
+    private async Task<string> FindLeaderAsync() =>
+        (await RunDriverAsync("-endpoints", string.Join(',', NodeIds.Select(id => $"127.0.0.1:{GetPort(id)}")))).Trim();
 
     private Task<string> RunDriverAsync(params string[] args) => Programs.Create(DriverPath, args).RunAsync();
 

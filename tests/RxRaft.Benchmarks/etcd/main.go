@@ -5,6 +5,7 @@
 //
 //	etcd -endpoints 127.0.0.1:23791,...          prints the endpoint of the leader
 //	etcd -endpoints <leader> -test put           prints requests per second, p50 and p99 in ms; or: -test get
+//	etcd -endpoints <leader> -test watch         prints the events per second that watchers get
 package main
 
 import (
@@ -16,6 +17,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
@@ -94,15 +96,60 @@ func measure(endpoint, test string, callers, connections int, length time.Durati
 	fmt.Printf("%.0f %.3f %.3f\n", float64(len(sorted))/elapsed, sorted[len(sorted)/2], sorted[len(sorted)*99/100])
 }
 
+// Puts a number of values, and waits until each watcher has got them all.
+func watch(endpoint string, watchers, callers, connections, commands int) {
+	var clients []*clientv3.Client
+	for i := 0; i < connections; i++ {
+		client := dial(endpoint)
+		defer client.Close()
+		clients = append(clients, client)
+	}
+	var running sync.WaitGroup
+	for i := 0; i < watchers; i++ {
+		responses := clients[i%connections].Watch(context.Background(), "key:", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+		<-responses
+		running.Add(1)
+		go func() {
+			defer running.Done()
+			for count := 0; count < commands; {
+				response := <-responses
+				must(response.Err())
+				count += len(response.Events)
+			}
+		}()
+	}
+	value := strings.Repeat("v", 64)
+	var next int64
+	begin := time.Now()
+	for i := 0; i < callers; i++ {
+		running.Add(1)
+		go func(client *clientv3.Client) {
+			defer running.Done()
+			for number := atomic.AddInt64(&next, 1); number <= int64(commands); number = atomic.AddInt64(&next, 1) {
+				_, err := client.Put(context.Background(), fmt.Sprintf("key:%012d", number), value)
+				must(err)
+			}
+		}(clients[i%connections])
+	}
+	running.Wait()
+	fmt.Printf("%.0f\n", float64(watchers*commands)/time.Since(begin).Seconds())
+}
+
 func main() {
 	endpoints := flag.String("endpoints", "", "client endpoints of etcd, separated by commas")
-	test := flag.String("test", "", "put or get")
+	test := flag.String("test", "", "put, get or watch")
 	callers := flag.Int("callers", 64, "number of callers")
 	connections := flag.Int("connections", 8, "number of gRPC connections")
 	length := flag.Duration("length", 3*time.Second, "duration of the measurement")
+	watchers := flag.Int("watchers", 1000, "number of watchers")
+	commands := flag.Int("commands", 2000, "number of values that the watchers wait for")
 	flag.Parse()
 	if *test == "" {
 		fmt.Println(leader(strings.Split(*endpoints, ",")))
+		return
+	}
+	if *test == "watch" {
+		watch(*endpoints, *watchers, *callers, *connections, *commands)
 		return
 	}
 	measure(*endpoints, *test, *callers, *connections, *length)
