@@ -278,7 +278,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var random = new SeededRandom(seed ^ 0xFEED);
         if (!random.NextBool(0.25)) return this;
 
-        var size = random.NextBool(0.7) ? 1 + random.NextInt(12) : Limits.Default.MaxFeedCommands;
+        var size = random.NextBool(0.7) ? 1 + random.NextInt(3) : Limits.Default.MaxFeedCommands;
         var plan = Customize(node => node with
         {
             Settings = node.Settings with { Limits = node.Settings.Limits with { MaxFeedCommands = size + (int)node.Id.Value - 1 } },

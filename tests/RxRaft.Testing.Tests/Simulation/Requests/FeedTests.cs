@@ -237,6 +237,22 @@ public sealed class FeedTests : IDisposable
     }
 
     [Fact]
+    public void Mark_does_not_overtake_commands_that_a_slow_subscriber_has_not_read()
+    {
+        var feed = GetNode(Leader).ReadChangesAsync().GetAsyncEnumerator();
+        Assert.IsType<Item.Reset>(ReadNext());
+        Assert.IsType<Item.CaughtUp>(ReadNext());
+
+        Propose(1);
+        cluster.RunFor(1.5 * Second);
+
+        Assert.IsType<Item.Applied>(ReadNext());
+        Assert.IsType<Item.CaughtUp>(ReadNext());
+
+        Item? ReadNext() => cluster.Await(feed.MoveNextAsync().AsTask()) ? feed.Current : null;
+    }
+
+    [Fact]
     public void Leader_that_is_cut_off_does_not_pretend_to_be_current()
     {
         var before = Subscribe(Leader);
