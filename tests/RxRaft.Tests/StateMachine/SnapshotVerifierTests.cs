@@ -26,6 +26,21 @@ public sealed class SnapshotVerifierTests
         AssertAccepted(ImmutableDictionary<string, int>.Empty.Add("a", 1).Add("b", 2).Keys);
 
     [Fact]
+    public void Views_of_dictionaries_and_arrays_are_accepted()
+    {
+        var items = new Dictionary<string, int> { ["a"] = 1 };
+
+        AssertAccepted<(IEnumerable<string>, IReadOnlyCollection<int>, IReadOnlyList<int>)>(
+            (items.Keys, items.Values, new ArraySegment<int>([1, 2, 3], 1, 1)));
+    }
+
+    [Fact]
+    public void Keys_that_ignore_case_are_rejected() => Assert.Contains(
+        "state has the comparer OrdinalIgnoreCase",
+        Verify<ICollection<string>>(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase).Keys),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void Nested_queries_that_are_read_back_as_lists_are_accepted()
     {
         AssertAccepted(ImmutableList.Create("abc".Where(char.IsLetter)));

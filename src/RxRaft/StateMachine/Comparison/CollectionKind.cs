@@ -14,7 +14,7 @@ internal sealed class CollectionKind
 {
     public const string ListName = "List";
 
-    /// <summary>The name of the classes that no program can name: queries, iterators and collection expressions.</summary>
+    /// <summary>The name of the classes that no program can name: queries, iterators, collection expressions; also views.</summary>
     public const string SequenceName = "Sequence";
 
     /// <summary>How <see cref="DescribeComparer"/> names <see cref="StringComparer.OrdinalIgnoreCase"/>.</summary>
@@ -25,6 +25,10 @@ internal sealed class CollectionKind
     private static readonly ConcurrentDictionary<Type, CollectionKind> Kinds = new();
 
     private readonly PropertyInfo? wrapped;
+
+    /// <summary>For the keys of a dictionary, the field with that dictionary, whose comparer <c>Contains</c> uses.</summary>
+    private readonly FieldInfo? owner;
+
     private readonly ComparerProperty? keyComparer;
     private readonly ComparerProperty? valueComparer;
 
@@ -40,12 +44,14 @@ internal sealed class CollectionKind
         IsLibraryClass = ValueShape.IsLibraryType(type) || type.IsDefined(typeof(CompilerGeneratedAttribute));
         Name = type.IsArray ? nameof(System.Array)
             : !IsLibraryClass ? GetName(type)
-            : libraryClass is null ? SequenceName
+            : libraryClass is null || IsView(libraryClass) ? SequenceName
             : GetName(libraryClass);
         IsPlainList = IsLibraryClass && Name is nameof(System.Array) or ListName or nameof(ReadOnlyCollection<>) or SequenceName;
 
         if (libraryClass is not null)
         {
+            if (libraryClass is { IsNested: true, Name: "KeyCollection" })
+                owner = libraryClass.GetFields(Instance).FirstOrDefault(field => field.FieldType.IsAssignableTo(typeof(IEnumerable)));
             IsSorted = IsLanguageExt ? GetName(libraryClass) is "LanguageExt.Map" or "LanguageExt.Set" : IsNamed("Sorted");
             keyComparer = ComparerProperty.Find(libraryClass, "KeyComparer") ?? ComparerProperty.Find(libraryClass, "Comparer");
             valueComparer = ComparerProperty.Find(libraryClass, "ValueComparer");
@@ -90,8 +96,9 @@ internal sealed class CollectionKind
     public object Unwrap(object collection) => wrapped!.GetValue(collection)!;
 
     /// <summary>Names the comparers of a collection; null if they are the default ones, or ordinal.</summary>
-    public string? DescribeComparer(object collection) =>
-        (keyComparer?.Describe(collection), valueComparer?.Describe(collection)) switch
+    public string? DescribeComparer(object collection) => owner?.GetValue(collection) is { } dictionary
+        ? For(dictionary.GetType()).DescribeComparer(dictionary)
+        : (keyComparer?.Describe(collection), valueComparer?.Describe(collection)) switch
         {
             (var keys, null) => keys,
             (var keys, var values) => $"{keys ?? "default"} for keys and {values} for values",
@@ -154,6 +161,10 @@ internal sealed class CollectionKind
         type is null || type.IsArray || !type.IsAssignableTo(typeof(IEnumerable)) ? null
         : ValueShape.IsLibraryType(type) && (type.IsGenericType ? type.GetGenericTypeDefinition() : type).IsVisible ? type
         : FindLibraryClass(type.BaseType);
+
+    /// <summary>Whether a class shows a part of another collection: the keys or values of a dictionary, or a segment of an array.</summary>
+    private static bool IsView(Type type) =>
+        type is { IsNested: true, Name: "KeyCollection" or "ValueCollection" } || ValueShape.IsOneOf(type, typeof(ArraySegment<>));
 
     private static string GetName(Type type) =>
         (ValueShape.IsInNamespace(type, nameof(LanguageExt)) ? "LanguageExt." : "") + type.Name.Split('`')[0];
