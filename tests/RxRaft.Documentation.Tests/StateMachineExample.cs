@@ -46,4 +46,34 @@ public sealed class StateMachineExample
         Assert.Equal(300, await nodes[0].ReadAsync(accounts => accounts["ada"]));
         foreach (var node in nodes) await node.DisposeAsync();
     }
+
+    [Fact]
+    public async Task Feed_ends_with_its_node()
+    {
+        var cluster = ClusterConfiguration.Of(1);
+        var id = cluster.Members[0];
+        var node = RaftNode.Start(
+            new()
+            {
+                Id = id,
+                InitialConfiguration = cluster,
+                Transport = new InMemoryNetwork(cluster).Connect(id),
+                Storage = new InMemoryStorage(),
+            },
+            new Bank());
+        var printing = PrintAsync();
+
+        await node.ProposeAsync(new Deposit("ada", 100));
+        Assert.False(printing.IsCompleted);
+        await node.DisposeAsync();
+        await printing;
+
+        async Task PrintAsync()
+        {
+            // example
+            await foreach (var change in node.ReadChangesAsync())   // node.Changes() is the IObservable
+                Console.WriteLine(change);                          // Reset, Applied or CaughtUp
+            // end
+        }
+    }
 }

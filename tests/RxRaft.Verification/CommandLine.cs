@@ -10,6 +10,7 @@ internal static class CommandLine
         CheckCommand.Create(),
         SwarmCommand.Create(),
         DeployCommand.Create(),
+        OrdersCommand.Create(),
         FuzzCommand.Create(),
         DefectsCommand.Create(),
         WriteStorageCommand.Create(),

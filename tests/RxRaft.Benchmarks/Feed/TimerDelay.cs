@@ -1,6 +1,7 @@
 using System.IO;
 using System.Linq;
 using System.Net;
+using System.Reactive.Linq;
 using System.Threading.Tasks;
 using HdrHistogram;
 using static System.FormattableString;
@@ -51,13 +52,13 @@ internal static class TimerDelay
             new() { Id = id, InitialConfiguration = ClusterConfiguration.Of(1, 2, 3), Transport = transport, Storage = storage }, schedule);
 
         await node.ProposeAsync(Schedule.Fill, "once");
-        await Task.Delay(Period);                   // until the JIT has finished
+        await Observable.Timer(Period);                   // until the JIT has finished
         var (proposed, applied, pausesBefore) = (CreateHistogram(), CreateHistogram(), GC.GetTotalPauseDuration());
         (schedule.Proposed, schedule.Applied) = (proposed, applied);
-        await Task.Delay(Duration);
+        await Observable.Timer(Duration);
         (schedule.Proposed, schedule.Applied) = (null, null);
         var (isLeader, pauses) = (node.Status.Role == NodeRole.Leader, GC.GetTotalPauseDuration() - pausesBefore);
-        await Task.Delay(TimeSpan.FromSeconds(1));  // until all have ended their measurement
+        await Observable.Timer(TimeSpan.FromSeconds(1));  // until all have ended their measurement
         if (!isLeader) return;
 
         Console.WriteLine(Invariant($"{applied.TotalCount:N0} timers in {Duration.TotalSeconds} s, while {PendingTimers:N0} were pending"));

@@ -28,7 +28,8 @@ internal static class DeployCommand
     {
         try
         {
-            return RunScenarioAsync(PrepareService(build)).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
+            var program = PrepareProgram(Path.Combine("tests", ServiceName), build);
+            return RunScenarioAsync(program).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
         }
         catch (DeployException failure)
         {
@@ -37,19 +38,21 @@ internal static class DeployCommand
         }
     }
 
-    /// <summary>Returns the service's assembly. With a project reference, each planted defect would have to build it, too.</summary>
-    private static string PrepareService(bool build)
+    /// <summary>Returns the assembly of a project. With a project reference, each planted defect would have to build it, too.</summary>
+    /// <param name="folder">Relative to the repository.</param>
+    /// <exception cref="DeployException">It cannot be built, or was never built.</exception>
+    public static string PrepareProgram(string folder, bool build)
     {
-        var project = Path.Combine(DefectsCommand.FindRepository(), "tests", ServiceName);
+        var (project, name) = (Path.Combine(DefectsCommand.FindRepository(), folder), Path.GetFileName(folder));
         if (build)
         {
-            Console.WriteLine($"Building {ServiceName}");
+            Console.WriteLine($"Building {name}");
             using var compiler = new TestProcess(Programs.Dotnet("build", project, "-c", "Release", "-v:q", "--disable-build-servers"));
             if (compiler.WaitForExit().GetAwaiter().GetResult() != 0)
-                throw new DeployException($"The service cannot be built:\n{compiler.GetText()}");
+                throw new DeployException($"{name} cannot be built:\n{compiler.GetText()}");
         }
 
-        var program = Path.Combine(project, "bin", "Release", "net10.0", $"{ServiceName}.dll");
+        var program = Path.Combine(project, "bin", "Release", "net10.0", $"{name}.dll");
         return File.Exists(program) ? program : throw new DeployException($"{program} does not exist: run without --no-build");
     }
 

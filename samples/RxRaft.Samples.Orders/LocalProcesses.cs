@@ -1,0 +1,50 @@
+using CliWrap;
+
+namespace Orders;
+
+/// <summary>Runs three replicas and the projection on this machine. A deployed service does not need this file.</summary>
+/// <param name="Data">The directory of all files.</param>
+/// <param name="Port">Replica N serves HTTP at this port plus N, and Raft at this port plus 3 plus N.</param>
+internal sealed record LocalProcesses(string Data, int Port)
+{
+    private static readonly int[] Replicas = [1, 2, 3];
+
+    public string DatabaseFile => Path.Combine(Directory.CreateDirectory(Data).FullName, "orders.db");
+
+    public string[] RaftAddresses => [.. Replicas.Select(GetRaftAddress)];
+
+    /// <summary>Starts all processes, and waits until they have ended. They stop when their input closes with this process.</summary>
+    public async Task<int> RunAllAsync(string[] args)
+    {
+        Console.WriteLine($"Open {GetUrl(1)}, {GetUrl(2)} or {GetUrl(3)}. The mails and orders.db are in {Path.GetFullPath(Data)}");
+        Console.CancelKeyPress += (_, signal) => signal.Cancel = true;          // the other processes get Ctrl+C, too
+        string[] parts = [.. Replicas.Select(id => $"--Replica={id}"), "--Projection=true"];
+        return (await Task.WhenAll(parts.Select(async part =>
+        {
+            var process = Cli.Wrap("dotnet").WithArguments([typeof(Shop).Assembly.Location, part, "--StopWithParent=true", .. args])
+                .WithStandardInputPipe(PipeSource.Create((_, exit) => Task.Delay(Timeout.Infinite, exit)))
+                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
+                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
+                .WithValidation(CommandResultValidation.None)
+                .ExecuteAsync();
+            Console.WriteLine($"{part} is process {process.ProcessId}");
+            var exitCode = (await process).ExitCode;
+            Console.WriteLine($"{part} has ended. To start it alone: dotnet run -- {part}");
+            return exitCode;
+        }))).Max();
+    }
+
+    /// <summary>Returns the configuration of one replica.</summary>
+    public string[] GetSettings(int id) =>
+    [
+        $"--Urls={GetUrl(id)}", $"--MailDirectory={Path.Combine(Data, "mails")}", "--Raft:Cluster=orders", $"--Raft:Id={id}",
+        $"--Raft:Listen={GetRaftAddress(id)}", $"--Raft:DataDirectory={Path.Combine(Data, $"{id}")}",
+        .. Replicas.Select(peer => $"--Raft:Peers:{peer}={GetRaftAddress(peer)}"),
+        "--Logging:LogLevel:Default=Warning", "--Logging:Console:FormatterName=simple",
+        "--Logging:Console:FormatterOptions:SingleLine=true",
+    ];
+
+    private string GetUrl(int id) => $"http://127.0.0.1:{Port + id}";
+
+    private string GetRaftAddress(int id) => $"127.0.0.1:{Port + Replicas.Length + id}";
+}

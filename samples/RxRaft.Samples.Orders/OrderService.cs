@@ -1,0 +1,53 @@
+using RxRaft.Hosting;
+using ShopNode = RxRaft.RaftNode<Orders.Book, Orders.Command, Orders.Order?>;
+
+namespace Orders;
+
+/// <summary>One replica of the service. Every replica serves every request. A real shop would add authentication.</summary>
+internal static class OrderService
+{
+    private const int MaxSeconds = 24 * 60 * 60;
+    private const int MaxItemLength = 100;
+
+    /// <summary>Adds the node. The tests call this too, with another sender of mails.</summary>
+    public static void AddShop<TSender>(this IServiceCollection services, IConfiguration section)
+        where TSender : class, IOutboxHandler<Mail> =>
+        services.AddRaft(section, new Shop())
+            .AddOutbox<Mail, TSender>(pending: book => book.Unsent, done: key => new MailSent(key))
+            .ServeClients();
+
+    public static WebApplication Create(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        builder.Services.AddShop<MailSender>(builder.Configuration.GetSection("Raft"));
+
+        var app = builder.Build();
+        app.UseRaftProblems();
+        app.MapRaft();
+        app.MapRaftFeed<Book, Command, Order?>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => item.Result);
+
+        app.MapGet("/", () => Results.Stream(typeof(Shop).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
+        app.MapGet("/orders", (ShopNode node) => node.ReadAsync(book => book.Orders.Values));
+        app.MapPut("/orders/{id}", PlaceAsync);
+        app.MapPost("/orders/{id}/payment", PayAsync);
+        return app;
+    }
+
+    private static async Task<IResult> PlaceAsync(ShopNode node, Guid id, string item, int seconds)
+    {
+        if (item.Length is 0 or > MaxItemLength || seconds is < 1 or > MaxSeconds)
+            return Results.Problem($"Give an item of 1 to {MaxItemLength} characters, and 1 to {MaxSeconds} seconds", statusCode: 400);
+
+        await node.ProposeAsync(new Place(id, item, TimeSpan.FromSeconds(seconds)));
+        return Results.NoContent();
+    }
+
+    /// <summary>A repeated payment changes nothing, so the state says how the first one has ended.</summary>
+    private static async Task<IResult> PayAsync(ShopNode node, Guid id) =>
+        (await node.ProposeAsync(new Pay(id)) ?? await node.ReadAsync(book => book.Orders.GetValueOrDefault(id))) switch
+        {
+            { Status: Status.Paid } => Results.NoContent(),
+            { Status: Status.Expired } => Results.Problem("The order has expired: place a new one", statusCode: 409),
+            _ => Results.Problem("There is no such order: place it first", statusCode: 404),
+        };
+}

@@ -1,0 +1,64 @@
+using Microsoft.Data.Sqlite;
+using RxRaft;
+using RxRaft.Client;
+using ShopItem = RxRaft.FeedItem<Orders.Book, Orders.Command, Orders.Order?>;
+
+namespace Orders;
+
+/// <summary>Keeps a SQLite table of all orders, in a process outside the cluster.</summary>
+/// <remarks>The position is stored in the same transaction as the rows. So after a kill, no change is lost or applied twice.</remarks>
+internal sealed class Projection : IDisposable
+{
+    private readonly SqliteConnection database;
+
+    public Projection(string file)
+    {
+        database = new(new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ConnectionString);
+        database.Open();
+        Execute("""
+            PRAGMA journal_mode = WAL;
+            PRAGMA synchronous = NORMAL;
+            CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, item TEXT NOT NULL, status TEXT NOT NULL);
+            CREATE TABLE IF NOT EXISTS feed (id INTEGER PRIMARY KEY, position TEXT NOT NULL);
+            """);
+    }
+
+    public FeedPosition? Position => Execute("SELECT position FROM feed") is string text ? FeedPosition.Parse(text) : null;
+
+    public static async Task RunAsync(string file, IReadOnlyList<string> addresses, CancellationToken stop)
+    {
+        using var projection = new Projection(file);
+        await using var client = RemoteClient.Connect(new() { Cluster = new("orders"), Addresses = addresses }, new Shop());
+        await foreach (var item in client.ReadChangesAsync(after: projection.Position, cancellationToken: stop)) projection.Apply(item);
+    }
+
+    public void Apply(ShopItem item)
+    {
+        using var transaction = database.BeginTransaction();
+        if (item is ShopItem.Reset reset)
+        {
+            Console.WriteLine($"Projection: reset ({reset.Cause}) to {reset.State.Orders.Count} orders");
+            Execute("DELETE FROM orders");
+            foreach (var order in reset.State.Orders.Values) Store(order);
+        }
+        else if (item is ShopItem.Applied { Result: { } order })
+        {
+            Store(order);
+        }
+
+        Execute("REPLACE INTO feed VALUES (1, $1)", $"{item.Position}");
+        transaction.Commit();
+    }
+
+    public void Dispose() => database.Dispose();
+
+    private void Store(Order order) => Execute("REPLACE INTO orders VALUES ($1, $2, $3)", $"{order.Id}", order.Item, $"{order.Status}");
+
+    private object? Execute(string sql, params string[] values)
+    {
+        using var command = database.CreateCommand();
+        command.CommandText = sql;
+        for (var i = 0; i < values.Length; i++) command.Parameters.AddWithValue($"${i + 1}", values[i]);
+        return command.ExecuteScalar();
+    }
+}

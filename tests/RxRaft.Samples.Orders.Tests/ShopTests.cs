@@ -1,0 +1,128 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Reactive.Testing;
+using RxRaft;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+using ShopItem = RxRaft.FeedItem<Orders.Book, Orders.Command, Orders.Order?>;
+
+namespace Orders;
+
+/// <summary>The real registrations of the service on three simulated nodes, in virtual time. Only the mail server is replaced.</summary>
+public sealed class ShopTests : IDisposable
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly Guid Id = new("00000000-0000-0000-0000-000000000001");
+
+    private readonly MailServer mailServer = new();
+    private readonly SimulatedCluster cluster;
+
+    public ShopTests()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
+            services.AddSingleton(mailServer).AddShop<MailServer>(new ConfigurationBuilder().Build().GetSection("Raft")));
+        cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        cluster.RunFor(5 * Second);
+    }
+
+    private NodeId Leader => cluster.Leaders[0];
+
+    private Status Status => GetNode(Leader).ReadStale().State.Orders[Id].Status;
+
+    public void Dispose() => cluster.Dispose();
+
+    [Fact]
+    public void Unpaid_order_expires_on_time_although_the_leader_is_killed()
+    {
+        Propose(new Place(Id, "tea", 10 * Second));
+        cluster.Kill(Leader);
+
+        cluster.RunFor(9.8 * Second);
+        Assert.Equal(Status.Unpaid, Status);
+        cluster.RunFor(0.4 * Second);
+        Assert.Equal(Status.Expired, Status);
+    }
+
+    [Fact]
+    public void Paid_order_does_not_expire()
+    {
+        Propose(new Place(Id, "tea", 10 * Second));
+        Propose(new Pay(Id));
+
+        cluster.RunFor(20 * Second);
+
+        Assert.Equal([Status.Unpaid, Status.Paid], mailServer.Mails.Values.Select(mail => mail.Status));
+    }
+
+    [Fact]
+    public void Order_cannot_be_paid_after_an_outage_that_has_passed_its_deadline()
+    {
+        Propose(new Place(Id, "tea", 5 * Second));
+        foreach (var node in cluster.Nodes) cluster.Kill(node);
+        cluster.RunFor(TimeSpan.FromHours(1));
+        foreach (var node in cluster.Nodes) cluster.Restart(node);
+        cluster.RunUntil(_ => cluster.Leaders.Count > 0, 10 * Second);
+
+        Propose(new Pay(Id));
+
+        Assert.Equal(Status.Expired, Status);
+    }
+
+    [Fact]
+    public void Mails_wait_for_their_server_and_for_the_next_leader_in_their_order()
+    {
+        mailServer.IsDown = true;
+        Propose(new Place(Id, "tea", Second));
+        cluster.RunFor(3 * Second);
+        cluster.Kill(Leader);
+        mailServer.IsDown = false;
+
+        cluster.RunFor(10 * Second);
+
+        Assert.Equal([Status.Unpaid, Status.Expired], mailServer.Mails.Values.Select(mail => mail.Status));
+        Assert.Empty(GetNode(Leader).ReadStale().State.Unsent.Items);
+    }
+
+    [Fact]
+    public void Projection_continues_at_another_node_after_its_stored_position()
+    {
+        var file = Path.GetTempFileName();
+        var (first, items) = (Leader, new List<ShopItem>());
+        using (var projection = new Projection(file))
+        using (GetNode(first).Changes().Subscribe(projection.Apply))
+            Propose(new Place(Id, "tea", Second));
+        cluster.RunFor(2 * Second);
+
+        using (var projection = new Projection(file))
+        using (GetNode(cluster.Nodes.First(node => node != first)).Changes(after: projection.Position).Subscribe(items.Add))
+            cluster.RunFor(Second);
+        File.Delete(file);
+
+        Assert.DoesNotContain(items, item => item is ShopItem.Reset);
+        Assert.Equal([Status.Expired], items.OfType<ShopItem.Applied>().Select(item => item.Result?.Status).OfType<Status>());
+    }
+
+    private RaftNode<Book, Command, Order?> GetNode(NodeId node) => cluster.GetNode<Book, Command, Order?>(node);
+
+    private void Propose(Command command)
+    {
+        var result = GetNode(Leader).ProposeAsync(command);
+        Assert.True(cluster.RunUntil(_ => result.IsCompletedSuccessfully, 5 * Second));
+    }
+
+    private sealed class MailServer : IOutboxHandler<Mail>
+    {
+        public bool IsDown { get; set; }
+
+        /// <summary>By key, in the order of their first arrival.</summary>
+        public OrderedDictionary<string, Mail> Mails { get; } = [];
+
+        public Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken)
+        {
+            if (IsDown) throw new IOException("The mail server is down");
+
+            Mails.TryAdd(item.Key, item.Value);
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.IO;
+using System.Threading.Tasks;
+
+namespace RxRaft.Verification;
+
+/// <summary>The subcommand <c>orders</c>: runs the <see cref="OrdersScenario"/> with the processes of the sample.</summary>
+internal static class OrdersCommand
+{
+    private const string Description = """
+        Runs the sample RxRaft.Samples.Orders under load. Kills leaders, followers and the projection, and once everything. Then
+        compares the mails, the server-sent events and the rows of the projection with the state of the cluster. Fails if one is
+        lost, an event is missing or repeated, an order expires early, or a reset has another cause. Takes about a minute.
+        """;
+
+    public static Cli.Command Create()
+    {
+        var noBuild = CommandOptions.CreateFlag("--no-build", "Use the sample as it was last built in the configuration Release.");
+        var command = new Cli.Command("orders", Description) { noBuild };
+        command.SetAction(input => Run(build: !input.GetValue(noBuild)));
+        return command;
+    }
+
+    private static int Run(bool build)
+    {
+        try
+        {
+            var program = DeployCommand.PrepareProgram(Path.Combine("samples", "RxRaft.Samples.Orders"), build);
+            return RunScenarioAsync(program).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
+        }
+        catch (DeployException failure)
+        {
+            Console.WriteLine($"FAILED: {failure.Message}");
+            return ExitCode.Failure;
+        }
+    }
+
+    private static async Task<bool> RunScenarioAsync(string program)
+    {
+        var directory = Directory.CreateTempSubdirectory("rxraft-orders-").FullName;
+        OrdersAudit? audit = null;
+        try
+        {
+            using var shop = new ShopProcesses(program, directory);
+            audit = await new OrdersScenario(shop).RunAsync();
+        }
+        finally
+        {
+            if (audit is { IsClean: true }) Directory.Delete(directory, recursive: true);
+            else Console.WriteLine($"The logs and the data of the processes are in {directory}");
+        }
+
+        foreach (var problem in audit.Problems) Console.WriteLine(problem);
+        Console.WriteLine($"{(audit.IsClean ? "" : "FAILED: ")}{audit}");
+        return audit.IsClean;
+    }
+}
