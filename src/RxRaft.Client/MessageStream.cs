@@ -8,7 +8,10 @@ using Google.Protobuf;
 namespace RxRaft.Client;
 
 /// <summary>Reads and writes the frames of client.proto, on the thread of the connection. One reader, and any number of writers.</summary>
-internal sealed class MessageStream(Stream stream, SocketThread thread) : IDisposable
+/// <param name="stream">The connection.</param>
+/// <param name="thread">Its thread.</param>
+/// <param name="readBytes">The size of a read. An idle connection holds this much memory.</param>
+internal sealed class MessageStream(Stream stream, SocketThread thread, int readBytes = 16 << 10) : IDisposable
 {
     /// <summary>Waiting messages are written together, up to about this many bytes.</summary>
     private const int BatchBytes = 64 << 10;
@@ -16,7 +19,7 @@ internal sealed class MessageStream(Stream stream, SocketThread thread) : IDispo
     /// <summary>Messages that are slow to create must not delay the earlier ones, or the connection would seem silent.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(5);
 
-    private readonly PipeReader reader = PipeReader.Create(stream, new(bufferSize: 16 << 10, leaveOpen: true));
+    private readonly PipeReader reader = PipeReader.Create(stream, new(bufferSize: readBytes, leaveOpen: true));
     private Task latestWrite = Task.CompletedTask;
 
     public SocketThread Thread => thread;

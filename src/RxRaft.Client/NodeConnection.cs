@@ -13,6 +13,9 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
 {
     private const int PingsPerSilenceTimeout = 4;
 
+    /// <summary>More than at a node: a client has few connections, and its feeds may bring much data.</summary>
+    private const int ReadBytes = 128 << 10;
+
     private readonly Channel<Request> requests = Channel.CreateUnbounded<Request>(new() { SingleReader = true });
     private readonly ConcurrentDictionary<ulong, Action<Reply>> receivers = new();
     private readonly CancellationTokenSource closed = new();        // never disposed: its token is used after the end
@@ -49,7 +52,7 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
             await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
             await ReadPrefaceAsync(stream, tls, cancellationToken).ConfigureAwait(false);
 
-            var messages = new MessageStream(stream, thread);
+            var messages = new MessageStream(stream, thread, ReadBytes);
             var welcome = await messages.ReadAsync(
                 Handshake.MaxFrameBytes, (header, bytes) => Handshake.ProcessReply(header, bytes), cancellationToken).ConfigureAwait(false);
             if (stream is SslStream encrypted) tls!.RequireCertificateOf(encrypted, new(welcome.Node));

@@ -13,7 +13,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
     RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine, bool isInline)
     : ICommandChannel<TCommand, TResult>
 {
-    private readonly Func<Reply, TResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_);
+    private readonly Func<Reply, TResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
     private readonly IStopwatch clock = NodeClock.Start(DefaultScheduler.Instance);
 
     public IRequestChannel Requests { get; } = isInline ? new InlineRequests(sender) : sender;

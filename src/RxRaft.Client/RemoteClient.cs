@@ -177,8 +177,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// </returns>
     /// <remarks>
     /// The subscription moves between the nodes, and waits while none can be reached. It accepts a reset only when the cluster has a leader
-    /// and no connected node has delivered the next command. A state may be larger than a frame. Observers run on the thread pool, one item
-    /// at a time. A slow one delays nothing else and skips nothing, until it is further behind than <see cref="Limits.MaxFeedCommands"/>
+    /// and no connected node has delivered the next command. A state may be larger than a frame. Observers run on threads of RxRaft, one
+    /// item at a time. A slow one delays nothing else and skips nothing, until it is behind by <see cref="Limits.MaxFeedCommands"/>
     /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and its exception is written to standard error.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
@@ -234,7 +234,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     }
 
     private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
-        (new(value.Index), serializer.ReadAnswer(value.Value_));
+        (new(value.Index), serializer.ReadAnswer(value.Value_.Memory));
 
     private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
     {

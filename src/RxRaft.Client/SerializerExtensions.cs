@@ -30,9 +30,10 @@ internal static class SerializerExtensions
 
     /// <summary>Reads a result or a state that a node has sent, and skips the JSON members that this program does not know.</summary>
     /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>
-    public static T ReadAnswer<T>(this ISerializer<T> serializer, ByteString bytes) => serializer is SystemTextJsonSerializer<T> json
-        ? JsonSerializer.Deserialize<T>(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy))!
-        : serializer.Deserialize(bytes.Memory);
+    public static T ReadAnswer<T>(this ISerializer<T> serializer, ReadOnlyMemory<byte> bytes) =>
+        serializer is SystemTextJsonSerializer<T> json
+            ? JsonSerializer.Deserialize<T>(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy))!
+            : serializer.Deserialize(bytes);
 
     private static JsonSerializerOptions CreateTolerantCopy(JsonSerializerOptions options) => new(options)
     {

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Threading.Channels;
-using Google.Protobuf;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -12,15 +10,21 @@ internal sealed class FeedReceiver : IDisposable
     /// <summary>So many messages may be on their way or unread.</summary>
     private const int Credit = 4;
 
-    private readonly Channel<(List<ByteString> Fragments, long ArrivedAt)> messages =
-        Channel.CreateUnbounded<(List<ByteString>, long)>();
+    /// <summary>Credit is returned for so many messages at once, which saves requests.</summary>
+    private const int CreditStep = Credit / 2;
 
+    private readonly Lock gate = new();
+    private readonly Queue<(FeedMessage Message, ReadOnlyMemory<byte>[] Parts, long ArrivedAt)> messages = new();
+    private readonly List<ReadOnlyMemory<byte>> parts = [];     // only the thread of the connections uses it
     private readonly NodeConnection connection;
     private readonly SocketThread thread;
     private readonly TimeSpan maxSilence;
+    private readonly Action<Action> resume;
     private readonly IDisposable sent;
     private readonly ulong id;
-    private List<ByteString> fragments = [];        // only the thread of the connections uses it
+    private Action? waiter;
+    private bool hasEnded;
+    private uint readCount;
     private long lastActiveAt = Stopwatch.GetTimestamp();
     private volatile IDisposable? silenceTimer;
     private volatile bool isDisposed;
@@ -28,10 +32,13 @@ internal sealed class FeedReceiver : IDisposable
     /// <param name="connection">The node.</param>
     /// <param name="thread">The thread of the connection.</param>
     /// <param name="subscription">The request. Its credit is set here.</param>
-    /// <param name="maxSilence">The subscription ends if the node could send a message for this time, and does not.</param>
-    public FeedReceiver(NodeConnection connection, SocketThread thread, Subscription subscription, TimeSpan maxSilence)
+    /// <param name="maxSilence">The subscription ends if the subscriber has read all, and gets nothing for this time.</param>
+    /// <param name="resume">Runs the subscriber on another thread.</param>
+    public FeedReceiver(
+        NodeConnection connection, SocketThread thread, Subscription subscription, TimeSpan maxSilence, Action<Action> resume)
     {
-        (this.connection, this.thread, this.maxSilence) = (connection, thread, maxSilence);
+        (this.connection, this.thread, this.maxSilence, this.resume) = (connection, thread, maxSilence, resume);
+        Next = new(ResumeWhenReadable);
         subscription.Credit = Credit;
         sent = connection.Send(new() { Subscribe = subscription }, OnReply, out id);
         silenceTimer = thread.Schedule(maxSilence, CheckSilence);
@@ -40,24 +47,41 @@ internal sealed class FeedReceiver : IDisposable
     /// <summary>The reply with which the node has ended the subscription; null if there is none.</summary>
     public Reply? LastReply { get; private set; }
 
-    /// <summary>Ends the subscription after the messages that have arrived completely. Can be called from any thread.</summary>
-    public void End() => messages.Writer.TryComplete();
+    /// <summary>Await it after <see cref="Read"/> has returned null, and then read again.</summary>
+    public ThreadSwitch Next { get; }
 
-    /// <returns>The next message; null at the end. Continues on the thread pool if it has to wait.</returns>
-    public async ValueTask<FeedMessage?> ReadAsync()
+    /// <summary>Whether the subscription has ended, and all its messages were read.</summary>
+    public bool IsFinished
     {
-        while (await messages.Reader.WaitToReadAsync().ConfigureAwait(false))
+        get { lock (gate) return hasEnded && messages.Count == 0; }
+    }
+
+    /// <summary>Ends the subscription after the messages that have arrived completely. Can be called from any thread.</summary>
+    public void End()
+    {
+        lock (gate) hasEnded = true;
+        Wake();
+    }
+
+    /// <returns>The next message with its data; null if there is none now.</returns>
+    public (FeedMessage Message, ReadOnlyMemory<byte> Data)? Read()
+    {
+        while (true)
         {
-            Volatile.Write(ref lastActiveAt, Stopwatch.GetTimestamp());
-            messages.Reader.TryRead(out var received);
-            connection.GrantCredit(id, messages: 1);
-            var message = Parse(received.Fragments);
+            (FeedMessage Message, ReadOnlyMemory<byte>[] Parts, long ArrivedAt) next;
+            lock (gate)
+            {
+                if (!messages.TryDequeue(out next)) return null;
+
+                lastActiveAt = Stopwatch.GetTimestamp();
+            }
+
+            if (++readCount % CreditStep == 0) connection.GrantCredit(id, CreditStep);
 
             // A mark that has waited for a slow subscriber no longer proves anything.
-            if (message.CaughtUp is null || Stopwatch.GetElapsedTime(received.ArrivedAt) < FeedConfirmations.Interval) return message;
+            if (next.Message.CaughtUp is null || Stopwatch.GetElapsedTime(next.ArrivedAt) < FeedConfirmations.Interval)
+                return (next.Message, Join(next.Parts));
         }
-
-        return null;
     }
 
     public void Dispose()
@@ -67,25 +91,23 @@ internal sealed class FeedReceiver : IDisposable
         sent.Dispose();
     }
 
-    private static FeedMessage Parse(List<ByteString> parts)
+    private static ReadOnlyMemory<byte> Join(ReadOnlyMemory<byte>[] parts)
     {
-        if (parts is [var whole]) return FeedMessage.Parser.ParseFrom(whole);
+        if (parts is [var whole]) return whole;
 
         var bytes = new byte[parts.Sum(part => part.Length)];
         var offset = 0;
         foreach (var part in parts)
         {
-            part.CopyTo(bytes, offset);
+            part.CopyTo(bytes.AsMemory(offset));
             offset += part.Length;
         }
 
-        return FeedMessage.Parser.ParseFrom(bytes);
+        return bytes;
     }
 
     private void OnReply(Reply reply)
     {
-        var now = Stopwatch.GetTimestamp();
-        Volatile.Write(ref lastActiveAt, now);
         if (reply.Fragment is not { } fragment)
         {
             LastReply = reply;
@@ -93,11 +115,36 @@ internal sealed class FeedReceiver : IDisposable
             return;
         }
 
-        fragments.Add(fragment.Data);
-        if (!fragment.IsLast) return;
+        parts.Add(fragment.Data.Memory);
+        if (fragment.Message is not { } message) return;
 
-        messages.Writer.TryWrite((fragments, now));
-        fragments = [];
+        lock (gate)
+        {
+            lastActiveAt = Stopwatch.GetTimestamp();
+            if (!hasEnded) messages.Enqueue((message, [.. parts], lastActiveAt));
+        }
+
+        parts.Clear();
+        Wake();
+    }
+
+    private void ResumeWhenReadable(Action continuation)
+    {
+        lock (gate) waiter = continuation;
+        Wake();
+    }
+
+    private void Wake()
+    {
+        Action? woken;
+        lock (gate)
+        {
+            if (messages.Count == 0 && !hasEnded) return;
+
+            (woken, waiter) = (waiter, null);
+        }
+
+        if (woken is not null) resume(woken);
     }
 
     /// <remarks>A large state may take any time. Meanwhile the pings of the connection show whether the node is alive.</remarks>
@@ -105,9 +152,9 @@ internal sealed class FeedReceiver : IDisposable
     {
         if (isDisposed) return;
 
-        var mayWait = fragments.Count > 0 || messages.Reader.Count == Credit;
-        var remaining = mayWait ? maxSilence : maxSilence - Stopwatch.GetElapsedTime(Volatile.Read(ref lastActiveAt));
-        if (remaining > TimeSpan.Zero) silenceTimer = thread.Schedule(remaining, CheckSilence);
+        TimeSpan silence;
+        lock (gate) silence = parts.Count > 0 || messages.Count > 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(lastActiveAt);
+        if (silence < maxSilence) silenceTimer = thread.Schedule(maxSilence - silence, CheckSilence);
         else End();
     }
 }

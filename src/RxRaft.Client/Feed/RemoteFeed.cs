@@ -1,6 +1,7 @@
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
+using System.Text;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -8,17 +9,35 @@ namespace RxRaft.Client;
 /// <summary>Reads the feed for the subscribers of a client. Each moves between the nodes with its own position. Thread-safe.</summary>
 internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
 {
+    private int subscriptionCount;
+
     /// <inheritdoc cref="ReadAsync"/>
+    /// <remarks>Observers that block would fill the thread pool, and so delay the code that awaits commands.</remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> Observe(Query? filter, FeedPosition? after, bool allowReset) =>
         Observable.Create<FeedItem<TState, TCommand, TResult>>(async (observer, unsubscribed) =>
         {
-            await foreach (var item in ReadAsync(filter, after, allowReset, unsubscribed).ConfigureAwait(false)) observer.OnNext(item);
+            await new ThreadSwitch(Resume);     // or an early message could keep a slow observer within Subscribe
+            await foreach (var items in ReadMessagesAsync(filter, after, allowReset, unsubscribed).ConfigureAwait(false))
+            {
+                if (Thread.CurrentThread.IsThreadPoolThread) await new ThreadSwitch(Resume);
+                foreach (var item in items) observer.OnNext(item);
+            }
         }).Guard($"{nameof(RemoteClient)}.Changes");
 
     /// <summary>Returns the items after a position, until the client is disposed.</summary>
     public async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAsync(
         Query? filter, FeedPosition? after, bool allowReset, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        await foreach (var items in ReadMessagesAsync(filter, after, allowReset, cancellationToken).ConfigureAwait(false))
+            foreach (var item in items) yield return item;
+    }
+
+    /// <summary>Returns the items of each message. Read them all before the next message.</summary>
+    private async IAsyncEnumerable<IEnumerable<FeedItem<TState, TCommand, TResult>>> ReadMessagesAsync(
+        Query? filter, FeedPosition? after, bool allowReset, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref subscriptionCount);
+        using var counted = Disposable.Create(() => Interlocked.Decrement(ref subscriptionCount));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, sender.Closed);
         var router = new FeedRouter(sender.Pool);
         var position = after;
@@ -33,17 +52,23 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
             if (reset is { } cause && !allowReset) throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, cause);
 
             var request = new Subscription { After = position?.ToWire(), Filter = filter, AcceptsReset = reset is not null };
-            using var receiver = new FeedReceiver(connection, sender.Pool.Thread, request, sender.MaxFeedSilence);
+            using var receiver = new FeedReceiver(connection, sender.Pool.Thread, request, sender.MaxFeedSilence, Resume);
             using var stopped = stop.Token.Register(receiver.End);
             using var closed = connection.Closed.Register(receiver.End);
             using var replaced = router.Route.Replaced.Register(receiver.End);
-            while (!stop.IsCancellationRequested && await receiver.ReadAsync().ConfigureAwait(false) is { } message)
+            while (!stop.IsCancellationRequested && !receiver.IsFinished)
             {
-                sender.CheckClusterIdentity?.Invoke(message.Position.ClusterIdentity);
-                if (message.Reset is { Cause: not (int)ResetCause.Start } && !allowReset)
-                    throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, (ResetCause)message.Reset.Cause);
+                if (receiver.Read() is not var (message, data))
+                {
+                    await receiver.Next;
+                    continue;
+                }
 
-                foreach (var item in Decode(message).TakeWhile(_ => !stop.IsCancellationRequested)) yield return item;
+                sender.CheckClusterIdentity?.Invoke(message.Position.ClusterIdentity);
+                if (message is { HasReset: true, Reset: not (int)ResetCause.Start } && !allowReset)
+                    throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, (ResetCause)message.Reset);
+
+                yield return Decode(message, data, stop.Token);
                 position = message.Position.ToFeedPosition();
                 router.OnProgress(connection);
                 failures = 0;
@@ -56,28 +81,44 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    private IEnumerable<FeedItem<TState, TCommand, TResult>> Decode(FeedMessage message)
+    private void Resume(Action subscriber)
+    {
+        if (Volatile.Read(ref subscriptionCount) > FeedSignal.MaxImmediateWaiters) ObserverThreads.Instance.RunAfterPause(subscriber);
+        else ObserverThreads.Instance.Run(subscriber);
+    }
+
+    private IEnumerable<FeedItem<TState, TCommand, TResult>> Decode(FeedMessage message, ReadOnlyMemory<byte> data, CancellationToken stop)
     {
         var position = message.Position.ToFeedPosition();
         return message.KindCase switch
         {
-            FeedMessage.KindOneofCase.Changes => message.Changes.Items.Select(change => Decode(change, position)),
+            FeedMessage.KindOneofCase.Changes => DecodeChanges(data, position, stop),
             FeedMessage.KindOneofCase.CaughtUp => [new FeedItem<TState, TCommand, TResult>.CaughtUp(position)],
             FeedMessage.KindOneofCase.Reset =>
             [
                 new FeedItem<TState, TCommand, TResult>.Reset(
-                    position, Read(stateMachine.StateSerializer, message.Reset.State, "the state"), (ResetCause)message.Reset.Cause),
+                    position, Read(stateMachine.StateSerializer, data, "the state"), (ResetCause)message.Reset),
             ],
             _ => throw new RaftRequestException(
                 new RequestOutcome.Unknown(), "The node has sent an item that this client does not know: update RxRaft.Client"),
         };
     }
 
-    private FeedItem<TState, TCommand, TResult> Decode(Change change, FeedPosition last)
+    private IEnumerable<FeedItem<TState, TCommand, TResult>> DecodeChanges(
+        ReadOnlyMemory<byte> data, FeedPosition last, CancellationToken stop)
     {
-        var position = last with { Index = new(change.Index) };
+        while (!data.IsEmpty && !stop.IsCancellationRequested)
+        {
+            var change = ChangeRecord.Read(data);
+            data = data[change.Length..];
+            yield return Decode(change, last with { Index = change.Index });
+        }
+    }
+
+    private FeedItem<TState, TCommand, TResult> Decode(in ChangeRecord change, FeedPosition position)
+    {
         var command = Read(stateMachine.CommandSerializer, change.Command, "a command");
-        if (change.HasResultLost) return WithoutResult(change.ResultLost);
+        if (change.IsResultLost) return WithoutResult(Encoding.UTF8.GetString(change.Result.Span));
 
         try
         {
@@ -94,7 +135,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
     }
 
     /// <summary>Fails the subscription for a value that it cannot read: to skip it would be a gap.</summary>
-    private T Read<T>(ISerializer<T> serializer, ByteString bytes, string subject)
+    private T Read<T>(ISerializer<T> serializer, ReadOnlyMemory<byte> bytes, string subject)
     {
         try
         {

@@ -1,5 +1,4 @@
-using Google.Protobuf;
-using RxRaft.Client.Wire;
+using System.Text;
 
 namespace RxRaft.Client;
 
@@ -10,7 +9,7 @@ internal sealed class ChangeCache<TState, TCommand, TResult>(IStateMachine<TStat
     private const int Capacity = 16_384;
     private const int MaxCachedBytes = 1 << 10;
 
-    private Change?[] Changes => field ??= new Change?[Capacity];
+    private Encoded?[] Results => field ??= new Encoded?[Capacity];
 
     private Decoded?[] Commands => field ??= new Decoded?[Capacity];
 
@@ -26,26 +25,34 @@ internal sealed class ChangeCache<TState, TCommand, TResult>(IStateMachine<TStat
         return command;
     }
 
-    /// <summary>Returns the message of a command. It must not be changed.</summary>
-    public Change Encode(AppliedCommand<TResult> applied)
+    /// <summary>Returns the record of a command.</summary>
+    public ChangeRecord Encode(AppliedCommand<TResult> applied)
     {
-        ref var place = ref Changes[applied.Index.Value % Capacity];
-        if (Volatile.Read(ref place) is { } cached && cached.Index == applied.Index.Value) return cached;
+        ref var place = ref Results[applied.Index.Value % Capacity];
+        if (Volatile.Read(ref place) is not { } result || result.Index != applied.Index)
+        {
+            result = EncodeResult(applied);
+            if (result.Bytes.Length <= MaxCachedBytes) Volatile.Write(ref place, result);
+        }
 
-        var change = new Change { Index = applied.Index.Value, Command = ByteString.CopyFrom(applied.Bytes.Span) };
+        return new(applied.Index, applied.Bytes, result.Bytes, result.IsLost);
+    }
+
+    private Encoded EncodeResult(AppliedCommand<TResult> applied)
+    {
         try
         {
             var result = LimitedBuffer.Serialize(maxFrameBytes, output => stateMachine.ResultSerializer.Serialize(applied.Result, output));
-            change.Result = ByteString.CopyFrom(result.Span);       // without the serializer's spare room
+            return new(applied.Index, result.ToByteArray(), IsLost: false);       // without the serializer's spare room
         }
         catch (Exception failure)
         {
-            change.ResultLost = $"the node cannot send it: {Handshake.SanitizeForLog(failure.Message)}";
+            var reason = $"the node cannot send it: {Handshake.SanitizeForLog(failure.Message)}";
+            return new(applied.Index, Encoding.UTF8.GetBytes(reason), IsLost: true);
         }
-
-        if (change.CalculateSize() <= MaxCachedBytes) Volatile.Write(ref place, change);
-        return change;
     }
 
     private sealed record Decoded(LogIndex Index, TCommand Command);
+
+    private sealed record Encoded(LogIndex Index, byte[] Bytes, bool IsLost);
 }

@@ -35,6 +35,8 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     private readonly TaskCompletionSource failed = new();
     private long lastFrameAt = Stopwatch.GetTimestamp();
 
+    private SendBuffer FeedBuffer => field ??= new();
+
     /// <summary>Serves a client until its connection or the node ends. Call it on the thread.</summary>
     public static async Task ServeAsync(
         Stream stream, SocketThread thread, ClientVersion client, IRequestHandler handler, ClientAdmission limits)
@@ -182,7 +184,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         var id = request.Id;
         try
         {
-            var output = new FeedOutput(turn => feedReplies.Writer.TryWrite(() => WithId(id, turn())), states);
+            var output = new FeedOutput(turn => feedReplies.Writer.TryWrite(() => WithId(id, turn())), states, FeedBuffer);
             using var sender = handler.Subscribe(request.Subscribe, client, output);
             subscriptions[id] = sender;
             replies.Writer.TryWrite(() => Release(cost, reply: null));

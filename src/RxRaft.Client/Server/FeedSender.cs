@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
 
@@ -14,7 +15,8 @@ internal interface IFeedSender : IDisposable
 /// <summary>What a connection offers to one of its subscriptions.</summary>
 /// <param name="QueueTurn">Calls a function when the connection can send, one at a time, and sends its reply unless that is null.</param>
 /// <param name="States">Shared by all subscriptions of the connection.</param>
-internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States);
+/// <param name="Buffer">Shared too. A turn may use it, also for its reply: that is serialized before the next turn.</param>
+internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer);
 
 /// <summary>What all subscriptions of a node share.</summary>
 internal sealed record FeedSource<TState, TCommand, TResult>(
@@ -31,6 +33,9 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     private const int MaxMessageBytes = 64 << 10;
     private const int MaxStateFragmentBytes = 256 << 10;
 
+    /// <summary>While a filter skips commands, the client gets the position this often. It leaves a node that is silent.</summary>
+    private static readonly TimeSpan ProgressInterval = FeedConfirmations.Interval / 2;
+
     private readonly FeedSource<TState, TCommand, TResult> source;
     private readonly FeedOutput output;
     private readonly FeedCursor<TState, TCommand, TResult> cursor;
@@ -38,8 +43,10 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     private readonly Func<RequestOutcome.Rejected?> findRejection;
     private FeedPage<TState, TCommand, TResult>? page;
     private int nextCommand;
+    private FeedMessage? message;       // null between two messages
     private ReadOnlyMemory<byte> unsent;
-    private int stateBytes;             // the length of the current message if it is a reset, otherwise 0
+    private long lastSentAt = Stopwatch.GetTimestamp();
+    private int stateBytes;             // the memory of the current message if it is a reset, otherwise 0
     private bool allowsReset;
     private long credit;
     private volatile bool isDisposed;
@@ -85,7 +92,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
 
         try
         {
-            return unsent.IsEmpty ? BeginMessage() : CreateFragment();
+            return message is null ? BeginMessage() : CreateFragment();
         }
         catch (Exception failure)
         {
@@ -115,7 +122,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
                 return new() { Fragment = new() };      // so that the client does not take the wait for silence
 
             case FeedItem<TState, TCommand, TResult>.CaughtUp:
-                return Send(new() { Position = current.Position.ToWire(), CaughtUp = new() });
+                return Send(new() { Position = current.Position.ToWire(), CaughtUp = new() }, data: default);
 
             default:
                 return SendCommands(current);
@@ -124,25 +131,29 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
 
     private Reply? SendCommands(FeedPage<TState, TCommand, TResult> current)
     {
-        var changes = new Changes();
-        var size = 0;
-        for (; nextCommand < current.Commands.Count; nextCommand++)
+        var records = output.Buffer;
+        records.Clear();
+        var (last, isOverdue) = (default(LogIndex), false);
+        for (; nextCommand < current.Commands.Count && !isOverdue; nextCommand++)
         {
             var applied = current.Commands[nextCommand];
-            if (filter?.Includes(source.Cache.Decode(applied), applied.Result) == false) continue;
+            if (filter?.Includes(source.Cache.Decode(applied), applied.Result) != false)
+            {
+                var record = source.Cache.Encode(applied);
+                if (records.Count > 0 && records.Count + record.Length > MaxMessageBytes) break;
 
-            var change = source.Cache.Encode(applied);
-            size += change.Command.Length + change.Result.Length;
-            if (size > MaxMessageBytes && changes.Items.Count > 0) break;
+                record.Write(records);
+            }
 
-            changes.Items.Add(change);
+            last = applied.Index;
+            isOverdue = filter is not null && Stopwatch.GetElapsedTime(lastSentAt) > ProgressInterval;
         }
 
         var isComplete = nextCommand == current.Commands.Count;
-        var position = isComplete ? current.Position : current.Position with { Index = new(changes.Items[^1].Index) };
+        var position = isComplete ? current.Position : current.Position with { Index = last };
         page = isComplete ? null : current;
         if (isComplete) nextCommand = 0;
-        if (changes.Items.Count > 0) return Send(new() { Position = position.ToWire(), Changes = changes });
+        if (records.Count > 0 || isOverdue) return Send(new() { Position = position.ToWire(), Changes = new() }, records.WrittenMemory);
 
         QueueTurn();        // the next mark tells the client how far it has come
         return null;
@@ -156,12 +167,11 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         {
             var buffer = new ArrayBufferWriter<byte>();
             source.StateSerializer.Serialize(filter is null ? reset.State : filter.SelectState(reset.State), buffer);
-            var state = new Reset { State = UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory), Cause = (int)reset.Cause };
-            var message = new FeedMessage { Position = reset.Position.ToWire(), Reset = state }.ToByteArray();
-            unsent = message;
-            stateBytes = message.Length;
+            message = new() { Position = reset.Position.ToWire(), Reset = (int)reset.Cause };
+            unsent = buffer.WrittenMemory;
+            stateBytes = buffer.Capacity;
             QueueTurn();
-            return message.Length;
+            return buffer.Capacity;
         }
         catch (Exception failure)
         {
@@ -170,10 +180,12 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         }
     }
 
-    private Reply Send(FeedMessage message)
+    private Reply Send(FeedMessage next, ReadOnlyMemory<byte> data)
     {
-        unsent = message.ToByteArray();
-        return CreateFragment();
+        (message, unsent) = (next, data);
+        var reply = CreateFragment();
+        unsent = unsent.ToArray();      // the next turn overwrites the connection's buffer
+        return reply;
     }
 
     /// <remarks>Small fragments of a state let other subscriptions continue. Commands leave at once: no budget counts them.</remarks>
@@ -181,9 +193,15 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     {
         var limit = Math.Min(source.MaxFrameBytes - LimitedBuffer.EnvelopeBytes, stateBytes > 0 ? MaxStateFragmentBytes : int.MaxValue);
         var isLast = unsent.Length <= limit;
-        var fragment = new Fragment { Data = UnsafeByteOperations.UnsafeWrap(isLast ? unsent : unsent[..limit]), IsLast = isLast };
+        var fragment = new Fragment { Data = UnsafeByteOperations.UnsafeWrap(isLast ? unsent : unsent[..limit]) };
         unsent = isLast ? default : unsent[limit..];
-        if (isLast) ReleaseState();
+        if (isLast)
+        {
+            (fragment.Message, message) = (message, null);
+            lastSentAt = Stopwatch.GetTimestamp();
+            ReleaseState();
+        }
+
         if (!isLast || Interlocked.Decrement(ref credit) > 0) QueueTurn();
         return new() { Fragment = fragment };
     }

@@ -7,7 +7,7 @@ namespace RxRaft;
 internal sealed class FeedSignal(ObserverScheduler scheduler)
 {
     /// <summary>More subscribers share a thread after a short pause, because waking a thread for each would take longer.</summary>
-    private const int MaxImmediateWaiters = 4;
+    public const int MaxImmediateWaiters = 4;
 
     private readonly Lock gate = new();
     private volatile List<Action>? waiters;

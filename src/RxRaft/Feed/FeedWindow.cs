@@ -25,6 +25,9 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     private (LogPosition Entry, TState State) latest = (LogPosition.Zero, initialState);
     private LogIndex restoredAt;
 
+    /// <summary>Subscribers that keep up read the same page, one after the other.</summary>
+    private (LogPosition After, LogPosition Last, CommandRing<TResult>.Copy Commands) latestCopy;
+
     public (LogPosition Entry, TState State) Latest
     {
         get { lock (gate) return latest; }
@@ -82,10 +85,18 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             range = commands.Find(after.Index, ref end, MaxPageCommands, MaxPageBytes);
             last = new(GetTerm(end), end);
             isAtEnd = last == latest.Entry;
+            if ((latestCopy.After, latestCopy.Last) == (after, last))
+                return new(last) { Commands = latestCopy.Commands, IsAtEnd = isAtEnd };
         }
 
         var copy = range.ToCopy();
-        lock (gate) return FindReset(after) ?? new(last) { Commands = copy, IsAtEnd = isAtEnd };        // it may have been overwritten
+        lock (gate)
+        {
+            if (FindReset(after) is { } reset) return reset;        // the commands may have been overwritten
+
+            latestCopy = (after, last, copy);
+            return new(last) { Commands = copy, IsAtEnd = isAtEnd };
+        }
     }
 
     private WindowPage<TState, TResult>? FindReset(LogPosition after)

@@ -19,6 +19,9 @@ internal static class FeedBenchmark
     private const int Writers = 64;
     private const int FanOutCommands = 2_000;
 
+    /// <summary>Until the JIT has finished. etcd is compiled, and gets only the last of these rounds.</summary>
+    private const int WarmUpRounds = 8;
+
     /// <summary>As long as the key and the value of etcd's commands.</summary>
     private static readonly ReadOnlyMemory<byte> Command = new byte[16 + 64];
 
@@ -88,7 +91,7 @@ internal static class FeedBenchmark
         using var etcd = withEtcd ? await EtcdCluster.StartAsync() : null;
         var clients = Enumerable.Range(0, Connections).Select(_ => cluster.ConnectClient()).ToList();
         var samples = new List<(double Ours, double Etcd)>();
-        for (var round = -1; round < rounds; round++)
+        for (var round = -WarmUpRounds; round < rounds; round++)
         {
             var subscribers = Enumerable.Range(0, Subscriptions).Select(_ => new Subscriber()).ToList();
             using var subscriptions = new CompositeDisposable(
@@ -104,7 +107,7 @@ internal static class FeedBenchmark
             var ours = (double)Subscriptions * FanOutCommands / watch.Elapsed.TotalSeconds;
             subscriptions.Dispose();
 
-            var theirs = etcd is null ? double.NaN : await etcd.MeasureWatchAsync(Subscriptions, Writers, FanOutCommands);
+            var theirs = etcd is null || round < -1 ? double.NaN : await etcd.MeasureWatchAsync(Subscriptions, Writers, FanOutCommands);
             if (round >= 0) samples.Add((ours, theirs));
         }
 

@@ -168,6 +168,78 @@ public sealed class RemoteFeedTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Filter_that_skips_commands_for_longer_than_the_silence_timeout_catches_up()
+    {
+        using var never = new ManualResetEventSlim();
+        var slow = new RemoteFilter<ImmutableList<string>, string, double, int>(
+            "slow", (lines, _) => lines, (line, _, _) => never.Wait(TimeSpan.FromMilliseconds(50)) || line == "last");
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new Lines(), slow);
+        var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(500) });
+        var start = (await client.Changes().FirstAsync()).Position;
+        for (var i = 0; i < 40; i++) await client.ProposeAsync("skipped");
+        await client.ProposeAsync("last");
+
+        Assert.Equal(["last"], GetCommands(await ReadUntilCaughtUpAsync(client.Changes(slow, 0, start))));
+    }
+
+    [Fact]
+    public async Task Observers_that_block_hold_no_thread_of_the_pool_and_delay_no_other_observer()
+    {
+        using var mayContinue = new ManualResetEventSlim();
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        var isOnPool = new ConcurrentQueue<bool>();
+        for (var i = 0; i < 10; i++)
+            client.Changes().Take(1).Subscribe(_ =>
+            {
+                isOnPool.Enqueue(Thread.CurrentThread.IsThreadPoolThread);
+                mayContinue.Wait(MaxWait);
+            });
+
+        await WaitUntil(() => isOnPool.Count == 10).WaitAsync(MaxWait / 2);
+
+        mayContinue.Set();
+        Assert.DoesNotContain(true, isOnPool);
+    }
+
+    [Fact]
+    public async Task Commands_of_any_size_arrive_with_their_results_and_positions()
+    {
+        await using var cluster = Start(new(1));
+        var client = cluster.Connect(new Lines());
+        var start = (await client.Changes().FirstAsync()).Position;
+        var lines = new[] { 1, 30_000, 30_000, 30_000, 900_000, 2 }.Select((length, i) => new string((char)('a' + i), length)).ToList();
+        foreach (var line in lines) await client.ProposeAsync(line);
+
+        var applied = (await ReadUntilCaughtUpAsync(client.Changes(start))).OfType<Item.Applied>().ToList();
+
+        Assert.True(lines.SequenceEqual(GetCommands(applied)));
+        Assert.Equal([1, 2, 3, 4, 5, 6], applied.Select(item => item.Result));
+        Assert.True(lines[2..].SequenceEqual(GetCommands(await ReadUntilCaughtUpAsync(client.Changes(applied[1].Position)))));
+    }
+
+    [Fact]
+    public async Task Command_and_result_that_together_exceed_a_frame_arrive_while_another_subscription_is_served()
+    {
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new Echo());
+        var client = cluster.Connect(new Echo());
+        var start = (await client.Changes().FirstAsync()).Position;
+        await client.ProposeAsync(new('a', 900_000));
+        var middle = (await client.Changes().FirstAsync()).Position;
+        foreach (var letter in "bcd") await client.ProposeAsync(new(letter, 900_000));
+
+        var letters = await Task.WhenAll(ReadAsync(start, count: 3), ReadAsync(middle, count: 3)).WaitAsync(MaxWait);
+
+        Assert.Equal(["abc", "bcd"], letters);
+
+        Task<string> ReadAsync(FeedPosition after, int count) => client.Changes(after).OfType<FeedItem<int, string, string>.Applied>()
+            .Take(count).Aggregate("", (read, item) => read + (item.Result == Echo.Repeat(item.Command) ? item.Command[0] : '?')).ToTask();
+    }
+
+    [Fact]
     public async Task Filter_that_is_unknown_or_throws_fails_its_subscription()
     {
         await using var cluster = Start(new(1));
@@ -315,6 +387,15 @@ public sealed class RemoteFeedTests
     {
         var failure = await Assert.ThrowsAsync<RaftRequestException>(() => feed.ToTask().WaitAsync(MaxWait));
         Assert.Equal(cause, Assert.IsType<RequestOutcome.Rejected>(failure.Outcome).Cause);
+    }
+
+    private sealed class Echo : JsonStateMachine<int, string, string>
+    {
+        public override int InitialState => 0;
+
+        public static string Repeat(string text) => string.Concat(text, text, text, text);
+
+        public override (int State, string Result) Apply(int count, string text, ApplyContext context) => (count + 1, Repeat(text));
     }
 
     /// <summary>Collects lines, and returns their number. For an empty line the result is not a number, which JSON cannot write.</summary>
