@@ -8,18 +8,19 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
     : StateMachineWrapper<TState, TCommand, TResult>(definition.StateMachine)
 {
     private readonly SortedDictionary<LogIndex, Outcome> outcomes = [];
+    private readonly List<LogPosition> applied = [];
     private TState latestState = definition.StateMachine.InitialState;
 
     private sealed record Outcome(TCommand Command, TState State, TResult? Result, string? ExceptionType);
 
-    /// <summary>The highest index at which any node has called <see cref="Apply"/> of this version.</summary>
-    public LogIndex LastApplied { get; private set; }
+    /// <summary>The entries for which any node has called <see cref="Apply"/> of this version.</summary>
+    public IEnumerable<LogPosition> Applied => applied;
 
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
         if (context.IsLookahead) return base.Apply(state, command, context);
 
-        LastApplied = LogIndex.Max(LastApplied, context.Index);
+        applied.Add(new(context.Term, context.Index));
         try
         {
             (latestState, var result) = base.Apply(state, command, context);

@@ -54,6 +54,8 @@ public static class RollingUpgradeTest
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
         var usedKeys = new List<string>();
+        var timerEntries = new List<LogPosition>();
+        using var recording = cluster.Events.Subscribe(clusterEvent => timerEntries.AddRange(GetTimerEntries(clusterEvent)));
 
         SendCommands();
         if (level > oldProgram.MinFeatureLevel)
@@ -105,16 +107,16 @@ public static class RollingUpgradeTest
         // Returns whether the state machine got the command.
         bool Send(NodeId node, string? key)
         {
-            var before = GetLastApplied();
+            var before = CountAppliedRequests();
             var request = upgraded.GetValueOrDefault(node)
                 ? newProgram.Propose(cluster, node, random, ++commandCount, key)
                 : oldProgram.Propose(cluster, node, random, ++commandCount, key);
             WaitUntil(() => request.IsCompleted, $"answer from {node}");
             ThrowIfUnexpected(request);
-            return GetLastApplied() > before;
+            return CountAppliedRequests() > before;
         }
 
-        LogIndex GetLastApplied() => LogIndex.Max(oldProgram.LastApplied, newProgram.LastApplied);
+        int CountAppliedRequests() => oldProgram.Applied.Union(newProgram.Applied).Except(timerEntries).Count();
 
         void WaitForSnapshotsAt(int newLevel) =>
             WaitUntil(() => cluster.Nodes.All(node => cluster[node].Status.SnapshotFeatureLevel == newLevel), "new level");
@@ -126,6 +128,15 @@ public static class RollingUpgradeTest
                 throw CreateViolation(cluster, alarms.Head.Message);
             if (!isMet) throw new LivenessException($"no {expectation} within 10 s, seed {seed}");
         }
+    }
+
+    /// <summary>Returns the entries that a leader has appended for timers. They can be applied during any request.</summary>
+    private static IEnumerable<LogPosition> GetTimerEntries(SimulationEvent clusterEvent)
+    {
+        if (clusterEvent is not SimulationEvent.Stepped { StateBefore: var before, Transition.State.Clock.LastTimerEntry: var last }
+            || last == before.Clock.LastTimerEntry) yield break;
+
+        for (var index = before.Log.LastIndex.Next; index <= last.Index; index = index.Next) yield return new(last.Term, index);
     }
 
     /// <summary>A command may fail, lose its result, or be rejected until its level is active.</summary>

@@ -39,6 +39,14 @@ public sealed class RollingUpgradeTestTests
         RollingUpgradeTest.Run(version, version);
     }
 
+    [Fact]
+    public void Command_of_a_timer_is_not_taken_for_a_repeated_request()
+    {
+        var version = new WorkloadDefinition<TimeSpan, bool, int>(new Metronome(), (random, _, _) => random.NextBool(0.5));
+
+        RollingUpgradeTest.Run(version, version);
+    }
+
     private static void RunRemoval(bool clearsState) => RollingUpgradeTest.Run(
         new WorkloadDefinition<Noted, int, Noted>(
             new Release<Noted, int, Noted>(new(0, "note"), [], (state, _, _) => (state with { Count = 1 }, state))
@@ -65,5 +73,16 @@ public sealed class RollingUpgradeTestTests
         public override int InitialState => 0;
 
         public override (int State, double Result) Apply(int total, int amount, ApplyContext context) => (total + amount, 1.0 / amount);
+    }
+
+    /// <summary>The state is the time of the next beat. Clients can send the command of the timer, too.</summary>
+    private sealed class Metronome : JsonStateMachine<TimeSpan, bool, int>
+    {
+        public override TimeSpan InitialState => TimeSpan.Zero;
+
+        public override Option<Timer<bool>> GetNextTimer(TimeSpan next) => At(next, true);
+
+        public override (TimeSpan State, int Result) Apply(TimeSpan next, bool isBeat, ApplyContext context) =>
+            (isBeat && next <= context.ElapsedTime ? context.ElapsedTime + TimeSpan.FromMilliseconds(20) : next, 0);
     }
 }
