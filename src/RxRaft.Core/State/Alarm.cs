@@ -40,7 +40,7 @@ public enum AlarmKind
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
     IncomingSnapshotDropped = 11,
 
-    /// <summary>The leader's next timer fails or changes nothing, and so holds up the later ones. It is tried again after pauses.</summary>
+    /// <summary>The leader's next timer fails or changes nothing, and so blocks the later ones. It is tried again after pauses.</summary>
     TimerStuck = 12,
 
     /// <summary>The leader's wall clock disagrees with a majority, so it holds back the timers that wait for a date.</summary>

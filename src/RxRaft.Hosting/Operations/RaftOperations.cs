@@ -53,7 +53,7 @@ public sealed class RaftOperations
     public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Transfer, target?.Value), cancellationToken);
 
-    /// <summary>Starts the outboxes of a cluster that was restored under another name, for good. Succeeds if they are not paused.</summary>
+    /// <summary>Starts the outboxes of a cluster that was restored under another name. Does nothing if they are not paused.</summary>
     /// <remarks>All items that wait are then done, also those that the original cluster has done since the backup.</remarks>
     /// <exception cref="RaftOperationException">The request has failed.</exception>
     public Task StartOutboxAsync(CancellationToken cancellationToken = default) =>

@@ -193,8 +193,8 @@ internal sealed class OutboxRun<T>(NodeRuntime node, Term term, OutboxSettings s
                 return;
             }
 
-            failure ??= new InvalidOperationException("The command for an item that is done must remove it, but the outbox still has it");
-            var part = entry.IsHandled ? "its work is done, but its removal ends with" : "its handler ends with";
+            failure ??= new InvalidOperationException("The outbox still has the item: Apply must call Remove for the 'done' command");
+            var part = entry.IsHandled ? "its work is done, but its removal fails with" : "its handler throws";
             queue.Fail(entry, $"{part} {ApplyReports.Describe(failure)}", node.View.Now);
             attempt = entry.Failures;
         }

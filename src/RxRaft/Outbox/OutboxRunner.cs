@@ -19,7 +19,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
     Action<string, int, Exception> logFailure) : IOutboxRunner
 {
     private const string PausedText = "The outbox is paused, because this cluster was restored under another name. "
-        + "If it shall do the work that waits there, run 'rxraft start-outbox'";
+        + "To let it do the work that waits there, run 'rxraft start-outbox'";
 
     private long failureCount;
 

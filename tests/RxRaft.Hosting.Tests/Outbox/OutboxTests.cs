@@ -69,7 +69,7 @@ public sealed class OutboxTests
         Assert.Empty(post.Leader.Status.Alarms);
 
         var (key, alarm) = (post.Deliveries[0].Item.Key, Assert.Single(post.Run(2).Leader.Status.Alarms));
-        Assert.Equal(new(AlarmKind.OutboxStuck, $"The outbox item {key} keeps failing: its handler ends with IOException: secret"), alarm);
+        Assert.Equal(new(AlarmKind.OutboxStuck, $"The outbox item {key} keeps failing: its handler throws IOException: secret"), alarm);
         var health = post.Cluster.Invoke(post.Leader.Id, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync());
         post.Cluster.RunUntil(_ => health.IsCompleted, TimeSpan.FromSeconds(1));
         Assert.Equal((HealthStatus.Degraded, "Alarm OutboxStuck: the node's log names the cause"), Describe(health));
@@ -108,7 +108,7 @@ public sealed class OutboxTests
 
         Assert.Equal(["a"], post.Texts);
         Assert.Equal(5, commandCount);
-        Assert.Contains("its work is done, but its removal ends with", Assert.Single(post.Leader.Status.Alarms).Message);
+        Assert.Contains("its work is done, but its removal fails with", Assert.Single(post.Leader.Status.Alarms).Message);
     }
 
     [Fact]

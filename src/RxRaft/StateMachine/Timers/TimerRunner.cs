@@ -102,7 +102,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
         WakeBy(dueTimers.GetPauseEnd(now));
         SetAlarms(
-            dueTimers.Problem is { } problem ? $"A timer holds up the later ones: {problem}. Deploy a program that corrects that" : null,
+            dueTimers.Problem is { } problem ? $"A timer blocks the later ones: {problem}. Correct Apply or GetNextTimer" : null,
             now - MonotonicTime.Min(now, unconfirmedSince) >= PollInterval ? WallClocks.DescribeDisagreement(node).Case as string : null);
         if (alarms != default) WakeBy(now + PollInterval);
     }
