@@ -27,6 +27,9 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     /// <summary>Called whenever bytes arrive, also within a long frame.</summary>
     public Action? OnProgress { get; set; }
 
+    /// <summary>The timestamp at which a read has last ended within a frame. That happens all the time on a link that is full.</summary>
+    public long LastPartialFrameAt { get; private set; }
+
     /// <summary>Waits for the next frame, and returns what a function makes of it.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
     /// <exception cref="InvalidFrameException">The frame is too long or malformed.</exception>
@@ -46,6 +49,7 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
             }
 
             if (result.IsCompleted) throw new EndOfStreamException("The connection was closed");
+            LastPartialFrameAt = Stopwatch.GetTimestamp();
             reader.AdvanceTo(rest.Start, rest.End);
         }
     }

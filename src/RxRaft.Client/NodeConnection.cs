@@ -31,6 +31,10 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
     /// <summary>Cancelled when the connection has ended.</summary>
     public CancellationToken Closed => closed.Token;
 
+    /// <inheritdoc cref="MessageStream.LastPartialFrameAt"/>
+    /// <remarks>Read it on the thread of the connection.</remarks>
+    public long LastPartialFrameAt => messages.LastPartialFrameAt;
+
     private int MaxFrameBytes => (int)Math.Min(welcome.MaxFrameBytes, int.MaxValue);
 
     /// <summary>Connects, authenticates both sides, and waits for the node's Welcome.</summary>

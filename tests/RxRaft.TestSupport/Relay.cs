@@ -32,6 +32,9 @@ public sealed class Relay : IDisposable
     /// <summary>The delay of each write towards the target.</summary>
     public TimeSpan Delay { get; set; }
 
+    /// <summary>The delay of each write towards the client.</summary>
+    public TimeSpan ReturnDelay { get; set; }
+
     /// <summary>Limits the first connection only, so that a new one would be faster.</summary>
     public int BytesPerWrite { get; set; } = 64 << 10;
 
@@ -72,7 +75,7 @@ public sealed class Relay : IDisposable
             {
                 foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
                 {
-                    if (to == far && Delay > TimeSpan.Zero) await Observable.Timer(Delay);
+                    if ((to == far ? Delay : ReturnDelay) is { Ticks: > 0 } delay) await Observable.Timer(delay);
                     if (number > lastBroken || (to == near ? KeepsReturnPath : KeepsForwardPath))
                         await to.GetStream().WriteAsync(part, cancellationToken);
                 }

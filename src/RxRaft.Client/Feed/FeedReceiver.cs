@@ -147,13 +147,21 @@ internal sealed class FeedReceiver : IDisposable
         if (woken is not null) resume(woken);
     }
 
-    /// <remarks>A large state may take any time. Meanwhile the pings of the connection show whether the node is alive.</remarks>
+    /// <remarks>
+    /// A large state may take any time, and so may a message on a full link. Meanwhile the pings of the connection show whether the node is
+    /// alive. To subscribe again would only put the same data on that link once more.
+    /// </remarks>
     private void CheckSilence()
     {
         if (isDisposed) return;
 
         TimeSpan silence;
-        lock (gate) silence = parts.Count > 0 || messages.Count > 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(lastActiveAt);
+        lock (gate)
+        {
+            var mayWait = parts.Count > 0 || messages.Count > 0;
+            silence = mayWait ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Math.Max(lastActiveAt, connection.LastPartialFrameAt));
+        }
+
         if (silence < maxSilence) silenceTimer = thread.Schedule(maxSilence - silence, CheckSilence);
         else End();
     }

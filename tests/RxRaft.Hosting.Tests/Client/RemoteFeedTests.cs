@@ -325,6 +325,23 @@ public sealed class RemoteFeedTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Command_that_needs_longer_than_the_silence_timeout_on_a_slow_link_arrives()
+    {
+        await using var cluster = Start(new(1));
+        var writer = cluster.Connect(new Lines());
+        var start = (await writer.Changes().FirstAsync()).Position;
+        await writer.ProposeAsync(new('x', 900_000));
+        using var relay = new Relay(cluster.Addresses[S1]) { ReturnDelay = TimeSpan.FromMilliseconds(200) };       // for each 64 KiB
+        var client = cluster.Connect(
+            new Lines(), options => options with { Addresses = [$"{relay.Address}"], SilenceTimeout = TimeSpan.FromSeconds(1) });
+
+        var applied = await client.Changes(start).OfType<Item.Applied>().FirstAsync().ToTask().WaitAsync(MaxWait / 2);
+
+        Assert.Equal(900_000, applied.Command.Length);
+    }
+
+    [Fact]
     public async Task Old_client_skips_new_members_and_marks_a_result_but_fails_at_a_state_that_it_cannot_read()
     {
         await using var cluster = new ServingCluster(1);
