@@ -30,8 +30,8 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
 
     private static (int Status, string Outcome, string Detail) Describe(Exception failure) => failure switch
     {
-        ResultLostException =>
-            (Status409Conflict, "Applied", "The change was made, but its result is not available. Do not repeat it: read the current state"),
+        ResultLostException => (Status409Conflict, "Applied",
+            "The change was made, but its result is not available. Do not repeat it: read the current state"),
         RaftRequestException { Outcome: RequestOutcome.Rejected(RejectionCause.TooLarge, _) } =>
             (Status413PayloadTooLarge, "Rejected", "The request is too large, and has had no effect"),
         RaftRequestException { Outcome: RequestOutcome.Rejected or RequestOutcome.NotLeader or RequestOutcome.Busy } =>

@@ -58,7 +58,9 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
 
     /// <summary>Before that, the state may have items that are long done, and lack the command that has given one up (§6.4).</summary>
     private bool HasAppliedEntryOf(Term term) =>
-        node.State is { Role: Role.Leader leader } state && state.CurrentTerm == term && node.LatestState.Index >= leader.TermStartIndex;
+        node.State is { Role: Role.Leader leader } state && state.CurrentTerm == term
+        && node.LatestState.Index >= leader.TermStartIndex
+        && state.CommitIndex >= leader.TermStartIndex;      // the pause is read from that state, which may be published a moment later
 
     private bool IsPaused() => node.State.CommittedMetadata.IsOutboxPaused;
 

@@ -10,10 +10,18 @@ internal static class NewCluster
     /// <summary>A distance between terms that exceeds the number of elections in any cluster.</summary>
     private const ulong TermsAhead = 1_000_000_000;
 
+    /// <summary>Creates the first state of the new cluster.</summary>
+    /// <param name="old">The log of the old cluster.</param>
+    /// <param name="oldTerm">Its latest known term.</param>
+    /// <param name="self">The only voter.</param>
+    /// <param name="now">The wall clock.</param>
     /// <param name="isCopy">Whether the new cluster has another name, so that the old one may still exist.</param>
-    public static PersistentState Create(RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now, bool isCopy = false)
+    /// <param name="drawRandom">For simulations; by default real random numbers.</param>
+    public static PersistentState Create(
+        RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now, bool isCopy = false, Func<ulong>? drawRandom = null)
     {
-        var (identity, disk) = (ClusterIdentity.FromRandom(SegmentHeader.NewSalt()), new DiskId(SegmentHeader.NewSalt()));
+        drawRandom ??= SegmentHeader.NewSalt;
+        var (identity, disk) = (ClusterIdentity.FromRandom(drawRandom()), new DiskId(drawRandom()));
         var latest   = old.Configuration.Metadata;
         var timeouts = latest.Timeouts;
         var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), [])

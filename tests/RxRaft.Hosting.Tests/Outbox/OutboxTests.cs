@@ -37,6 +37,28 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public void Attempt_that_has_waited_for_a_thread_beyond_the_lease_does_not_begin()
+    {
+        Action onDelivery = () => { };
+        using var post = new PostOffice(_ =>
+        {
+            onDelivery();
+            return Task.CompletedTask;
+        });
+        var old = post.Leader.Id;
+        onDelivery = () =>
+        {
+            onDelivery = () => { };
+            post.Cluster.Network.IsolateNode(old);
+            post.Cluster.Suspend(old, TimeSpan.FromSeconds(5));
+        };
+        post.Add("a", "b").Run(10);
+
+        Assert.Single(post.Deliveries, delivery => delivery.Node == old);
+        Assert.Empty(post.Waiting);
+    }
+
+    [Fact]
     public void New_leader_does_not_work_on_a_state_that_lacks_committed_commands()
     {
         using var post = new PostOffice(delivery => delivery.Sleep(0.5)).Add("a").Run(0.4);

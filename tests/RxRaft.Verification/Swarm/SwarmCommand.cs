@@ -74,7 +74,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
 
     private int Shrink(ulong seed)
     {
-        var result = SwarmTest.Run(seed);
+        var result = Simulate(seed, onCreated: null);
         SwarmReport.WriteResult(output, result);
         if (result.Failure.Case is not SimulationFailure failure) return ExitCode.Success;
 
@@ -84,10 +84,19 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
         return ExitCode.Failure;
     }
 
-    private SimulationResult Simulate(SwarmOptions options, ulong seed) => SwarmTest.Run(seed, cluster =>
+    private SimulationResult Simulate(SwarmOptions options, ulong seed) => Simulate(seed, cluster =>
     {
         if (options.ShowTranscript) Transcript.Describe(cluster, messages: true).Subscribe(output.WriteLine);
     });
+
+    /// <summary>Some seeds run a second time, with a state machine that has timers and an outbox.</summary>
+    private SimulationResult Simulate(ulong seed, Action<SimulatedCluster>? onCreated)
+    {
+        var result = SwarmTest.Run(seed, onCreated);
+        return result.Failure.IsNone && BackgroundWorkRun.IsPartOfSwarm(seed)
+            ? result with { Failure = new BackgroundWorkRun(seed) { Step = AlgorithmFactory(), OnCreated = onCreated }.Run() }
+            : result;
+    }
 
     private int RunSeeds(SwarmOptions options)
     {
