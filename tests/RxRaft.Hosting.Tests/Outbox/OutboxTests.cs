@@ -14,7 +14,7 @@ public sealed class OutboxTests
     [Fact]
     public void Each_item_is_handled_in_a_scope_of_its_own_and_then_removed()
     {
-        using var post = new PostOffice().Add("a", "b").Add("c").Run(1);
+        using var post = new OutboxCluster().Add("a", "b").Add("c").Run(1);
 
         Assert.Equal(["a", "b", "c"], post.Texts.Order());
         Assert.Equal(3, post.Deliveries.DistinctBy(delivery => delivery.Item.Key).Count());
@@ -26,7 +26,7 @@ public sealed class OutboxTests
     [Fact]
     public void Work_of_a_leader_that_is_cut_off_is_cancelled_and_repeated_with_the_same_key_in_a_higher_term()
     {
-        using var post = new PostOffice(delivery => delivery.Sleep(20)).Add("a").Run(1);
+        using var post = new OutboxCluster(delivery => delivery.Sleep(20)).Add("a").Run(1);
         post.Cluster.Network.IsolateNode(post.Leader.Id);
         post.Cluster.RunUntil(_ => post.Deliveries.Count > 1, TimeSpan.FromSeconds(10));
 
@@ -40,7 +40,7 @@ public sealed class OutboxTests
     public void Attempt_that_has_waited_for_a_thread_beyond_the_lease_does_not_begin()
     {
         Action onDelivery = () => { };
-        using var post = new PostOffice(_ =>
+        using var post = new OutboxCluster(_ =>
         {
             onDelivery();
             return Task.CompletedTask;
@@ -61,7 +61,7 @@ public sealed class OutboxTests
     [Fact]
     public void New_leader_does_not_work_on_a_state_that_lacks_committed_commands()
     {
-        using var post = new PostOffice(delivery => delivery.Sleep(0.5)).Add("a").Run(0.4);
+        using var post = new OutboxCluster(delivery => delivery.Sleep(0.5)).Add("a").Run(0.4);
         var (old, next) = (post.Leader, post.Cluster.Nodes.First(node => node != post.Leader.Id));
         post.Cluster.FreezeStateMachine(next, TimeSpan.FromSeconds(1));
         post.Run(0.3);
@@ -75,7 +75,7 @@ public sealed class OutboxTests
     [Fact]
     public void Item_that_fails_has_growing_pauses_and_holds_up_only_its_group()
     {
-        using var post = new PostOffice(FailIfBad, configure: options => options.OutboxMaxRetryDelay = TimeSpan.FromSeconds(5));
+        using var post = new OutboxCluster(FailIfBad, configure: options => options.OutboxMaxRetryDelay = TimeSpan.FromSeconds(5));
         post.Add("x:bad", "x:2", "y:1", "y:2", "y:3", "free").Run(18);
 
         Assert.Equal([1, 2, 4, 5, 5], post.GetPauses("x:bad"));
@@ -87,7 +87,7 @@ public sealed class OutboxTests
     [Fact]
     public void Item_that_keeps_failing_is_visible_until_a_command_removes_it()
     {
-        using var post = new PostOffice(FailIfBad).Add("x:bad", "x:2").Run(14);
+        using var post = new OutboxCluster(FailIfBad).Add("x:bad", "x:2").Run(14);
         Assert.Empty(post.Leader.Status.Alarms);
 
         var (key, alarm) = (post.Deliveries[0].Item.Key, Assert.Single(post.Run(2).Leader.Status.Alarms));
@@ -109,7 +109,7 @@ public sealed class OutboxTests
     [Fact]
     public void Concurrency_is_limited()
     {
-        using var post = new PostOffice(delivery => delivery.Sleep(1), configure: options => options.OutboxConcurrency = 2);
+        using var post = new OutboxCluster(delivery => delivery.Sleep(1), configure: options => options.OutboxConcurrency = 2);
 
         Assert.Equal(["a", "b"], post.Add("a", "b", "c", "d", "e").Run(0.9).Texts);
         Assert.Equal(4, post.Run(1).Deliveries.Count);
@@ -121,7 +121,7 @@ public sealed class OutboxTests
     public void Command_that_does_not_remove_its_item_is_repeated_after_pauses_but_the_work_is_not(bool throws)
     {
         var commandCount = 0;
-        using var post = new PostOffice(done: _ =>
+        using var post = new OutboxCluster(done: _ =>
         {
             commandCount++;
             return new(Throws: throws);
@@ -136,8 +136,8 @@ public sealed class OutboxTests
     [Fact]
     public void Handler_that_takes_too_long_is_cancelled_and_one_that_ignores_that_raises_the_alarm()
     {
-        using var post = new PostOffice(
-            delivery => delivery.Item.Value == "slow" ? delivery.Sleep(100) : Task.Delay(TimeSpan.FromSeconds(15), delivery.Time),
+        using var post = new OutboxCluster(
+            delivery => delivery.Item.Value == "slow" ? delivery.Sleep(100) : delivery.Sleep(15, obeysToken: false),
             configure: options => options.OutboxTimeout = TimeSpan.FromSeconds(3));
         post.Add("slow", "deaf").Run(14);
 
@@ -152,8 +152,8 @@ public sealed class OutboxTests
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => TestHosts.Start(1, (builder, raft) => builder.Services
             .AddRaft(raft, new PostStateMachine())
-            .AddOutbox<string, Postman>(outbox => outbox, key => new(Remove: key))
-            .AddOutbox<string, Postman>(outbox => outbox, key => new(Remove: key))));
+            .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key))
+            .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key))));
 
         Assert.StartsWith("Two outboxes are named 'post'", failure.Message);
     }
@@ -198,9 +198,9 @@ public sealed class OutboxTests
         DurableHosts Create(string name) => new(name)
         {
             AddNode = (services, section) => services
-                .AddScoped(_ => new Postman((item, _, _) =>
+                .AddScoped(_ => new TestHandler((item, _, _) =>
                     isReceiverUp ? Task.FromResult(sent.TrySetResult(item.Key)) : throw new IOException()))
-                .AddRaft(section, new PostStateMachine()).AddOutbox<string, Postman>(outbox => outbox, done => new(Remove: done)),
+                .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
         };
 
         static RaftNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, int id) =>
@@ -210,7 +210,7 @@ public sealed class OutboxTests
     private static Task FailIfBad(Delivery delivery) =>
         delivery.Item.Value.EndsWith("bad", StringComparison.Ordinal) ? throw new IOException("secret") : Task.CompletedTask;
 
-    private static T Measure<T>(PostOffice post, string name) where T : struct => post.Cluster.Invoke(post.Leader.Id, services =>
+    private static T Measure<T>(OutboxCluster post, string name) where T : struct => post.Cluster.Invoke(post.Leader.Id, services =>
     {
         using var collector = new MetricCollector<T>(services.GetRequiredService<IMeterFactory>(), "RxRaft", $"rxraft.outbox.{name}");
         collector.RecordObservableInstruments();

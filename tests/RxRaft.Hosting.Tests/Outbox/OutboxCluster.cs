@@ -26,10 +26,14 @@ internal sealed class PostStateMachine : JsonStateMachine<Outbox<string>, PostCo
 
 internal sealed record Delivery(NodeId Node, OutboxItem<string> Item, Term Term, TimeSpan At, TimeProvider Time, CancellationToken Token)
 {
-    public Task Sleep(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Time, Token);
+    public Task Sleep(double seconds, bool obeysToken = true)
+    {
+        var time = Time;
+        return Task.Delay(TimeSpan.FromSeconds(seconds), time, obeysToken ? Token : CancellationToken.None);
+    }
 }
 
-internal sealed class Postman(Func<OutboxItem<string>, Term, CancellationToken, Task> deliver, Action? onDisposed = null)
+internal sealed class TestHandler(Func<OutboxItem<string>, Term, CancellationToken, Task> deliver, Action? onDisposed = null)
     : IOutboxHandler<string>, IDisposable
 {
     public Task HandleAsync(OutboxItem<string> item, Term term, CancellationToken cancellationToken) =>
@@ -39,9 +43,10 @@ internal sealed class Postman(Func<OutboxItem<string>, Term, CancellationToken, 
 }
 
 /// <summary>Three simulated hosts with an outbox, whose handler is a function of the test.</summary>
-internal sealed class PostOffice : IDisposable
+internal sealed class OutboxCluster : IDisposable
 {
-    public PostOffice(Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null)
+    public OutboxCluster(
+        Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
         Cluster = new(options.WithServices(Register), new TestScheduler());
@@ -51,7 +56,7 @@ internal sealed class PostOffice : IDisposable
         void Register(NodeId node, IServiceCollection services)
         {
             services.AddHealthChecks().AddRaft();
-            services.AddScoped(provider => new Postman(
+            services.AddScoped(provider => new TestHandler(
                 (item, term, token) =>
                 {
                     Deliveries.Add(new(node, item, term, Now, provider.GetRequiredService<TimeProvider>(), token));
@@ -59,7 +64,7 @@ internal sealed class PostOffice : IDisposable
                 },
                 () => DisposedCount++));
             services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
-                .AddOutbox<string, Postman>(outbox => outbox, done ?? (key => new(Remove: key)));
+                .AddOutbox<string, TestHandler>(outbox => outbox, done ?? (key => new(Remove: key)));
         }
     }
 
@@ -78,15 +83,15 @@ internal sealed class PostOffice : IDisposable
 
     public IEnumerable<string> Waiting => Leader.ReadStale().State.Items.Select(item => item.Value);
 
-    public PostOffice Add(params string[] texts) => Propose(new(texts));
+    public OutboxCluster Add(params string[] texts) => Propose(new(texts));
 
-    public PostOffice Propose(PostCommand command)
+    public OutboxCluster Propose(PostCommand command)
     {
         _ = Leader.ProposeAsync(command);
         return this;
     }
 
-    public PostOffice Run(double seconds)
+    public OutboxCluster Run(double seconds)
     {
         Cluster.RunFor(TimeSpan.FromSeconds(seconds));
         return this;
