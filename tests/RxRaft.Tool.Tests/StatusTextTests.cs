@@ -1,5 +1,4 @@
 using System.Linq;
-using RxRaft.Hosting;
 
 namespace RxRaft.Tool;
 
@@ -17,8 +16,24 @@ public sealed class StatusTextTests
 
     private static RaftMemberStatus CreateMember(ulong id, int snapshotLevel) => new(id, null, IsVoter: true, 0, 0, new()
     {
-        Id = id, Role = "follower", CanVote = true, ClusterIdentity = "", DiskId = "", LastTerm = 1, LastIndex = 1, CommitIndex = 1,
-        AppliedIndex = 1, LogEntries = 0, LogBytes = 0, SnapshotIndex = 1, SnapshotBytes = 1, SnapshotFeatureLevel = snapshotLevel,
-        DiskLatencySeconds = 0, MaxFeatureLevel = 2, Version = "", ApplicationVersion = "", Alarms = [],
+        Id = id,
+        Role = "follower",
+        CanVote = true,
+        ClusterIdentity = "",
+        DiskId = "",
+        LastTerm = 1,
+        LastIndex = 1,
+        CommitIndex = 1,
+        AppliedIndex = 1,
+        LogEntries = 0,
+        LogBytes = 0,
+        SnapshotIndex = 1,
+        SnapshotBytes = 1,
+        SnapshotFeatureLevel = snapshotLevel,
+        DiskLatencySeconds = 0,
+        MaxFeatureLevel = 2,
+        Version = "",
+        ApplicationVersion = "",
+        Alarms = [],
     });
 }

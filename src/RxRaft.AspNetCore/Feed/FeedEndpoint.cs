@@ -65,7 +65,10 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         {
             end.Token.ThrowIfCancellationRequested();
             var next = items.MoveNextAsync();
-            if (!await (next.IsCompleted ? next : FlushAndWaitAsync(next.AsTask(), events, time, end)).ConfigureAwait(false)) return false;
+            var hasItem = next.IsCompleted
+                ? await next.ConfigureAwait(false)
+                : await FlushAndWaitAsync(next.AsTask(), events, time, end).ConfigureAwait(false);
+            if (!hasItem) return false;
             if (!TryWrite(items.Current, http, events)) return true;
             if (events.IsFull) await events.FlushAsync(end.Token).ConfigureAwait(false);
         }

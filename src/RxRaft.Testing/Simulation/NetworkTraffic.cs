@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// <param name="ByteCount">Size of all messages sent, requests and replies, as computed by <see cref="MessageSize"/>.</param>
 /// <param name="MessageCount">All messages sent.</param>
 /// <param name="LostMessageCount">Messages that did not arrive. Each copy of a duplicated message counts.</param>
-public readonly record struct NetworkTraffic(long RpcCount, long ByteCount, long MessageCount, long LostMessageCount)
+internal readonly record struct NetworkTraffic(long RpcCount, long ByteCount, long MessageCount, long LostMessageCount)
 {
     /// <summary>Returns the traffic between two moments.</summary>
     public static NetworkTraffic operator -(NetworkTraffic later, NetworkTraffic earlier) => new(

@@ -31,7 +31,7 @@ public sealed class SimulatedNetwork
     public NetworkFaults Faults { get; set; }
 
     /// <summary>Counters of all messages since the cluster was created.</summary>
-    public NetworkTraffic Traffic { get; private set; }
+    internal NetworkTraffic Traffic { get; private set; }
 
     /// <summary>Returns whether messages pass from one node to another at the moment.</summary>
     public bool IsLinkUp(NodeId from, NodeId to) =>

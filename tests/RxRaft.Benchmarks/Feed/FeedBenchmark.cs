@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.CommandLine;
 using System.Diagnostics;
 using System.Linq;
 using System.Reactive.Disposables;

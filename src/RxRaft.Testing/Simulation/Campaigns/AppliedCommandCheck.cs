@@ -20,6 +20,8 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
         var result = base.Apply(state, command, context);
+        if (context.IsLookahead) return result;
+
         applied[context.Index] = command;
         results[context.Index] = result.Result;
         return result;

@@ -64,6 +64,8 @@ internal sealed class ProgramVersions<TState, TCommand, TResult> : IProgramVersi
 
         public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
         {
+            if (context.IsLookahead) return base.Apply(state, command, context);
+
             var (level, index) = (context.FeatureLevel, context.Index);
             if (level > maxLevel) versions.Fail($"the old program has applied {index} at level {level}");
             if (!versions.appliedLevels.TryAdd(index, level) && versions.appliedLevels[index] != level)
