@@ -2,7 +2,7 @@ using System.Collections.Generic;
 
 namespace RxRaft.Testing;
 
-/// <summary>Checks the step in which a timer's command enters a log: who appends it, and when, by the true time.</summary>
+/// <summary>Checks the step in which a timer's command enters a log: at which node, and when, by the true time.</summary>
 /// <remarks>
 /// It also holds back some inputs for timers. In virtual time they reach the node at once, but a real thread can be paused between finding
 /// that a timer is due and saying so, while its node is deposed or elected again.
