@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -108,6 +109,10 @@ public sealed class NodeDisposalTests
 
         await hosts.First.StopAsync();
 
+        // Observers run outside the node, so the failure may be logged after the stop.
+        await Observable.Interval(TimeSpan.FromMilliseconds(10))
+            .FirstAsync(_ => hosts.GetLogRecords().Any(record => record.Exception?.Message == "observer"))
+            .Timeout(TestHosts.MaxWait);
         Assert.Single(hosts.GetLogRecords(), record => record.Exception?.Message == "observer");
         await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
     }
