@@ -7,7 +7,7 @@ x-replica: &replica
 
 x-settings: &settings
   Token: ${RXRAFT_TOKEN:?set RXRAFT_TOKEN to a long random text}
-  Raft__Listen: 0.0.0.0:7000
+  Raft__Listen: "[::]:7000"
   Raft__Peers__1: flags-1:7000
   Raft__Peers__2: flags-2:7000
   Raft__Peers__3: flags-3:7000

@@ -72,11 +72,14 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private async Task KeepConnectedAsync(Link link)
     {
         var stop = link.Stop.Token;
+        var (address, handshake) = (PeerAddress.Parse(link.Address)!, NodeConnection.CreateHandshake(options.Cluster, version, tls));
+        var dialer = new Dialer(options.Platform, Thread, HandshakeTimeout) { LookupLifetime = MaxReconnectDelay };
         for (var failures = 1; !stop.IsCancellationRequested; failures++)
         {
             try
             {
-                using var connection = await OpenAsync(link.Address, stop).ConfigureAwait(false);
+                RenewCertificates();
+                using var connection = await dialer.ConnectAsync(address, handshake, stop).ConfigureAwait(false);
                 await connection.RunAsync(options.SilenceTimeout, status =>
                 {
                     failures = 1;
@@ -90,20 +93,6 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
             var delay = ReconnectDelay.Calculate(failures, MinReconnectDelay, MaxReconnectDelay, Random.Shared.NextDouble());
             await Thread.Delay(delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task<NodeConnection> OpenAsync(string address, CancellationToken stop)
-    {
-        RenewCertificates();
-        using var timeout = Thread.StartTimeout(HandshakeTimeout, stop);
-        try
-        {
-            return await NodeConnection.OpenAsync(address, options.Cluster, version, tls, Thread, timeout.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            throw new TimeoutException($"No answer within {HandshakeTimeout.TotalSeconds} s");
         }
     }
 

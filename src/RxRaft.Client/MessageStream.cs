@@ -30,6 +30,9 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     /// <summary>The timestamp at which a read has last ended within a frame. That happens all the time on a link that is full.</summary>
     public long LastPartialFrameAt { get; private set; }
 
+    /// <summary>The number of writes that have begun.</summary>
+    public long WriteCount { get; private set; }
+
     /// <summary>Waits for the next frame, and returns what a function makes of it.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
     /// <exception cref="InvalidFrameException">The frame is too long or malformed.</exception>
@@ -70,7 +73,12 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
             else FillBuffer();
 
             while (!latestWrite.IsCompleted) await latestWrite.ContinueOn(thread);
-            if (buffer.Count > 0) latestWrite = stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
+            if (buffer.Count > 0)
+            {
+                WriteCount++;
+                latestWrite = stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
+            }
+
             await latestWrite.ContinueOn(thread);
             buffer.Clear();
         }

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.IO;
-using System.Net.Security;
 using System.Reactive.Disposables;
 using System.Threading.Channels;
 using RxRaft.Client.Wire;
@@ -9,7 +7,7 @@ namespace RxRaft.Client;
 
 /// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
 /// <remarks>Call its async methods on the <see cref="SocketThread"/> of the connection.</remarks>
-internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageStream messages, Proto.Welcome welcome) : IDisposable
+internal sealed class NodeConnection(IDisposable socket, MessageStream messages, Proto.Welcome welcome) : IDisposable
 {
     private const int PingsPerSilenceTimeout = 4;
 
@@ -37,37 +35,16 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
 
     private int MaxFrameBytes => (int)Math.Min(welcome.MaxFrameBytes, int.MaxValue);
 
-    /// <summary>Connects, authenticates both sides, and waits for the node's Welcome.</summary>
-    /// <exception cref="Exception">That has failed; the message says why.</exception>
-    public static async Task<NodeConnection> OpenAsync(
-        string address, ClusterId cluster, ClientVersion version, TlsAuthenticator? tls, SocketThread thread,
-        CancellationToken cancellationToken)
+    /// <summary>Returns the handshake for a <see cref="Dialer"/>: it authenticates both sides, and waits for the node's Welcome.</summary>
+    public static Func<OutboundSocket, CancellationToken, Task<NodeConnection>> CreateHandshake(
+        ClusterId cluster, ClientVersion version, TlsAuthenticator? tls) => async (socket, cancellationToken) =>
     {
-        var socket = new OutboundSocket(PeerAddress.Parse(address)!, TransportPlatform.Default, thread);
-        try
-        {
-            await socket.ConnectAsync(TransportPlatform.Default.Resolve, cancellationToken).ConfigureAwait(false);
-            socket.Socket.NoDelay = true;
-            var stream = await socket.CreateStreamAsync(tls, peer: null, cancellationToken).ConfigureAwait(false);
-
-            var hello = Handshake.CreateHello(cluster, self: default, peer: default);
-            hello.IsClient = true;
-            hello.ClientVersion = version.ToProto();
-            await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
-            await ReadPrefaceAsync(stream, tls, cancellationToken).ConfigureAwait(false);
-
-            var messages = new MessageStream(stream, thread, ReadBytes);
-            var welcome = await messages.ReadAsync(
-                Handshake.MaxFrameBytes, (header, bytes) => Handshake.ProcessReply(header, bytes), cancellationToken).ConfigureAwait(false);
-            if (stream is SslStream encrypted) tls!.RequireCertificateOf(encrypted, new(welcome.Node));
-            return new(socket, stream, messages, welcome);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+        var hello = Handshake.CreateHello(cluster, self: default, peer: default);
+        hello.IsClient = true;
+        hello.ClientVersion = version.ToProto();
+        var welcome = await socket.HandshakeAsync(hello, tls, cancellationToken).ConfigureAwait(false);
+        return new(socket, new(socket.Stream, socket.Thread, ReadBytes), welcome);
+    };
 
     /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
     /// <param name="request">It is copied, so that it can be repeated.</param>
@@ -115,24 +92,7 @@ internal sealed class NodeConnection(IDisposable socket, Stream stream, MessageS
     {
         messages.Dispose();
         socket.Dispose();
-        stream.Dispose();
         closed.Cancel();
-    }
-
-    private static async Task ReadPrefaceAsync(Stream stream, TlsAuthenticator? tls, CancellationToken cancellationToken)
-    {
-        var preface = new byte[Handshake.Preface.Length];
-        try
-        {
-            await stream.ReadExactlyAsync(preface, cancellationToken).ConfigureAwait(false);
-        }
-        catch (IOException failure)
-        {
-            throw new IOException(
-                $"The connection was closed in the handshake: {tls?.LikelyDisconnectReason ?? "the node may need TLS"}", failure);
-        }
-
-        Handshake.RequirePreface(preface);
     }
 
     private Request? SkipIfAbandoned(Request request) =>

@@ -8,7 +8,7 @@ public sealed record RemoteClientOptions
 
     /// <summary>
     /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
-    /// because the client learns the others from it. Names are resolved again for each connection.
+    /// because the client learns the others from it. Names are resolved again for new connections, and all their addresses are tried.
     /// </summary>
     public required IReadOnlyList<string> Addresses { get; init; }
 
@@ -34,6 +34,9 @@ public sealed record RemoteClientOptions
     /// <summary>Called on the thread pool when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
     public Action<ConnectionChange>? OnConnectionChanged { get; init; }
 
+    /// <summary>The operating system functions to use.</summary>
+    internal TransportPlatform Platform { get; init; } = TransportPlatform.Default;
+
     /// <summary>Returns a sentence for each option that is wrong.</summary>
     internal IEnumerable<string> FindProblems()
     {
@@ -50,7 +53,7 @@ public sealed record RemoteClientOptions
             yield return problem;
     }
 
-    internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, Cluster, TimeProvider.System);
+    internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, Cluster, Platform.Clock);
 
     /// <summary>Says why the client must not use an address; null if it may.</summary>
     internal string? FindProblem(string? address) =>

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Http.Json;
+using System.Security.Authentication;
 using System.Text.Json;
+using RxRaft.Transport;
 
 namespace RxRaft.Tool;
 
@@ -116,7 +118,8 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         {
             throw CreateFailure(request, "answered, but not like the endpoints of MapRaft");
         }
-        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
+        catch (HttpRequestException failure) when (failure is { HttpRequestError: HttpRequestError.SecureConnectionError }
+            or { InnerException: ConnectFailedException { Failures: [{ Cause: AuthenticationException }, ..] } })
         {
             throw CreateFailure(request, $"failed in TLS ({failure.GetBaseException().Message}); a private authority needs --ca");
         }

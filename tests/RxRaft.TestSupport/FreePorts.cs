@@ -17,6 +17,9 @@ public static class FreePorts
 
     private static int next = Random.Shared.Next(Count);
 
+    /// <summary>Whether this machine has the address ::1. Many containers do not.</summary>
+    public static bool HasIPv6 { get; } = IsFree(IPAddress.IPv6Loopback, port: 0);
+
     public static IPEndPoint GetEndPoint() => new(IPAddress.Loopback, GetConsecutivePorts(1).Head);
 
     /// <summary>Returns different ports.</summary>
@@ -33,15 +36,15 @@ public static class FreePorts
         {
             var offset = (int)((uint)(Interlocked.Add(ref next, count) - count) % Count);
             var ports = toSeq(Enumerable.Range(First + offset, count).ToArray());
-            if (ports.ForAll(IsFree)) return ports;
+            if (ports.ForAll(port => IsFree(IPAddress.Loopback, port))) return ports;
         }
     }
 
-    private static bool IsFree(int port)
+    private static bool IsFree(IPAddress host, int port)
     {
         try
         {
-            using var listener = new TcpListener(IPAddress.Loopback, port);
+            using var listener = new TcpListener(host, port);
             listener.Start();
             return true;
         }

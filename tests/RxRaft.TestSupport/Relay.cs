@@ -38,6 +38,9 @@ public sealed class Relay : IDisposable
     /// <summary>Limits the first connection only, so that a new one would be faster.</summary>
     public int BytesPerWrite { get; set; } = 64 << 10;
 
+    /// <summary>The speed of each connection in each direction; 0 for no limit.</summary>
+    public int BytesPerSecond { get; set; }
+
     /// <summary>Whether broken connections still deliver the bytes from the target.</summary>
     public bool KeepsReturnPath { get; set; }
 
@@ -70,12 +73,14 @@ public sealed class Relay : IDisposable
 
         async Task Copy(TcpClient from, TcpClient to)
         {
-            var buffer = new byte[64 << 10];
+            var buffer = new byte[BytesPerSecond > 0 ? BytesPerSecond / 50 : 64 << 10];
             while (await from.GetStream().ReadAsync(buffer, cancellationToken) is > 0 and var count)
             {
                 foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
                 {
                     if ((to == far ? Delay : ReturnDelay) is { Ticks: > 0 } delay) await Observable.Timer(delay);
+                    if (BytesPerSecond > 0 && part.Length > BytesPerSecond / 1_000)
+                        await Observable.Timer(TimeSpan.FromSeconds((double)part.Length / BytesPerSecond));
                     if (number > lastBroken || (to == near ? KeepsReturnPath : KeepsForwardPath))
                         await to.GetStream().WriteAsync(part, cancellationToken);
                 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Linq;
+using System.Net;
 using System.Net.Sockets;
 using System.Threading;
 using System.Threading.Tasks;
@@ -57,6 +58,7 @@ internal sealed class RespServer(StoreNode node, HealthCheckService health, Raft
     {
         var endPoint = node.Options.ClientEndPoint;
         listener = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        if (endPoint.Address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;       // [::] includes IPv4
         try
         {
             listener.Bind(endPoint);

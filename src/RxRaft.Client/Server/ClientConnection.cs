@@ -33,7 +33,9 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     private readonly ConcurrentDictionary<ulong, IFeedSender> subscriptions = new();        // each is also one of the observations
     private readonly StateEncoder states = new();
     private readonly TaskCompletionSource failed = new();
-    private long lastFrameAt = Stopwatch.GetTimestamp();
+    private long lastBytesAt = Stopwatch.GetTimestamp();
+    private (long WriteCount, long Since) unanswered = (-1, 0);
+    private Task progressStatus = Task.CompletedTask;
 
     private SendBuffer FeedBuffer => field ??= new();
 
@@ -65,16 +67,16 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
 
     private async Task WatchSilenceAsync(CancellationToken ended)
     {
-        while (limits.FrameTimeout - Stopwatch.GetElapsedTime(lastFrameAt) is { Ticks: > 0 } remaining)
+        while (limits.FrameTimeout - Stopwatch.GetElapsedTime(lastBytesAt) is { Ticks: > 0 } remaining)
             await stream.Thread.Delay(remaining, ended).ConfigureAwait(false);
-        throw new TimeoutException($"No frame was read for {limits.FrameTimeout}");
+        throw new TimeoutException($"Nothing was read for {limits.FrameTimeout}");
     }
 
     private async Task ReadRequestsAsync(CancellationToken ended)
     {
+        stream.OnProgress = () => OnBytesRead(ended);
         while (true)
         {
-            lastFrameAt = Stopwatch.GetTimestamp();
             var (request, bytes) = await stream.ReadAsync(limits.MaxFrameBytes, static (header, message) =>
                 (header.Kind == Proto.Kind.ClientRequest ? Handshake.Parse(Request.Parser, message) : null, header.FrameLength),
                 ended).ConfigureAwait(false);
@@ -95,6 +97,15 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
             for (var i = 0; i < cost; i++) await AcquirePermitAsync(ended).ConfigureAwait(false);
             _ = AnswerAsync(request, cost, ended);
         }
+    }
+
+    /// <summary>Sends statuses while bytes arrive without a reply. On a slow link, the pings wait behind a large request.</summary>
+    private void OnBytesRead(CancellationToken ended)
+    {
+        lastBytesAt = Stopwatch.GetTimestamp();
+        if (stream.WriteCount != unanswered.WriteCount) unanswered = (stream.WriteCount, lastBytesAt);
+        else if (Stopwatch.GetElapsedTime(unanswered.Since, lastBytesAt) >= BusyStatusInterval && progressStatus.IsCompleted)
+            progressStatus = SendAsync(replies, id: 0, handler.GetStatus, ended);
     }
 
     /// <summary>Sends statuses while it waits, because neither pings nor the end of the connection are read meanwhile.</summary>

@@ -103,12 +103,10 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
     private async Task RequireUnusedNameAsync(RaftOptions node, CancellationToken cancellationToken)
     {
         var address = options.Voters.Values.First(voter => voter.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase)).Address;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(ProbeTimeout);
-        using var thread = new SocketThread($"raft probe of {address}");
-        var tls = resolved.Client.CreateAuthenticator();
-        var probe = thread.Run(
-            () => NodeConnection.OpenAsync(address, resolved.Client.Cluster, ClientVersion.Unknown, tls, thread, timeout.Token));
+        var handshake = NodeConnection.CreateHandshake(
+            resolved.Client.Cluster, ClientVersion.Unknown, resolved.Client.CreateAuthenticator());
+        var probe = Dialer.ConnectOnceAsync(
+            PeerAddress.Parse(address)!, TransportPlatform.Default, ProbeTimeout, handshake, cancellationToken);
         await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!probe.IsCompletedSuccessfully)
         {

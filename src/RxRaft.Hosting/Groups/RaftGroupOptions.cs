@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <remarks>
 /// Every process gets the same <see cref="Voters"/>, which replace <see cref="RaftOptions.Id"/> and <see cref="RaftOptions.Peers"/>.
 /// A voter needs a <see cref="RaftOptions.DataDirectory"/>. Without <see cref="RaftOptions.Listen"/> it listens at its address if that is
-/// an IP address or localhost, and otherwise at its port on all IPv4 interfaces. The other processes use only
+/// an IP address or localhost, and otherwise at its port on all interfaces (IPv6 and IPv4). The other processes use only
 /// <see cref="RaftOptions.Cluster"/>, <see cref="RaftOptions.Tls"/>, <see cref="RaftOptions.AllowPlaintext"/> and
 /// <see cref="RaftOptions.RequestTimeout"/>.
 /// </remarks>

@@ -71,6 +71,6 @@ internal sealed record ResolvedGroupOptions(RemoteClientOptions Client, RaftOpti
     }
 
     private static string GetListenAddress(VoterOptions voter) => PeerAddress.Parse(voter.Address) is DnsEndPoint name
-        ? $"{new IPEndPoint(TcpTransportOptions.IsLoopback(name) ? IPAddress.Loopback : IPAddress.Any, name.Port)}"
+        ? $"{new IPEndPoint(TcpTransportOptions.IsLoopback(name) ? IPAddress.Loopback : IPAddress.IPv6Any, name.Port)}"
         : voter.Address;
 }

@@ -24,7 +24,7 @@ public class RaftOptions
     public bool IdFromHostName { get; set; }
 
     /// <summary>
-    /// Address where this node listens for other nodes: an IP address and a port, such as 0.0.0.0:7000. Required.
+    /// Address where this node listens for other nodes: an IP address and a port, such as [::]:7000 for all interfaces. Required.
     /// </summary>
     public string Listen { get; set; } = "";
 

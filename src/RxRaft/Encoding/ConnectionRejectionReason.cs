@@ -38,14 +38,14 @@ public enum ConnectionRejectionReason
     WrongCertificate = 7,
 
     /// <summary>
-    /// The handshake was not complete within <see cref="TcpConnectionOptions.HandshakeTimeout"/>, or a frame was not
-    /// complete within <see cref="TcpConnectionOptions.FrameTimeout"/>.
+    /// The handshake was not complete within <see cref="TcpConnectionOptions.HandshakeTimeout"/>, or a frame made no
+    /// progress for <see cref="TcpConnectionOptions.FrameTimeout"/>.
     /// </summary>
     TimedOut = 8,
 
     /// <summary>
-    /// More than <see cref="TcpConnectionOptions.MaxConcurrentHandshakes"/> connections were in their handshakes, and this
-    /// one was closed to make room.
+    /// More than <see cref="TcpConnectionOptions.MaxConcurrentHandshakes"/> connections needed a handshake, and this
+    /// one was closed to make room: its handshake was slow, or too many were waiting.
     /// </summary>
     TooManyHandshakes = 9,
 

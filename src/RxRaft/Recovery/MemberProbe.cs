@@ -1,5 +1,5 @@
 using System.Linq;
-using System.Net.Sockets;
+using System.Net;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -24,7 +24,7 @@ internal static class MemberProbe
             .Concat(announced.AsEnumerable().Select(peer => (Node: peer.Key, Address: peer.Value.Address!)))
             .Where(target => target.Node != own.Node).Distinct().ToArray();
         var warnings = await Task.WhenAll(
-            targets.Select(target => ProbeAsync(target.Node, target.Address, options.ProbeTimeout, cancellationToken)))
+            targets.Select(target => ProbeAsync(target.Node, target.Address, options, cancellationToken)))
             .ConfigureAwait(false);
 
         return toSeq(configuration.Members).Filter(node => node != own.Node && !targets.Any(target => target.Node == node))
@@ -32,24 +32,29 @@ internal static class MemberProbe
             .Concat(warnings.OfType<string>()).Strict();
     }
 
-    private static async Task<string?> ProbeAsync(NodeId node, string address, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async Task<string?> ProbeAsync(
+        NodeId node, string address, RecoveryOptions options, CancellationToken cancellationToken)
     {
         if (!Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) || uri is not { Port: > 0, PathAndQuery: "/" })
             throw new RecoveryRefusedException($"The address of {node} is '{address}': it must be a host, a colon and a port");
 
-        using var limit  = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        limit.CancelAfter(timeout);
         try
         {
-            // The lookup of a name may ignore the token.
-            await socket.ConnectAsync(uri.IdnHost, uri.Port, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
+            EndPoint target = IPAddress.TryParse(uri.IdnHost, out var ip)
+                ? new IPEndPoint(ip, uri.Port)
+                : new DnsEndPoint(uri.IdnHost, uri.Port);
+            using var socket = await Dialer.ConnectOnceAsync(
+                target, options.Platform, options.ProbeTimeout, (connected, _) => Task.FromResult(connected), cancellationToken)
+                .ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is SocketException or OperationCanceledException)
+        catch (ConnectFailedException failed)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            return exception is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? null
-                : $"{node} cannot be reached at {address}, which may be a fault of the network: make sure that it does not run";
+            // A name may also have addresses without a route. But the node may run behind one that does not answer.
+            var isStopped = failed.Failures.Any(failure => failure.IsRefusal)
+                && !failed.Failures.Any(failure => failure.Cause is TimeoutException);
+            return isStopped ? null
+                : $"{node} cannot be reached at {address}, which may be a fault of the network: make sure that it does not run "
+                  + $"({failed.Message})";
         }
 
         throw new RecoveryRefusedException(

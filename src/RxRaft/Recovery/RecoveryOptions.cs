@@ -20,6 +20,9 @@ internal sealed record RecoveryOptions
     /// <summary>How long an address may take to accept a connection. Above 0, by default 3 s.</summary>
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>The operating system functions for the probes.</summary>
+    public TransportPlatform Platform { get; init; } = TransportPlatform.Default;
+
     /// <summary>Whether to make all checks, but change nothing.</summary>
     public bool DryRun { get; init; }
 }

@@ -33,7 +33,7 @@ public sealed class ClientConnectionTests : IDisposable
         (clientSide, nodeSide) = (new(socket), new(listener.AcceptSocket()));
         clientSide.Attach(thread);
         nodeSide.Attach(thread);
-        client = new(socket, clientSide, new(clientSide, thread), new() { MaxFrameBytes = 4 << 20 });
+        client = new(socket, new(clientSide, thread), new() { MaxFrameBytes = 4 << 20 });
     }
 
     public void Dispose()

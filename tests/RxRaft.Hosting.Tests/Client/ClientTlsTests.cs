@@ -1,5 +1,8 @@
+using System.Collections.Generic;
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Testing;
 
@@ -28,7 +31,8 @@ public sealed class ClientTlsTests
     {
         await using var cluster = StartCluster();
 
-        Assert.Contains("may need TLS", await RemoteClientTests.GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+        Assert.Contains(
+            "may require TLS", await RemoteClientTests.GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
         Assert.Contains(
             "may not trust", await RemoteClientTests.GetFirstProblem(cluster,
                 options => options with { Tls = Issue("client.test.rxraft", Theirs) }),
@@ -40,13 +44,13 @@ public sealed class ClientTlsTests
     {
         await using var cluster = StartCluster();
         var tls = new TlsAuthenticator(Issue("rxraft://other/client", Ours), ServingCluster.Name, TimeProvider.System);
-        using var thread = new SocketThread("test");
+        var handshake = NodeConnection.CreateHandshake(ServingCluster.Name, ClientVersion.Unknown, tls);
 
-        var failure = await Assert.ThrowsAsync<ConnectionRejectedException>(
-            () => thread.Run(() => NodeConnection.OpenAsync(
-                $"{cluster.Addresses[new(1)]}", ServingCluster.Name, ClientVersion.Unknown, tls, thread, default)));
+        var failure = await Assert.ThrowsAsync<ConnectFailedException>(() => Dialer.ConnectOnceAsync(
+            cluster.Addresses[new(1)], TransportPlatform.Default, ServingCluster.MaxWait, handshake, default));
 
-        Assert.Equal(ConnectionRejectionReason.WrongCertificate, failure.Reason);
+        var rejection = Assert.IsType<ConnectionRejectedException>(Assert.Single(failure.Failures).Cause);
+        Assert.Equal(ConnectionRejectionReason.WrongCertificate, rejection.Reason);
     }
 
     [Fact]
@@ -58,6 +62,36 @@ public sealed class ClientTlsTests
         Assert.Contains(
             "is not accepted", await RemoteClientTests.GetFirstProblem(cluster,
                 options => options with { Tls = tls }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Many_distant_clients_that_connect_at_once_do_not_close_each_other_s_handshakes()
+    {
+        await using var cluster = new ServingCluster(1)
+        {
+            ConfigureTransport = options => options with
+            {
+                Tls = Issue("rxraft://test/1", Ours),
+                Peers = new Dictionary<NodeId, EndPoint>(),         // so that the clients learn no address past the relay
+                MaxConcurrentHandshakes = 4,
+                HandshakeTimeout = ServingCluster.MaxWait,
+            },
+        }.StartAll();
+        var delay = TimeSpan.FromMilliseconds(75);
+        using var relay = new Relay(cluster.Addresses[new(1)]) { Delay = delay, ReturnDelay = delay };
+        var (tls, connected) = (Issue("rxraft://test/client", Ours), 0);
+
+        for (var i = 0; i < 20; i++)
+            cluster.Connect(options => options with
+            {
+                Addresses = [$"{relay.Address}"],
+                Tls = tls,
+                OnConnectionChanged = change => Interlocked.Add(ref connected, change.Problem is null ? 1 : 0),
+            });
+        await ServingCluster.WaitUntil(() => Volatile.Read(ref connected) >= 20);
+
+        Assert.DoesNotContain(ConnectionRejectionReason.TooManyHandshakes, cluster.GetTransport(new(1)).Counters.RejectedConnections.Keys);
     }
 
     [Fact]

@@ -24,9 +24,10 @@ internal sealed class RawClient : IAsyncDisposable
     public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)
     {
         await cluster.WaitForLeader();
-        var address = $"{cluster.Addresses[new(node)]}";
+        var handshake = NodeConnection.CreateHandshake(ServingCluster.Name, ClientVersion.Unknown, tls: null);
         var thread = new SocketThread("test");
-        var opened = thread.Run(() => NodeConnection.OpenAsync(address, ServingCluster.Name, ClientVersion.Unknown, null, thread, default));
+        var dialer = new Dialer(TransportPlatform.Default, thread, ServingCluster.MaxWait);
+        var opened = thread.Run(() => dialer.ConnectAsync(cluster.Addresses[new(node)], handshake, default));
         return new(await opened, thread);
     }
 

@@ -48,6 +48,16 @@ public sealed class RaftGroupTests : IDisposable
     }
 
     [Fact]
+    public void Voter_with_a_host_name_listens_on_all_interfaces_of_both_families()
+    {
+        using var host = CreateHost("a", changes: ["Voters:1:Address=db:7000", "AllowPlaintext=true"]);
+
+        var node = host.Services.GetRequiredService<RaftGroup>().NodeServices!;
+
+        Assert.Equal("[::]:7000", node.GetRequiredService<IOptions<RaftOptions>>().Value.Listen);
+    }
+
+    [Fact]
     public async Task Cancelled_start_does_not_skip_the_check_for_a_second_process()
     {
         using var host = CreateHost("a");

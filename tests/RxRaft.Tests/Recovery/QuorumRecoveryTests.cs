@@ -120,6 +120,23 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
+    public async Task Node_behind_a_dead_first_address_prevents_the_recovery()
+    {
+        if (!DeadAddress.IsSupported) return;
+
+        using var listener = new TcpListener(FreePorts.GetEndPoint());
+        listener.Start();
+        var port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        using var dead = new DeadAddress(new(IPAddress.IPv6Loopback, port), accepts: false);
+        var options = TwoLost with
+        {
+            Platform = new() { Resolve = _ => Task.FromResult<IPAddress[]>([IPAddress.IPv6Loopback, IPAddress.Loopback]) },
+        };
+
+        Assert.StartsWith("S2 answers at", await Refuse(OldCluster.Create(addressOfS2: $"peer:{port}"), options));
+    }
+
+    [Fact]
     public async Task Node_at_an_address_that_no_leader_has_recorded_prevents_the_recovery()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -31,7 +31,7 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
     /// <summary>The maximum length of a frame, in bytes.</summary>
     public int MaxFrameBytes => options.MaxFrameBytes;
 
-    /// <summary>The longest time between two complete frames of a client.</summary>
+    /// <summary>The longest time without bytes from a client.</summary>
     public TimeSpan FrameTimeout => options.FrameTimeout;
 
     /// <summary>Counts the connected clients of each version.</summary>

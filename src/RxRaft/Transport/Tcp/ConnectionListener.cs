@@ -18,9 +18,10 @@ internal sealed class ConnectionListener(
     TcpTransportOptions options, TlsAuthenticator? tls, TransportMonitor monitor, Lock gate, PeerTable peers,
     Action<Seq<Input.Receive>> onReceived, CancellationToken stoppingToken) : IConnectionOwner, IDisposable
 {
-    private readonly Socket listener = new(options.Listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
     private readonly List<InboundConnection> connections = [];                          // oldest first
     private readonly Dictionary<NodeId, InboundConnection> connectionsByPeer = [];
+    private Socket? listener;
+    private HandshakeQueue? queue;
     private Task acceptLoop = Task.CompletedTask;
 
     /// <inheritdoc/>
@@ -36,8 +37,14 @@ internal sealed class ConnectionListener(
     {
         try
         {
-            listener.Bind(options.Listen);
-            listener.Listen(Math.Max(128, options.MaxConcurrentHandshakes));
+            // [::] means all interfaces of both families, also on a machine that has only IPv4.
+            var isDualStack = options.Listen.Address.Equals(IPAddress.IPv6Any);
+            var address = isDualStack && !options.Platform.SupportsIPv6 ? new(IPAddress.Any, options.Listen.Port) : options.Listen;
+            queue = new(options, monitor, GetHandshakes, StartHandshake);
+            listener = SocketExtensions.CreateFor(address);
+            if (isDualStack && options.Platform.SupportsIPv6) listener.DualMode = true;
+            listener.Bind(address);
+            listener.Listen(Math.Max(128, queue.Capacity));
             return (IPEndPoint)listener.LocalEndPoint!;
         }
         catch (SocketException failure)
@@ -101,25 +108,23 @@ internal sealed class ConnectionListener(
         lock (gate) current = [.. connections];
 
         Task[] completions = [.. current.Where(connection => !connection.IsCurrentThread).Select(connection => connection.Completion)];
-        listener.Dispose();
+        listener!.Dispose();
         foreach (var connection in current) connection.Close("The transport was stopped");
-        return Task.WhenAll([acceptLoop, .. completions]);
+        return Task.WhenAll([CloseQueueAsync(), .. completions]);
+
+        async Task CloseQueueAsync()
+        {
+            await acceptLoop.ConfigureAwait(false);
+            await queue!.CloseAsync().ConfigureAwait(false);
+        }
     }
 
     /// <inheritdoc/>
-    public void Dispose() => listener.Dispose();
-
-    /// <summary>
-    /// Selects the connection to close when there are too many handshakes: the oldest one of the host that has the most.
-    /// </summary>
-    /// <param name="handshaking">The connections in their handshakes, oldest first. At least one.</param>
-    /// <param name="getAddress">Returns the remote address of a connection.</param>
-    /// <remarks>
-    /// A handshake takes only a few round trips, so the oldest one is the least likely to succeed. A host that opens
-    /// connections without end replaces its own connections, and not those of other hosts, which have fewer.
-    /// </remarks>
-    public static T SelectConnectionToEvict<T>(IEnumerable<T> handshaking, Func<T, IPAddress> getAddress) =>
-        handshaking.GroupBy(getAddress).MaxBy(host => host.Count())!.First();
+    public void Dispose()
+    {
+        listener?.Dispose();
+        queue?.Dispose();
+    }
 
     PeerTable IConnectionOwner.Peers => peers;
 
@@ -137,11 +142,18 @@ internal sealed class ConnectionListener(
                       + $"; if this repeats, check the network, and that only one process runs as {peer}"
                     : $"A newer connection from {peer} replaced this one; if this repeats, two processes run as {peer}");
             connectionsByPeer[peer] = connection;
-            connection.IsHandshaking = false;
+            EndHandshake(connection);
             remotePeer.Refusals.OnInboundOpened();
             remotePeer.ReconnectNow();                                  // the peer is running, so it can be reached
             return true;
         }
+    }
+
+    /// <inheritdoc/>
+    public void EndHandshake(InboundConnection connection)
+    {
+        lock (gate) connection.IsHandshaking = false;
+        queue!.OnHandshakeEnded();
     }
 
     uint IConnectionOwner.AnswerOnCurrentConnection(NodeId peer)
@@ -165,6 +177,7 @@ internal sealed class ConnectionListener(
             refusals?.OnInboundEnded();
         }
 
+        if (connection.IsHandshaking) queue!.OnHandshakeEnded();
         refusals?.ReportIfDue();
     }
 
@@ -175,7 +188,7 @@ internal sealed class ConnectionListener(
         {
             try
             {
-                AddConnection(options.Platform.AcceptSocket(listener, stoppingToken));
+                queue!.Add(options.Platform.AcceptSocket(listener!, stoppingToken));
             }
             catch (Exception) when (stoppingToken.IsCancellationRequested)
             {
@@ -183,52 +196,26 @@ internal sealed class ConnectionListener(
             }
             catch (Exception failure)
             {
-                // For example, there are no free handles or threads. There may be some after a pause.
+                // For example, there are no free handles. There may be some after a pause.
                 monitor.Report(new TransportEvent.OperationFailed("accept", failure.Message));
                 stoppingToken.WaitHandle.WaitOne(options.MinReconnectDelay);
             }
         }
     }
 
-    private void AddConnection(Socket socket)
+    private List<InboundConnection> GetHandshakes()
     {
-        try
-        {
-            if (TryAddConnection(socket)) return;
-
-            var remoteEndPoint = socket.RemoteEndPoint ?? options.Listen;
-            socket.ShutdownAndDispose();
-            monitor.ReportRejected(new(remoteEndPoint, None, ConnectionRejectionReason.TooManyHandshakes, TextFormat.Invariant(
-                $"{2 * options.MaxConcurrentHandshakes} other connections are in their handshakes or being closed")));
-        }
-        catch (Exception)
-        {
-            socket.ShutdownAndDispose();                                // no thread could be started, or the transport stops
-            throw;
-        }
+        lock (gate) return connections.FindAll(connection => connection.IsHandshaking);
     }
 
-    /// <summary>
-    /// Starts the thread of a new connection. If there are too many handshakes, closes one of them. Its thread may take a
-    /// moment to end.
-    /// </summary>
-    /// <returns>False if too many threads are still running.</returns>
-    private bool TryAddConnection(Socket socket)
+    private void StartHandshake(Socket socket)
     {
         lock (gate)
         {
             stoppingToken.ThrowIfCancellationRequested();
-            var handshaking = connections.Where(other => other.IsHandshaking).ToList();
-            if (handshaking.Count >= 2 * (long)options.MaxConcurrentHandshakes) return false;
-
             var connection = new InboundConnection(options, socket, tls, this, monitor);
             connection.Start();
             connections.Add(connection);
-            var open = handshaking.Where(other => !other.IsClosing).ToList();
-            if (open.Count >= options.MaxConcurrentHandshakes)
-                SelectConnectionToEvict(open, other => other.RemoteAddress).Reject(ConnectionRejectionReason.TooManyHandshakes,
-                    TextFormat.Invariant($"Closed to make room for a new connection: {open.Count} were in their handshakes"));
-            return true;
         }
     }
 }

@@ -10,6 +10,9 @@ internal interface IConnectionOwner
     /// <returns>False if the node is no longer a peer, or the connection or the transport is closing.</returns>
     bool TryAdmit(InboundConnection connection, NodeId peer);
 
+    /// <summary>Gives the place of a connection among the handshakes to another one.</summary>
+    void EndHandshake(InboundConnection connection);
+
     /// <summary>Sends a Pong on the admitted connection of a peer if one is due, so that it arrives before the next Welcome.</summary>
     /// <returns>The <see cref="PongSender.Silence"/> of that connection; the largest value if there is none.</returns>
     uint AnswerOnCurrentConnection(NodeId peer);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.IO;
 using System.Net;
 using System.Net.Security;
@@ -15,7 +16,8 @@ namespace RxRaft.Transport;
 internal sealed class InboundConnection(
     TcpTransportOptions options, Socket socket, TlsAuthenticator? tls, IConnectionOwner owner, TransportMonitor monitor)
 {
-    private readonly EndPoint remoteEndPoint = socket.RemoteEndPoint ?? options.Listen;
+    private readonly IPEndPoint remoteEndPoint = socket.GetRemoteAddress();
+    private readonly long createdAt = Stopwatch.GetTimestamp();
     private readonly PongSender pongs = new(socket);
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? closeReason;
@@ -29,7 +31,10 @@ internal sealed class InboundConnection(
     public Task Completion => completion.Task;
 
     /// <summary>The IP address of the remote host.</summary>
-    public IPAddress RemoteAddress => (remoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
+    public IPAddress RemoteAddress => remoteEndPoint.Address;
+
+    /// <summary>The time since the handshake began.</summary>
+    public TimeSpan Age => Stopwatch.GetElapsedTime(createdAt);
 
     /// <summary>Whether the handshake is not complete yet. The owner resets it when it admits the connection.</summary>
     public bool IsHandshaking { get; set; } = true;
@@ -58,7 +63,7 @@ internal sealed class InboundConnection(
         options.Platform.StartThread(thread);
     }
 
-    /// <summary>Closes the connection if its handshake or a frame takes too long. Called periodically.</summary>
+    /// <summary>Closes the connection if its handshake takes too long, or a frame stalls. Called periodically.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
     public void CheckDeadline(long now)
     {
@@ -66,7 +71,7 @@ internal sealed class InboundConnection(
 
         Reject(ConnectionRejectionReason.TimedOut, IsHandshaking
             ? $"The handshake was not complete within {options.HandshakeTimeout}"
-            : $"A frame was not complete within {options.FrameTimeout}");
+            : $"Nothing more of a frame arrived for {options.FrameTimeout}");
     }
 
     /// <summary>Answers on this connection.</summary>
@@ -168,8 +173,8 @@ internal sealed class InboundConnection(
     /// <summary>Keeps the connection of a remote client, which needs no thread of its own, until it is no longer served.</summary>
     private void FinishAfter(Task served, Stream stream)
     {
-        IsHandshaking = false;
         Interlocked.Exchange(ref deadline, 0);
+        owner.EndHandshake(this);
         served.ContinueWith(
             _ => Finish(served.Exception?.InnerException ?? new EndOfStreamException(), stream),
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -254,13 +259,9 @@ internal sealed class InboundConnection(
             peer.IfSome(from => monitor.Report(new TransportEvent.UnknownMessageSkipped(from, (int)kind))));
     }
 
-    /// <summary>Limits the time until the rest of an incomplete frame must arrive.</summary>
-    private void UpdateDeadline(FrameReader reader)
-    {
-        if (reader.IncompleteFrameBytes == 0) Interlocked.Exchange(ref deadline, 0);
-        else if (reader.FramesRead > 0 || Interlocked.Read(ref deadline) == 0)
-            Interlocked.Exchange(ref deadline, Environment.TickCount64 + (long)options.FrameTimeout.TotalMilliseconds);
-    }
+    /// <summary>Limits the time until more of an incomplete frame must arrive. On a slow link, the whole frame may take any time.</summary>
+    private void UpdateDeadline(FrameReader reader) => Interlocked.Exchange(
+        ref deadline, reader.IncompleteFrameBytes == 0 ? 0 : Environment.TickCount64 + (long)options.FrameTimeout.TotalMilliseconds);
 
     private void ReportClosed(Exception failure)
     {
@@ -275,7 +276,6 @@ internal sealed class InboundConnection(
     private (ConnectionRejectionReason Reason, string Detail)? FindRejection(Exception failure) =>
         rejection is { } known ? (known.Reason, known.Message)
         : closeReason is not null ? null
-        : !pongs.HasEverReceived ? null                 // one of several simultaneous attempts of a peer, or a check of the port
         : failure switch
         {
             ConnectionRejectedException rejected => (rejected.Reason, rejected.Message),

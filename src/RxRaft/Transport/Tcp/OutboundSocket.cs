@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Diagnostics;
 using System.IO;
 using System.Net;
 using System.Net.Sockets;
@@ -6,86 +8,118 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>Connects to a node without the thread pool: for another node, or for a remote client. Open it on its thread.</summary>
-internal sealed class OutboundSocket(EndPoint address, TransportPlatform platform, SocketThread thread) : IDisposable
+/// <summary>A connection to one IP address, with the steps that open it. They need no thread pool. Call them on the thread.</summary>
+internal sealed class OutboundSocket(IPEndPoint target, TransportPlatform platform, SocketThread thread) : IDisposable
 {
-    private volatile Socket socket = platform.CreateSocket(address);
+    private PolledStream? networkStream;
 
-    /// <summary>It is replaced for each further address of a name.</summary>
-    public Socket Socket => socket;
+    public Socket Socket { get; } = platform.CreateSocket(target);
 
-    /// <summary>Connects to the first address that accepts.</summary>
-    /// <exception cref="SocketException">
-    /// The error of the first address. A lookup puts those without a route last, and their errors would hide a refusal,
-    /// as they do in .NET 10 (findings/dotnet-connect-reports-only-the-last-address.sh).
-    /// </exception>
-    public async Task ConnectAsync(Func<DnsEndPoint, Task<IPAddress[]>> resolve, CancellationToken cancellationToken)
+    public IPEndPoint Target => target;
+
+    public SocketThread Thread => thread;
+
+    /// <summary>The stream to use after the handshake, possibly with TLS.</summary>
+    public Stream Stream { get; private set; } = Stream.Null;
+
+    /// <summary>The step that has begun last.</summary>
+    public ConnectStep Step { get; private set; }
+
+    /// <summary>Called when a step begins.</summary>
+    public Action? OnStep { get; init; }
+
+    /// <summary>The time from the Hello to its reply, which is at least a round trip.</summary>
+    public TimeSpan HelloTime { get; private set; }
+
+    /// <inheritdoc cref="PolledStream.LastWriteProgressAt"/>
+    public long LastWriteProgressAt => networkStream?.LastWriteProgressAt ?? 0;
+
+    public void BeginStep(ConnectStep step)
     {
-        EndPoint[] targets = [address];
-        if (address is DnsEndPoint name)
-        {
-            var hosts = await resolve(name).WaitAsync(cancellationToken).ContinueOn(thread);
-            targets = System.Array.ConvertAll(hosts, EndPoint (host) => new IPEndPoint(host, name.Port));
-        }
-
-        SocketException? firstFailure = null;
-        foreach (var target in targets)
-        {
-            if (firstFailure is not null) ReplaceSocket();
-            if (await TryConnectAsync(target, cancellationToken).ConfigureAwait(false) is not { } failure) return;
-
-            firstFailure ??= failure;
-        }
-
-        throw firstFailure ?? new SocketException((int)SocketError.NoData);
+        Step = step;
+        OnStep?.Invoke();
     }
 
-    /// <summary>Returns the stream of the connected socket, after the TLS handshake if there is one.</summary>
-    /// <inheritdoc cref="TlsAuthenticator.AuthenticateAsClientAsync"/>
-    public async Task<Stream> CreateStreamAsync(TlsAuthenticator? tls, NodeId? peer, CancellationToken cancellationToken)
+    /// <exception cref="SocketException">The address refuses the connection, or has no route.</exception>
+    public async Task ConnectAsync(CancellationToken cancellationToken)
     {
-        socket.Blocking = true;             // NetworkStream demands it
-        var polled = new PolledStream(socket);
-        Stream stream = polled;
-        if (tls is not null)
+        BeginStep(ConnectStep.Tcp);
+        Socket.NoDelay = true;
+        Socket.Blocking = false;
+        try
         {
-            // The check of a certificate blocks, for seconds if it has to fetch a revocation list.
-            using var handshakeThread = new SocketThread("raft TLS handshake");
-            polled.Attach(handshakeThread);
-            stream = await handshakeThread.Run(() => tls.AuthenticateAsClientAsync(polled, peer, cancellationToken)).ContinueOn(thread);
+            Socket.Connect(target);
+        }
+        catch (SocketException failure) when (failure.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
+        {
+            do await thread.WaitAsync(Socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+            while (!Socket.Poll(0, SelectMode.SelectWrite) && !Socket.Poll(0, SelectMode.SelectError));
+
+            var error = (int)Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+            if (error != 0 || !Socket.Connected) throw new SocketException(error != 0 ? error : (int)SocketError.NotConnected);
         }
 
-        polled.Attach(thread);
-        return stream;
+        Socket.Blocking = true;             // NetworkStream demands it
+    }
+
+    /// <summary>Authenticates both sides if there is TLS, sends a Hello, and returns the Welcome.</summary>
+    /// <exception cref="ConnectionRejectedException">One side has rejected the other.</exception>
+    /// <exception cref="InvalidFrameException">The remote side does not use this protocol.</exception>
+    /// <exception cref="IOException">The connection has ended.</exception>
+    public async Task<Proto.Welcome> HandshakeAsync(Proto.Hello hello, TlsAuthenticator? tls, CancellationToken cancellationToken)
+    {
+        Stream = networkStream = new PolledStream(Socket);
+        if (tls is not null)
+        {
+            BeginStep(ConnectStep.Tls);
+
+            // The check of a certificate blocks, for seconds if it has to fetch a revocation list.
+            using var handshakeThread = new SocketThread("raft TLS handshake");
+            networkStream.Attach(handshakeThread);
+            NodeId? peer = hello.IsClient ? null : new(hello.To);
+            Stream = await handshakeThread.Run(() => tls.AuthenticateAsClientAsync(networkStream, peer, cancellationToken))
+                .ContinueOn(thread);
+        }
+
+        networkStream.Attach(thread);
+        BeginStep(ConnectStep.Hello);
+        try
+        {
+            var welcome = await ExchangeHelloAsync(hello, cancellationToken).ConfigureAwait(false);
+            if (hello.IsClient) tls?.RequireCertificateOf((TlsStream)Stream, new(welcome.Node));
+            return welcome;
+        }
+        catch (IOException failure) when (failure is EndOfStreamException || tls is not null)
+        {
+            // With TLS 1.3, the other side checks this side's certificate only now.
+            throw new IOException($"The peer closed the connection: {tls?.LikelyDisconnectReason ?? "it may require TLS"}", failure);
+        }
     }
 
     /// <summary>Closes the socket. May be called from any thread, and repeatedly.</summary>
-    public void Dispose() => socket.ShutdownAndDispose();
+    public void Abort() => Socket.ShutdownAndDispose();
 
-    /// <summary>A socket that has failed to connect cannot try again.</summary>
-    private void ReplaceSocket()
+    /// <summary>Closes the socket, and releases the stream. Call it when nothing reads any more.</summary>
+    public void Dispose()
     {
-        socket.Dispose();
-        socket = platform.CreateSocket(address);
+        Abort();
+        if (Stream is TlsStream) Stream.Dispose();
     }
 
-    private async Task<SocketException?> TryConnectAsync(EndPoint target, CancellationToken cancellationToken)
+    private async Task<Proto.Welcome> ExchangeHelloAsync(Proto.Hello hello, CancellationToken cancellationToken)
     {
-        try
-        {
-            socket.Blocking = false;
-            socket.Connect(target);
-            return null;
-        }
-        catch (SocketException failure)
-        {
-            if (failure.SocketErrorCode is not (SocketError.WouldBlock or SocketError.InProgress)) return failure;
-        }
+        var sentAt = Stopwatch.GetTimestamp();
+        await Stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Hello, hello), cancellationToken).ConfigureAwait(false);
 
-        do await thread.WaitAsync(socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
-        while (!socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError));
+        var head = new byte[Handshake.Preface.Length + FrameHeader.HeaderLength];
+        await Stream.ReadExactlyAsync(head.AsMemory(0, Handshake.Preface.Length), cancellationToken).ConfigureAwait(false);
+        Handshake.RequirePreface(head.AsSpan(0, Handshake.Preface.Length));
+        await Stream.ReadExactlyAsync(head.AsMemory(Handshake.Preface.Length), cancellationToken).ConfigureAwait(false);
+        var header = FrameHeader.Read(head.AsSpan(Handshake.Preface.Length), Handshake.MaxFrameBytes);
+        var reply  = new byte[header.MessageLength + header.AttachmentLength];
+        await Stream.ReadExactlyAsync(reply, cancellationToken).ConfigureAwait(false);
 
-        var error = (int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
-        return error != 0 ? new(error) : socket.Connected ? null : new((int)SocketError.NotConnected);
+        HelloTime = Stopwatch.GetElapsedTime(sentAt);
+        return Handshake.ProcessReply(header, new ReadOnlySequence<byte>(reply, 0, header.MessageLength));
     }
 }

@@ -12,7 +12,8 @@ namespace RxRaft.Transport;
 /// <summary>Connects to one peer, on a thread. Only <see cref="RetryNow"/> and <see cref="Addresses"/> are thread-safe.</summary>
 /// <remarks>
 /// TCP repeats a lost request to connect only after a second or more. So while an attempt gets no answer, further ones start beside
-/// it, and the first to succeed is used. The earlier ones continue, because the peer may only be far away.
+/// it, and the first to succeed is used. The earlier ones continue, because the peer may only be far away. Each attempt is an
+/// <see cref="AddressRace{T}"/> between the IP addresses of one address of the peer.
 /// </remarks>
 internal sealed class PeerConnector(
     TcpTransportOptions options, NodeId peer, EndPoint address, TlsAuthenticator? tls, TransportMonitor monitor, SocketThread thread)
@@ -24,7 +25,7 @@ internal sealed class PeerConnector(
 
     private readonly List<Attempt> attempts = [];                       // oldest first
     private readonly List<(EndPoint, string)> reportedFailures = [];    // since the last connection
-    private readonly Dictionary<DnsEndPoint, (Task<IPAddress[]> Result, TimeSpan Expiry)> lookups = [];
+    private readonly Dialer dialer = new(options.Platform, thread, options.HandshakeTimeout) { LookupLifetime = options.MaxReconnectDelay };
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private TaskCompletionSource? pause;
     private TimeSpan nextAttempt;
@@ -34,7 +35,7 @@ internal sealed class PeerConnector(
     private TimeSpan nextImmediateRedial;
     private int immediateRetries;                                       // left, since the last connection ended
 
-    // Only tentative handshakes may overlap. The first connection is not tentative, which saves it a round trip.
+    // Only tentative handshakes may overlap. The first connection to an IP address is not tentative, which saves it a round trip.
     private bool hasConnectedBefore;
 
     /// <summary>The addresses that the attempts use.</summary>
@@ -67,13 +68,13 @@ internal sealed class PeerConnector(
         OutboundConnection? connected = null;
         while (!cancellationToken.IsCancellationRequested && isNeeded())
         {
-            connected = await AdvanceAttemptsAsync(cancellationToken).ConfigureAwait(false);
+            connected = CollectAttempts();
             if (connected is not null) break;
 
             if (Interlocked.Exchange(ref mustRetryNow, false))
             {
                 (failures, nextAttempt) = (0, TimeSpan.Zero);
-                ForgetLookups(expiredAt: TimeSpan.MaxValue);
+                dialer.ForgetAnswers();
             }
 
             if (clock.Elapsed >= nextAttempt) StartAttempt(cancellationToken);
@@ -103,70 +104,45 @@ internal sealed class PeerConnector(
     private void StartAttempt(CancellationToken cancellationToken)
     {
         nextAttempt = clock.Elapsed + options.KeepAliveInterval;
-        if (attempts.Count >= MaxAttempts || (!hasConnectedBefore && attempts.Exists(attempt => attempt.IsOpen))) return;
+        if (attempts.Count >= MaxAttempts) return;
+        if (!hasConnectedBefore && attempts.Exists(attempt => attempt is { IsOpen: true, IsClosed: false })) return;
 
         var target = Addresses.GetNext();
-        try
-        {
-            var connection = new OutboundConnection(options, peer, target, tls, thread);        // throws if there is no free socket
-            var attempt = new Attempt(connection);
-            attempts.Add(attempt);
-            attempt.Run(connection.OpenAsync(ResolveAsync, cancellationToken), WakeUp);
-        }
-        catch (Exception failure)
-        {
-            OnFailure(target, failure, hasReachedPeer: false);
-        }
+        var attempt = new Attempt(dialer, target, HandshakeAsync, failure => AdjustPace(target, failure));
+        attempts.Add(attempt);
+        attempt.Start(WakeUp, cancellationToken);
     }
 
-    /// <summary>Shares a running or recent lookup between the attempts.</summary>
-    /// <remarks>Each lookup needs a thread. And if the name server is slower than the attempts, a later one can use its answer.</remarks>
-    private Task<IPAddress[]> ResolveAsync(DnsEndPoint name)
+    private async Task<OutboundConnection> HandshakeAsync(Attempt attempt, OutboundSocket socket, CancellationToken cancellationToken)
     {
-        ForgetLookups(expiredAt: clock.Elapsed);
-        if (lookups.TryGetValue(name, out var lookup)) return lookup.Result;
+        attempt.IsOpen = true;
+        Abandon(other => !other.IsOpen && other.Address.Equals(attempt.Address));
 
-        var result = options.Platform.Resolve(name);
-        lookups[name] = (result, clock.Elapsed + options.MaxReconnectDelay);
-        return result;
+        // Unlike a lost request to connect, a handshake costs the peer a thread and processor time. A peer that is slower than
+        // these attempts would only ever get to those that have already timed out.
+        if (++handshakes > options.UnresponsivePeerTimeout / options.KeepAliveInterval) BackOff();
+
+        var hello = Handshake.CreateHello(options.Cluster, options.NodeId, peer, options.GetClusterIdentity());
+        hello.IsTentative = hasConnectedBefore || attempt.Address is DnsEndPoint;
+        hello.Addresses.Add(options.GetOwnAddresses());
+        socket.Socket.Configure(options.UnresponsivePeerTimeout);
+        var welcome = await socket.HandshakeAsync(hello, tls, cancellationToken).ConfigureAwait(false);
+        return new(options, attempt.Address, socket, welcome, tls, thread);
     }
 
-    private void ForgetLookups(TimeSpan expiredAt)
+    /// <summary>Reports the attempts that have failed, and returns the first complete connection.</summary>
+    private OutboundConnection? CollectAttempts()
     {
-        foreach (var (name, (result, expiry)) in lookups)
-            if (result.Exception is not null || (result.IsCompleted && expiredAt >= expiry)) lookups.Remove(name);
-    }
-
-    /// <summary>Starts the handshake of an attempt whose socket has connected, and returns the first complete connection.</summary>
-    private async Task<OutboundConnection?> AdvanceAttemptsAsync(CancellationToken cancellationToken)
-    {
-        attempts.RemoveAll(attempt => attempt.IsAbandoned && attempt.CleanUp.IsCompleted);
-        while (attempts.Find(attempt => !attempt.IsAbandoned && attempt.Step.IsCompleted) is { } attempt)
+        attempts.RemoveAll(attempt => attempt.IsClosed && attempt.CleanUp.IsCompleted);
+        while (attempts.Find(attempt => attempt is { IsClosed: false, HasEnded: true }) is { } attempt)
         {
-            if (await attempt.GetFailureAsync().ConfigureAwait(false) is { } failure)
-            {
-                attempts.Remove(attempt);
-                attempt.Connection.Dispose();
-                if (!cancellationToken.IsCancellationRequested)
-                    OnFailure(attempt.Connection.Address, failure, attempt.Connection.IsPeerAuthenticated);
-            }
-            else if (attempt.IsOpen)
-            {
-                attempts.Remove(attempt);
-                hasConnectedBefore = true;
-                Addresses.OnConnected(attempt.Connection.Address);
-                return attempt.Connection;
-            }
-            else
-            {
-                attempt.IsOpen = true;
-                Abandon(other => !other.IsOpen && other.Connection.Address.Equals(attempt.Connection.Address));
-                attempt.Run(attempt.Connection.HandshakeAsync(isTentative: hasConnectedBefore, cancellationToken), WakeUp);
+            attempt.IsClosed = true;
+            if (attempt.Failure is { } failure) Report(attempt.Address, failure);
+            if (attempt.Connection is not { } connection) continue;
 
-                // Unlike a lost request to connect, a handshake costs the peer a thread and processor time. A peer that is slower than
-                // these attempts would only ever get to those that have already timed out.
-                if (++handshakes > options.UnresponsivePeerTimeout / options.KeepAliveInterval) BackOff();
-            }
+            hasConnectedBefore = true;
+            Addresses.OnConnected(attempt.Address);
+            return connection;
         }
 
         return null;
@@ -175,7 +151,7 @@ internal sealed class PeerConnector(
     private void Abandon(Func<Attempt, bool> isSelected)
     {
         foreach (var attempt in attempts)
-            if (!attempt.IsAbandoned && isSelected(attempt)) attempt.Abandon();
+            if (!attempt.IsClosed && isSelected(attempt)) attempt.Abandon();
     }
 
     private void BackOff() => nextAttempt = clock.Elapsed + ReconnectDelay.Calculate(
@@ -185,31 +161,37 @@ internal sealed class PeerConnector(
     private static bool IsReset(Exception failure) =>
         failure is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.NotConnected };
 
-    /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
-    private void OnFailure(EndPoint target, Exception failure, bool hasReachedPeer)
+    /// <summary>Acts on the failure of one IP address at once, although the attempt may still wait for others.</summary>
+    private void AdjustPace(EndPoint target, ConnectFailure failure)
     {
         // The network may recover at any moment. A relay shows such a failure by closing the connection to a peer that worked before.
         // Other failures persist, and each attempt costs the peer a log message, or the name server a query.
-        var isNetworkFailure = failure is OperationCanceledException
-            or SocketException { SocketErrorCode: not (SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData) }
-            || (failure is IOException && hasConnectedBefore && !hasReachedPeer);
-        if (failure is SocketException { SocketErrorCode: SocketError.ConnectionRefused } && target.Equals(Addresses.Current))
+        var isPeerAuthenticated = tls is not null && failure.Step == ConnectStep.Hello;
+        var isNetworkFailure = failure is { Cause: TimeoutException } or { Step: not ConnectStep.Lookup, Cause: SocketException }
+            || (failure.Cause is IOException && hasConnectedBefore && !isPeerAuthenticated);
+
+        // The peer may never have listened at the other addresses of its name.
+        if (failure.IsRefusal && target.Equals(Addresses.Current) && (target is IPEndPoint || failure.Target.Equals(dialer.LastWorking)))
             OnRefused?.Invoke();
-        else if (immediateRetries > 0 && !hasReachedPeer && IsReset(failure))
+        else if (immediateRetries > 0 && !isPeerAuthenticated && IsReset(failure.Cause))
             (nextAttempt, immediateRetries) = (TimeSpan.Zero, immediateRetries - 1);
         else if (!isNetworkFailure) BackOff();
+        WakeUp();
+    }
 
+    /// <summary>Counts a failed attempt, and reports it if its cause is new.</summary>
+    private void Report(EndPoint target, ConnectFailedException failure)
+    {
         monitor.CountFailedAttempt();
-        if (failure is ConnectionRejectedException { Reason: ConnectionRejectionReason.WrongCluster }) monitor.ForeignPeers.OnNext(peer);
-        var (reason, detail) = failure switch
+        var reason = failure.Failures[0].Cause switch
         {
-            ConnectionRejectedException rejected => (Some(rejected.Reason), rejected.Message),
-            InvalidFrameException invalid => (Some(invalid.Reason), invalid.Message),
-            OperationCanceledException => (None, $"No connection within {options.HandshakeTimeout}"),
-            IOException when failure is EndOfStreamException || hasReachedPeer => (None,
-                $"The peer closed the connection during the handshake: {tls?.LikelyDisconnectReason ?? "it may require TLS"}"),
-            _ => (Option<ConnectionRejectionReason>.None, failure.Message),
+            ConnectionRejectedException rejected => Some(rejected.Reason),
+            InvalidFrameException invalid => Some(invalid.Reason),
+            _ => Option<ConnectionRejectionReason>.None,
         };
+        if (reason == ConnectionRejectionReason.WrongCluster) monitor.ForeignPeers.OnNext(peer);
+
+        var detail = failure.Message;
         if (reportedFailures.Contains((target, detail))) return;
 
         if (reportedFailures.Count == MaxRememberedFailures) reportedFailures.RemoveAt(0);
@@ -217,39 +199,58 @@ internal sealed class PeerConnector(
         monitor.Report(new TransportEvent.ConnectFailed(peer, target, reason, detail));
     }
 
-    /// <summary>One attempt. It has two steps: opening the socket, and the handshake.</summary>
-    private sealed class Attempt(OutboundConnection connection)
+    private sealed class Attempt
     {
-        public OutboundConnection Connection => connection;
+        private readonly AddressRace<OutboundConnection> race;
 
-        public Task Step { get; private set; } = Task.CompletedTask;
+        public Attempt(
+            Dialer dialer, EndPoint address, Func<Attempt, OutboundSocket, CancellationToken, Task<OutboundConnection>> handshake,
+            Action<ConnectFailure> onFailure)
+        {
+            Address = address;
+            race = new(dialer, address, (socket, timeout) => handshake(this, socket, timeout)) { OnFailure = onFailure };
+        }
 
-        /// <summary>Completes after the step, when nothing of this attempt runs any more. Never fails.</summary>
-        public Task CleanUp { get; private set; } = Task.CompletedTask;
+        public EndPoint Address { get; }
 
+        /// <summary>Whether one of its IP addresses has accepted the connection.</summary>
         public bool IsOpen { get; set; }
 
-        public bool IsAbandoned { get; private set; }
+        /// <summary>Whether the race has ended: with a connection, with a failure, or cancelled.</summary>
+        public bool HasEnded { get; private set; }
 
-        public void Run(Task step, Action onCompleted) => (Step, CleanUp) = (step, RunAfterAsync(step, onCompleted));
+        /// <summary>Whether its result was collected, or is no longer needed.</summary>
+        public bool IsClosed { get; set; }
 
-        public async Task<Exception?> GetFailureAsync()
-        {
-            await CleanUp.ConfigureAwait(false);
-            return Step.IsCanceled ? new OperationCanceledException() : Step.Exception?.InnerException;
-        }
+        public OutboundConnection? Connection { get; private set; }
 
-        /// <summary>Closes the connection. A running handshake finishes first, or the peer would log it as rejected.</summary>
+        public ConnectFailedException? Failure { get; private set; }
+
+        /// <summary>Completes when nothing of this attempt runs any more. Never fails.</summary>
+        public Task CleanUp { get; private set; } = Task.CompletedTask;
+
+        public void Start(Action onEnded, CancellationToken cancellationToken) => CleanUp = RunAsync(onEnded, cancellationToken);
+
         public void Abandon()
         {
-            if (!IsOpen) connection.Dispose();
-            (IsAbandoned, CleanUp) = (true, RunAfterAsync(CleanUp, connection.Dispose));
+            IsClosed = true;
+            race.Abandon();
         }
 
-        private static async Task RunAfterAsync(Task task, Action action)
+        private async Task RunAsync(Action onEnded, CancellationToken cancellationToken)
         {
-            await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            action();
+            try
+            {
+                Connection = await race.RunAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is ConnectFailedException or OperationCanceledException)
+            {
+                Failure = failure as ConnectFailedException;
+            }
+
+            HasEnded = true;
+            onEnded();
+            await race.WaitForStepsAsync().ConfigureAwait(false);
         }
     }
 }

@@ -10,6 +10,10 @@ namespace RxRaft.Transport;
 internal class PolledStream(Socket socket) : NetworkStream(socket, ownsSocket: false)
 {
     private SocketThread? thread;
+    private long lastWriteProgressAt;
+
+    /// <summary>The <see cref="Environment.TickCount64"/> at which a write that had to wait could last continue.</summary>
+    public long LastWriteProgressAt => Volatile.Read(ref lastWriteProgressAt);
 
     private SocketThread Thread => thread ?? throw new InvalidOperationException("The stream has no thread");
 
@@ -37,11 +41,19 @@ internal class PolledStream(Socket socket) : NetworkStream(socket, ownsSocket: f
     /// <summary>Writes on the calling thread, as far as the operating system accepts the bytes without waiting.</summary>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        var hasWaited = false;
         while (!buffer.IsEmpty)
         {
             var count = Socket.Send(buffer.Span, SocketFlags.None, out var error);
-            if (HasSucceeded(error)) buffer = buffer[count..];
-            else await Thread.WaitAsync(Socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+            if (HasSucceeded(error))
+            {
+                buffer = buffer[count..];
+                if (hasWaited) Volatile.Write(ref lastWriteProgressAt, Environment.TickCount64);
+                continue;
+            }
+
+            hasWaited = true;
+            await Thread.WaitAsync(Socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -17,9 +17,6 @@ internal sealed class PongSender(Socket socket)
     /// <summary>The time since a Pong was last due, in milliseconds.</summary>
     public uint Silence => (uint)Math.Clamp(Environment.TickCount64 - Volatile.Read(ref lastDueAt), 0, uint.MaxValue);
 
-    /// <summary>Whether the other side has sent anything at all. Only for the reading thread.</summary>
-    public bool HasEverReceived { get; private set; }
-
     /// <summary>Creates the stream of the socket. It lies below TLS, so that an incomplete TLS record also counts as progress.</summary>
     public PolledStream CreateStream() => new ObservedStream(socket, this);
 
@@ -57,9 +54,7 @@ internal sealed class PongSender(Socket socket)
             sender.isWaitingForBytes = true;
             try
             {
-                var count = Socket.Receive(buffer);
-                sender.HasEverReceived |= count > 0;
-                return count;
+                return Socket.Receive(buffer);
             }
             catch (SocketException failure)
             {

@@ -118,7 +118,8 @@ internal sealed class RemotePeer(
     public void CheckSendProgress(long now)
     {
         var queue = Volatile.Read(ref sendQueue);
-        if (queue?.IsWriteStalled(now) == true) connection?.Abort($"A write was not complete within {options.FrameTimeout}");
+        if (connection is { } current && queue?.IsWriteStalled(now, current.LastWriteProgressAt) == true)
+            current.Abort($"A write made no progress for {options.FrameTimeout}");
 
         long total;
         lock (gate) total = dropped + (sendQueue?.DroppedMessages ?? 0);

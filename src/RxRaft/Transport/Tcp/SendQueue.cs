@@ -122,11 +122,12 @@ internal sealed class SendQueue(
         WriteQueuedFrames();
     }
 
-    /// <summary>Whether the current write has taken longer than <see cref="TcpConnectionOptions.FrameTimeout"/>.</summary>
+    /// <summary>Whether the current write has made no progress for <see cref="TcpConnectionOptions.FrameTimeout"/>.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
-    public bool IsWriteStalled(long now)
+    /// <param name="lastProgressAt">The time at which the connection has last accepted a part of a write.</param>
+    public bool IsWriteStalled(long now, long lastProgressAt = 0)
     {
-        lock (gate) return isWriting && now - writeStartedAt > options.FrameTimeout.TotalMilliseconds;
+        lock (gate) return isWriting && now - Math.Max(writeStartedAt, lastProgressAt) > options.FrameTimeout.TotalMilliseconds;
     }
 
     /// <summary>Drops all messages, now and in future.</summary>

@@ -10,10 +10,15 @@ internal static class SocketExtensions
 
     private static readonly byte[] Disabled = new byte[sizeof(int)];
 
-    /// <summary>Creates a socket that can connect to an address.</summary>
-    public static Socket CreateFor(EndPoint address) => address is IPEndPoint ip
-        ? new(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
-        : new(SocketType.Stream, ProtocolType.Tcp);
+    /// <summary>Creates a socket that can connect to an IP address, or listen at it.</summary>
+    public static Socket CreateFor(EndPoint address) => new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+
+    /// <summary>Returns the remote address of an accepted socket. A socket for both families shows IPv4 addresses as IPv6 ones.</summary>
+    public static IPEndPoint GetRemoteAddress(this Socket socket) => socket.RemoteEndPoint switch
+    {
+        IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped => new(mapped.Address.MapToIPv4(), mapped.Port),
+        var other => other as IPEndPoint ?? new(IPAddress.None, 0),
+    };
 
     /// <summary>
     /// Disables Nagle's algorithm and enables the detection of unresponsive peers: by keep-alive probes and, on Linux, also

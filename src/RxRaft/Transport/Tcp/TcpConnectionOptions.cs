@@ -26,12 +26,12 @@ public record TcpConnectionOptions
     public int MaxQueuedBytes { get; init; } = 16 << 20;
 
     /// <summary>
-    /// Maximum number of inbound connections with an incomplete handshake. If there are more, the host with the most of
-    /// them loses its oldest one. Above 0; default: 64.
+    /// Maximum number of handshakes with inbound connections that run at once, each on a thread. Above 0; default: 64.
     /// </summary>
     /// <remarks>
-    /// Each of these connections has a thread. For a moment there may be twice as many threads, half of them for connections
-    /// that are being closed.
+    /// Further connections wait, and so do those that have sent nothing yet. While one is ready, a handshake that has taken half of
+    /// <see cref="HandshakeTimeout"/> is closed. If more than <see cref="MaxClients"/> plus this number wait, the host with the most
+    /// loses its oldest one.
     /// </remarks>
     public int MaxConcurrentHandshakes { get; init; } = 64;
 
@@ -39,14 +39,14 @@ public record TcpConnectionOptions
     public int MaxClients { get; init; } = 1_000;
 
     /// <summary>
-    /// Maximum duration of the handshake, including TLS and, for outbound connections, the attempt to connect. Above 0, at most
-    /// one hour; default: 2 s.
+    /// Maximum duration of the handshake, including TLS and, for outbound connections, the attempt to connect. Each IP address of a
+    /// name has this time, and so has each lookup. Above 0, at most one hour; default: 2 s.
     /// </summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Maximum time from the first to the last byte of a received frame, or of a single write. Above 0, at most one hour;
-    /// default: 30 s.
+    /// Maximum time without progress within a received frame or a write, and without bytes from a remote client. Above 0, at most one
+    /// hour; default: 30 s.
     /// </summary>
     public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

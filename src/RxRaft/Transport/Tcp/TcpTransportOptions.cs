@@ -27,6 +27,7 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     public NodeId NodeId { get; init; }
 
     /// <summary>The address and port where this node accepts connections. Port 0 selects a free port.</summary>
+    /// <remarks>[::] means all interfaces, with IPv6 and IPv4, also on a machine without IPv6. 0.0.0.0 means only IPv4.</remarks>
     public IPEndPoint Listen { get; init; }
 
     /// <summary>

@@ -12,13 +12,19 @@ internal sealed record TransportPlatform
     /// <summary>The real functions of the operating system.</summary>
     public static readonly TransportPlatform Default = new();
 
-    /// <summary>Creates a socket that can connect to an address.</summary>
+    /// <summary>Creates a socket that can connect to an IP address.</summary>
     public Func<EndPoint, Socket> CreateSocket { get; init; } = SocketExtensions.CreateFor;
 
-    /// <summary>Looks up the addresses of a host, on a new thread. The asynchronous lookup of .NET needs the thread pool.</summary>
+    /// <summary>Looks up the addresses of one family, on a new thread. The asynchronous lookup of .NET needs the thread pool.</summary>
     public Func<DnsEndPoint, Task<IPAddress[]>> Resolve { get; init; } = static name => Task.Factory.StartNew(
         () => Dns.GetHostAddresses(name.Host, name.AddressFamily),
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <summary>Whether the operating system can create IPv6 sockets.</summary>
+    public bool SupportsIPv6 { get; init; } = Socket.OSSupportsIPv6;
+
+    /// <summary>The time in one step after which the next address of a name is tried too (RFC 8305, §5).</summary>
+    public TimeSpan AttemptDelay { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Blocks until a listening socket has a connection. The transport ends the wait by closing the socket.</summary>
     public Func<Socket, CancellationToken, Socket> AcceptSocket { get; init; } = static (listener, _) => listener.Accept();

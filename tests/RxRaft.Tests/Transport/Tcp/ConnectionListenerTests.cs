@@ -1,40 +1,111 @@
 using System.Collections.Generic;
+using System.Linq;
 using System.Net;
 using System.Net.Sockets;
-using System.Threading;
 using System.Threading.Tasks;
 using static RxRaft.Tests.TestTransport;
 
 namespace RxRaft.Tests;
 
-/// <summary>The limits on the number of connections.</summary>
+/// <summary>The addresses at which a node listens, and the limits on the number of connections.</summary>
 public sealed class ConnectionListenerTests
 {
+    [Theory]
+    [InlineData(true, "127.0.0.1")]
+    [InlineData(true, "::1")]
+    [InlineData(false, "127.0.0.1")]
+    public async Task All_IPv6_interfaces_include_IPv4_also_on_a_machine_without_IPv6(bool supportsIPv6, string host)
+    {
+        if (supportsIPv6 && !FreePorts.HasIPv6) return;
+
+        await using var node = TestTransport.Start(CreateOptions(S1) with
+        {
+            Listen = new(IPAddress.IPv6Any, 0),
+            Tls = TestCertificates.CreateTlsOptions(S1),
+            Platform = supportsIPv6 ? new() : new() { SupportsIPv6 = false },
+        });
+        await using var peer = TestTransport.Start(CreateOptions(S2) with { Tls = TestCertificates.CreateTlsOptions(S2) });
+        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
+        peer.Transport.AddPeer(S1, new IPEndPoint(IPAddress.Parse(host), node.Transport.LocalEndPoint.Port));
+
+        Assert.Equal(host, $"{((IPEndPoint)(await WaitForInboundConnection(node)).RemoteEndPoint).Address}");
+        Assert.Equal(supportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, node.Transport.LocalEndPoint.Address);
+    }
+
     [Fact]
-    public async Task Peer_can_connect_while_many_idle_connections_are_open()
+    public async Task Connections_that_send_nothing_take_no_place_among_the_handshakes()
     {
         await using var node = StartNode();
         var clients = await ConnectClients(node, 20);
 
         await using var peer = TestTransport.Start(S2);
         ConnectAll(node, peer);
-        await peer.WaitForConnection(S1);
 
         await WaitForInboundConnection(node);
-        Assert.InRange(node.Transport.Counters.RejectedConnections[ConnectionRejectionReason.TooManyHandshakes], 17, 1_000);
-        Assert.Equal([ConnectionRejectionReason.TooManyHandshakes], node.Transport.Counters.RejectedConnections.Keys);
+        Assert.DoesNotContain(ConnectionRejectionReason.TooManyHandshakes, node.Transport.Counters.RejectedConnections.Keys);
         foreach (var client in clients) client.Dispose();
     }
 
     [Fact]
-    public async Task Only_the_oldest_handshake_is_closed_when_there_is_one_too_many()
+    public async Task New_connections_wait_for_running_handshakes_and_do_not_close_them()
     {
-        await using var node = StartNode();
+        var threads = 0;
+        await using var node = StartNode(platform: new()
+        {
+            StartThread = thread =>
+            {
+                threads++;
+                thread.Start();
+            },
+        });
+        node.Transport.Clients.Handler = (_, _, _) => Task.CompletedTask;
+        var hello = RawClient.EncodeHello(message => message.IsClient = true);
+        var clients = await ConnectClients(node, 20);
+        foreach (var client in clients) await client.GetStream().WriteAsync(hello.AsMemory(..1));
+
+        // The node closes this one without a thread, after it has seen all earlier ones.
+        using var last = await RawClient.Connect(node);
+        var stream = last.GetStream();
+        last.Client.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
+        Assert.Equal(4, threads);
+
+        foreach (var client in clients) await client.GetStream().WriteAsync(hello.AsMemory(1..));
+        var preface = new byte[Handshake.Preface.Length];
+        foreach (var client in clients) await client.GetStream().ReadExactlyAsync(preface).AsTask().WaitAsync(MaxWait);
+        Assert.Empty(node.Transport.Counters.RejectedConnections);
+        foreach (var client in clients) client.Dispose();
+    }
+
+    [Fact]
+    public async Task Stalled_handshakes_lose_their_places_to_waiting_connections()
+    {
+        await using var node = StartNode(handshakeTimeout: TimeSpan.FromSeconds(1));
+        var clients = new List<TcpClient>();
+        while (clients.Count < 12)
+        {
+            clients.Add(await RawClient.Connect(node));
+            await clients[^1].GetStream().WriteAsync(RawClient.EncodeHello().AsMemory(..1));
+        }
+
+        await using var peer = TestTransport.Start(S2);
+        ConnectAll(node, peer);
+
+        await WaitForInboundConnection(node);
+        await node.WaitForEvent<TransportEvent.Rejected>(rejected =>
+            rejected.Detail == "Closed to make room for a new connection: the handshake was not complete within 00:00:00.5000000");
+        foreach (var client in clients) client.Dispose();
+    }
+
+    [Fact]
+    public async Task Only_the_oldest_waiting_connection_is_closed_when_there_is_one_too_many()
+    {
+        await using var node = StartNode(maxClients: 1);
         node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
-        var clients = await ConnectClients(node, 5);
+        var clients = await ConnectClients(node, 6);
 
         AssertTooManyHandshakes(
-            "Closed to make room for a new connection: 4 were in their handshakes", clients[0],
+            "Closed to make room for a new connection: 5 were waiting for their handshakes", clients[0],
             await node.WaitForEvent<TransportEvent.Rejected>());
         await RawClient.ReadUntilClosed(clients[0]);
         await clients[1].GetStream().WriteAsync(RawClient.EncodeHello());
@@ -49,28 +120,15 @@ public sealed class ConnectionListenerTests
     [InlineData("1a 2a 2b", "2a")]
     [InlineData("1a 2a 3a 3b 2b 2c", "2a")]
     [InlineData("1a 2a 3a 3b 2b", "2a")]
-    public void Oldest_handshake_of_the_host_with_the_most_handshakes_is_closed(string handshakes, string closed) =>
-        Assert.Equal(closed, ConnectionListener.SelectConnectionToEvict(
-            handshakes.Split(' '), connection => new IPAddress([10, 0, 0, (byte)connection[0]])));
+    public void Oldest_connection_of_the_host_with_the_most_is_closed(string waiting, string closed) =>
+        Assert.Equal(closed, HandshakeQueue.SelectToEvict(waiting.Split(' '), GetHost));
 
-    /// <summary>The threads of closed connections may take a moment to end. Here they never start.</summary>
-    [Fact]
-    public async Task Connection_is_rejected_if_too_many_threads_of_closed_connections_are_left()
-    {
-        var threads  = new List<Thread>();
-        var platform = TransportPlatform.Default with { StartThread = thread => { lock (threads) threads.Add(thread); } };
-        await using var node = TestTransport.Start(CreateOptions(S1) with { MaxConcurrentHandshakes = 3, Platform = platform });
-        var clients = await ConnectClients(node, 7);
-
-        var rejected = await node.WaitForEvent<TransportEvent.Rejected>().ContinueWith(result =>
-        {
-            foreach (var thread in threads) thread.Start();         // the transport waits for them when it is disposed
-            return result;
-        }, TaskScheduler.Default).Unwrap();
-        AssertTooManyHandshakes("6 other connections are in their handshakes or being closed", clients[6], rejected);
-        Assert.Equal(6, threads.Count);
-        foreach (var client in clients) client.Dispose();
-    }
+    [Theory]
+    [InlineData("1a 1b", "1", "1b")]
+    [InlineData("2a 2b 1a 1b", "1 1 2", "2b")]
+    [InlineData("3a 2a 1a", "1 2", "3a")]
+    public void Newest_connection_of_the_host_with_the_fewest_handshakes_is_next(string waiting, string running, string next) =>
+        Assert.Equal(next, HandshakeQueue.SelectToStart(waiting.Split(' '), GetHost, running.Split(' ').Select(GetHost)));
 
     [Fact]
     public async Task Newer_connection_from_a_peer_replaces_the_older_one()
@@ -87,9 +145,17 @@ public sealed class ConnectionListenerTests
         Assert.Equal("A newer connection from S2 replaced this one; if this repeats, two processes run as S2", lost.Detail);
     }
 
-    /// <summary>Starts a node that allows four handshakes at the same time, which do not time out during a test.</summary>
-    private static TestTransport StartNode() =>
-        TestTransport.Start(CreateOptions(S1) with { MaxConcurrentHandshakes = 4, HandshakeTimeout = 10 * MaxWait });
+    /// <summary>Starts a node that allows four handshakes at the same time. By default they do not time out during a test.</summary>
+    private static TestTransport StartNode(TimeSpan? handshakeTimeout = null, int maxClients = 100, TransportPlatform? platform = null) =>
+        TestTransport.Start(CreateOptions(S1) with
+        {
+            MaxConcurrentHandshakes = 4,
+            MaxClients = maxClients,
+            HandshakeTimeout = handshakeTimeout ?? 10 * MaxWait,
+            Platform = platform ?? new(),
+        });
+
+    private static IPAddress GetHost(string connection) => new([10, 0, 0, (byte)connection[0]]);
 
     private static async Task<List<TcpClient>> ConnectClients(TestTransport node, int count)
     {
@@ -98,7 +164,7 @@ public sealed class ConnectionListenerTests
         return clients;
     }
 
-    private static Task WaitForInboundConnection(TestTransport node) =>
+    private static Task<TransportEvent.Connected> WaitForInboundConnection(TestTransport node) =>
         node.WaitForEvent<TransportEvent.Connected>(connected => connected.Direction == ConnectionDirection.Inbound);
 
     private static void AssertTooManyHandshakes(string detail, TcpClient client, TransportEvent.Rejected rejected) =>

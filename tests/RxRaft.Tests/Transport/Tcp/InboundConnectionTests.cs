@@ -79,6 +79,24 @@ public sealed class InboundConnectionTests
         AssertRejected(ConnectionRejectionReason.TimedOut, [.. RawClient.EncodeHello(), 9, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 1]);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Frame_may_take_longer_than_the_timeout_while_its_bytes_keep_arriving()
+    {
+        await using var node = TestTransport.Start(CreateOptions(S1) with { FrameTimeout = TimeSpan.FromSeconds(1) });
+        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
+        using var client = await RawClient.Connect(node);
+        await client.GetStream().WriteAsync(RawClient.EncodeHello());
+        var vote = new RaftMessage.RequestVoteReply(new(3), VoteGranted: true);
+        var frame = TestFrames.Encode(vote);
+
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.6) / frame.Length);
+        for (var i = 0; i < frame.Length && await timer.WaitForNextTickAsync(); i++)
+            await client.GetStream().WriteAsync(frame.AsMemory(i, 1));
+
+        await node.WaitForMessage(vote);
+    }
+
+    [Fact]
     public async Task Unknown_message_is_skipped_and_the_connection_stays_open()
     {
         await using var node = StartNode(NoTimeout);

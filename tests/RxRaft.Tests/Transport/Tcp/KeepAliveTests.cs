@@ -239,14 +239,13 @@ public sealed class KeepAliveTests
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
-        var socket = SocketExtensions.CreateFor(server.LocalEndpoint);
-        var options = CreateOptions(S1) with { HandshakeTimeout = Never, Platform = new() { CreateSocket = _ => socket } };
         using var thread = new SocketThread("test");
-        using var connection = new OutboundConnection(options, S2, server.LocalEndpoint, null, thread);
-        await thread.Run(() => connection.OpenAsync(options.Platform.Resolve, default));
+        using var socket = new OutboundSocket((IPEndPoint)server.LocalEndpoint, TransportPlatform.Default, thread);
+        using var connection = new OutboundConnection(CreateOptions(S1), server.LocalEndpoint, socket, new(), null, thread);
+        await thread.Run(() => socket.ConnectAsync(default));
         using var peer = await server.AcceptSocketAsync();
         await peer.SendAsync(KeepAlive.Pong);
-        await WaitUntil(() => socket.Available > 0);
+        await WaitUntil(() => socket.Socket.Available > 0);
 
         connection.CountInterval();
 

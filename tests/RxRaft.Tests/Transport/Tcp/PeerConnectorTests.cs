@@ -69,7 +69,7 @@ public sealed class PeerConnectorTests : IDisposable
 
         await FailToConnect(connector);
 
-        Assert.Equal(1, lookups);
+        Assert.Equal(options.Platform.SupportsIPv6 ? 2 : 1, lookups);
 
         Task<IPAddress[]> Resolve(DnsEndPoint name)
         {

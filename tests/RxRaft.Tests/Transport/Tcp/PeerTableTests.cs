@@ -72,13 +72,13 @@ public sealed class PeerTableTests : IDisposable
     public async Task Unknown_node_needs_a_certificate_for_its_own_id()
     {
         await using var node = Start(CreateOptions(S1) with { Tls = TestCertificates.CreateTlsOptions(S1), HandshakeTimeout = MaxWait });
-        var options = CreateOptions(S2) with { GetOwnAddresses = () => Seq1("localhost:7000"), HandshakeTimeout = MaxWait };
+        var hello = Handshake.CreateHello(TestClusterId, S2, S1);
+        hello.Addresses.Add("localhost:7000");
         var tls = new TlsAuthenticator(TestCertificates.CreateTlsOptions(S3), TestClusterId, TimeProvider.System);
-        using var connection = new OutboundConnection(options, S1, node.Transport.LocalEndPoint, tls, peerThread);
-        await peerThread.Run(() => connection.OpenAsync(options.Platform.Resolve, default));
+        using var socket = new OutboundSocket(node.Transport.LocalEndPoint, TransportPlatform.Default, peerThread);
+        await peerThread.Run(() => socket.ConnectAsync(default));
 
-        await Assert.ThrowsAsync<ConnectionRejectedException>(
-            () => peerThread.Run(() => connection.HandshakeAsync(isTentative: false, default)));
+        await Assert.ThrowsAsync<ConnectionRejectedException>(() => peerThread.Run(() => socket.HandshakeAsync(hello, tls, default)));
 
         Assert.False(node.Transport.IsKnownNode(S2));
     }

@@ -26,7 +26,7 @@ public sealed class ResourceExhaustionTests
 
         await node1.WaitForConnection(S2);
         Assert.Equal(3, node1.Transport.Counters.FailedConnectionAttempts);
-        Assert.Equal(TooManySockets.Message, (await node1.WaitForEvent<TransportEvent.ConnectFailed>()).Detail);
+        Assert.Equal($"TCP handshake: {TooManySockets.Message}", (await node1.WaitForEvent<TransportEvent.ConnectFailed>()).Detail);
     }
 
     [Fact]
@@ -66,6 +66,7 @@ public sealed class ResourceExhaustionTests
             },
         });
         using var client = await RawClient.Connect(node1);
+        await client.GetStream().WriteAsync(RawClient.EncodeHello());
         Assert.Equal(
             new TransportEvent.OperationFailed("accept", "no thread"), await node1.WaitForEvent<TransportEvent.OperationFailed>());
         await RawClient.ReadUntilClosed(client);

@@ -31,13 +31,13 @@ public sealed class TlsAuthenticatorTests
     public Task Certificate_of_an_unknown_authority_is_rejected() => AssertRejected(
         CreateTlsOptions(S2, OtherAuthority),
         @"The certificate CN=S2 \(issuer CN=theirs, .* is not accepted: PartialChain",
-        "closed the connection during the handshake: it may not trust this node's certificate");
+        "RxRaft handshake: The peer closed the connection: it may not trust this node's certificate");
 
     [Fact]
     public Task Expired_certificate_is_rejected_and_its_owner_reports_the_reason() => AssertRejected(
         CreateTlsOptions(S2, TrustedAuthority, validDays: -1),
         @"The certificate CN=S2 \(issuer CN=ours, valid from .* is not accepted: NotTimeValid",
-        "closed the connection during the handshake: this node's certificate CN=S2 .* has expired");
+        "RxRaft handshake: The peer closed the connection: this node's certificate CN=S2 .* has expired");
 
     [Theory]
     [InlineData("expired", true), InlineData("expired", false)]
