@@ -102,6 +102,8 @@ public static class Raft
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
         Input.StateMachineMeasured(var status) => StateMachineStalls.OnMeasured(state, status),
+        Input.StorageMeasured(var status) => SlowStorage.OnMeasured(state, status),
+        Input.ProbeStorage => SlowStorage.OnProbeStorage(state),
         Input.WallClockChanged(var start) => (state with { Clock = state.Clock with { WallClockStart = start } }).ToTransition(),
         Input.CompareWallClocks => WallClocks.OnCompareWallClocks(state),
         Input.TimersDue due => TimerEntries.OnTimersDue(state, due),

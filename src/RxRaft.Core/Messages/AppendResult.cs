@@ -35,4 +35,10 @@ public abstract record AppendResult
 
     /// <summary>The request came from a leader of an earlier term. The follower did not check its log.</summary>
     public sealed record StaleTerm : AppendResult;
+
+    /// <summary>
+    /// A receipt: the follower has received the round, and its storage is slow. It says nothing about the log. The reply with the
+    /// result follows when the writes before it are durable.
+    /// </summary>
+    public sealed record Received : AppendResult;
 }

@@ -88,7 +88,11 @@ public abstract record RaftMessage
     /// <param name="Round">The round of the request.</param>
     /// <param name="VoteGranted">Whether the voter would vote for the pre-candidate.</param>
     /// <remarks>§9.6.</remarks>
-    public sealed record PreVoteReply(Term Term, Round Round, bool VoteGranted) : RaftMessage(Term);
+    public sealed record PreVoteReply(Term Term, Round Round, bool VoteGranted) : RaftMessage(Term)
+    {
+        /// <summary>The voter's <see cref="StorageStatus.WriteTime"/>: its vote would take that long.</summary>
+        public TimeSpan WriteTime { get; init; }
+    }
 
     /// <summary>Requests the receiver's vote in this term.</summary>
     /// <param name="Term">The candidate's term.</param>
@@ -102,6 +106,9 @@ public abstract record RaftMessage
     {
         /// <summary>Whether the election follows an early pre-vote. The candidate then waits for the leases in the replies.</summary>
         public bool IsEarly { get; init; }
+
+        /// <summary>The candidate's <see cref="Role.Candidate.WriteTime"/>. A voter waits as long as the candidate.</summary>
+        public TimeSpan WriteTime { get; init; }
     }
 
     /// <summary>The reply to a <see cref="RequestVote"/>.</summary>

@@ -51,4 +51,10 @@ public enum AlarmKind
 
     /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>
     OutboxPaused = 15,
+
+    /// <summary>Writes, or the answers of other nodes, usually take too long for the election timeout. The message has the times.</summary>
+    TimeoutsTooShort = 29,
+
+    /// <summary>A write to this node's disk does not end, or this node is the leader of a quorum that answers but stores nothing.</summary>
+    WritesStalled = 30,
 }

@@ -132,14 +132,6 @@ public sealed record ProtocolSettings(
     /// </remarks>
     public TimeSpan LeaseDuration => MinElectionTimeout * (1 - ClockDriftBound);
 
-    /// <summary>
-    /// The time after which a leader steps down because its storage completes none of its pending writes: ten times the
-    /// maximum election timeout, and at least 3 s.
-    /// </summary>
-    /// <remarks>An fsync on a busy disk may take a second. A change of leader would not make it faster.</remarks>
-    internal TimeSpan StorageStallTimeout =>
-        TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerSecond * 3, 10 * MaxElectionTimeout.Ticks));
-
     /// <summary>Checks these settings and the first members of a cluster for one of its nodes.</summary>
     /// <param name="self">The node that is to use the settings.</param>
     /// <param name="configuration">The first members of the cluster.</param>

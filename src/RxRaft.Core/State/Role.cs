@@ -35,6 +35,9 @@ public abstract record Role
 
         /// <summary>When an early pre-candidate asks again; otherwise <see cref="MonotonicTime.Never"/>.</summary>
         public MonotonicTime RetryDeadline { get; init; } = MonotonicTime.Never;
+
+        /// <summary>The longest <see cref="StorageStatus.WriteTime"/> of the other nodes that would grant their vote.</summary>
+        public TimeSpan WriteTime { get; init; }
     }
 
     /// <summary>A candidate in the election of the current term.</summary>
@@ -51,6 +54,9 @@ public abstract record Role
     {
         /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
         public bool IsEarly { get; init; }
+
+        /// <summary>The longest <see cref="StorageStatus.WriteTime"/> of this node and of those that granted their pre-vote.</summary>
+        public TimeSpan WriteTime { get; init; }
     }
 
     /// <summary>The leader of the current term.</summary>
@@ -97,6 +103,18 @@ public abstract record Role
 
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
         public Map<NodeId, CatchUpProgress> CatchUps { get; init; } = [];
+
+        /// <summary>The latest round for which each follower has sent a receipt, see <see cref="AppendResult.Received"/>.</summary>
+        public Map<NodeId, Round> Receipts { get; init; } = [];
+
+        /// <summary>Returns the latest round that a follower is known to have received; zero for a node that is no follower.</summary>
+        internal Round GetContactRound(NodeId node)
+        {
+            if (Followers.Find(node).Case is not FollowerProgress follower) return Round.Zero;
+
+            var received = Receipts.IsEmpty ? Round.Zero : Receipts.Find(node).IfNone(Round.Zero);
+            return received > follower.LastAnsweredRound ? received : follower.LastAnsweredRound;
+        }
 
         /// <summary>Whether a condition holds for the progress of any follower.</summary>
         /// <remarks>The argument is passed through the fold, because a closure would be allocated in nearly every step.</remarks>

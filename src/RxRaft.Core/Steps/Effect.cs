@@ -2,9 +2,9 @@ namespace RxRaft.Protocol;
 
 /// <summary>An action that a node requests from its runtime.</summary>
 /// <remarks>
-/// Effects are performed one at a time and in order, with two exceptions: an effect with <see cref="CanPrecedePersist"/>
-/// or <see cref="DependsOnlyOnCommit"/> does not wait for earlier writes, and waiting writes are merged into one. The state
-/// machine has its own queue, so a slow state machine does not delay the node.
+/// Effects are performed one at a time and in order, with these exceptions: an effect with <see cref="CanPrecedePersist"/>
+/// or <see cref="DependsOnlyOnCommit"/> does not wait for earlier writes, one with <see cref="DependsOnlyOnTerm"/> waits only for
+/// some, and waiting writes are merged into one. The state machine has its own queue, so a slow state machine does not delay the node.
 /// </remarks>
 [Experimental("RXRAFT001")]
 public abstract record Effect
@@ -14,6 +14,17 @@ public abstract record Effect
     /// <summary>Whether the effect may start before earlier writes are durable.</summary>
     /// <remarks>§10.2.1: a leader may send entries to its followers while its own storage writes them.</remarks>
     public bool CanPrecedePersist => this is Send { Message: RaftMessage.AppendEntries } or SendSnapshotChunk;
+
+    /// <summary>
+    /// Whether the effect says nothing about the node's log or vote. It may then start before earlier writes are durable, unless one of
+    /// them changes the term, the <see cref="NodeMetadata.Info"/> or the <see cref="NodeMetadata.PromisedTimeout"/>.
+    /// </summary>
+    /// <remarks>So leases, reads and the comparison of clocks do not time out behind a slow disk.</remarks>
+    public bool DependsOnlyOnTerm => this is Send
+    {
+        Message: RaftMessage.AppendEntriesReply { Result: AppendResult.Received }
+            or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.ReadClock or RaftMessage.ReadClockReply,
+    };
 
     /// <summary>
     /// Whether the effect needs only committed entries. It may then start before earlier writes are durable, because a

@@ -88,6 +88,12 @@ public abstract record Input
     /// <summary>The status of the state machine has changed.</summary>
     public sealed record StateMachineMeasured(StateMachineStatus Status) : Input;
 
+    /// <summary>The status of the storage has changed.</summary>
+    public sealed record StorageMeasured(StorageStatus Status) : Input;
+
+    /// <summary>The runtime needs a write, to learn whether an idle storage is still slow.</summary>
+    public sealed record ProbeStorage : Input;
+
     /// <summary>The node's wall clock has been set.</summary>
     /// <param name="Start">The new <see cref="ClockState.WallClockStart"/>.</param>
     public sealed record WallClockChanged(TimeSpan Start) : Input;

@@ -77,6 +77,9 @@ public sealed record NodeState(
     /// <summary>How well the state machine keeps up.</summary>
     public StateMachineStatus StateMachine { get; init; } = StateMachineStatus.Initial;
 
+    /// <summary>How slow the storage is.</summary>
+    public StorageStatus Storage { get; init; } = StorageStatus.Fast;
+
     /// <summary>The snapshot that replaces the beginning of the log.</summary>
     public Snapshot Snapshot => Log.Snapshot;
 
@@ -166,10 +169,8 @@ public sealed record NodeState(
 
     /// <summary>Returns the latest round that a quorum has answered. The leader itself answers every round at once.</summary>
     internal Round GetQuorumRound(Role.Leader leader) => Configuration.GetQuorumValue(
-        static (voter, context) => voter == context.Self ? context.Round
-            : context.Followers.Find(voter).Case is FollowerProgress follower ? follower.LastAnsweredRound
-            : Round.Zero,
-        (Self, Round, leader.Followers));
+        static (voter, context) => voter == context.Self ? context.Round : context.Leader.GetContactRound(voter),
+        (Self, Round, Leader: leader));
 
     /// <summary>Returns the time at which a leader steps down unless a quorum answers a round (§6.2).</summary>
     /// <remarks>
@@ -227,11 +228,23 @@ public sealed record NodeState(
     /// </summary>
     internal bool HasNoLeaderContact => LastLeaderContact == MonotonicTime.Zero;
 
+    /// <summary>How long the node waits for something that needs a write here and then at another node.</summary>
+    internal TimeSpan WriteRoundTimeout => Settings.MaxElectionTimeout + Storage.Allowance;
+
+    /// <summary>
+    /// The time after which a storage that completes none of its writes counts as stopped: ten times the maximum election timeout, and at
+    /// least 3 s. It is longer for a storage that is always slow.
+    /// </summary>
+    /// <remarks>An fsync on a busy disk may take a second. A change of leader would not make it faster.</remarks>
+    internal TimeSpan StorageStallTimeout =>
+        TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerSecond * 3, 10 * Settings.MaxElectionTimeout.Ticks)) + Storage.Allowance;
+
     /// <summary>Restarts the election timeout with a random duration (§3.4).</summary>
-    internal NodeState ResetElectionDeadline()
+    /// <param name="writeTime">For a node that has just voted: the time of the writes that the election needs.</param>
+    internal NodeState ResetElectionDeadline(TimeSpan writeTime = default)
     {
         var (deadline, randomness) = DrawElectionDeadline();
-        return this with { ElectionDeadline = deadline, Randomness = randomness };
+        return this with { ElectionDeadline = deadline + StorageStatus.GetAllowance(writeTime), Randomness = randomness };
     }
 
     /// <summary>

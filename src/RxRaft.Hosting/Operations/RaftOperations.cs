@@ -132,7 +132,7 @@ public sealed class RaftOperations
         NodeState state, NodeId leader, OperatorRequest request, CancellationToken cancellationToken)
     {
         // A leader ends each change within 21 election timeouts, and at once when it steps down. So a dead one costs only a short wait.
-        var electionTimeout = state.Settings.MaxElectionTimeout;
+        var electionTimeout = state.WriteRoundTimeout;
         using var timeout = new LinkedTimeout(25 * electionTimeout, host.Time, cancellationToken);
         var reply = request.SendAsync(host.Resources.Peers, leader, timeout.Token);
         while (!reply.IsCompleted && host.Node.State.LeaderId.Is(leader) && !host.Node.Completion.IsCompleted)

@@ -44,6 +44,8 @@ internal static class ReplayTranscript
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
         Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",
         Input.WallClockChanged => $"{self}  the wall clock was set",
+        Input.StorageMeasured(var status) => $"{self}  the storage is {(status.IsSlow ? "slow" : "fast")}",
+        Input.ProbeStorage => $"{self}  the storage is to be measured",
         Input.CompareWallClocks => $"{self}  a timer waits for a date",
         Input.TimersDue { Commands.IsEmpty: true } => $"{self}  a timer waits",
         Input.TimersDue due => TextFormat.Invariant($"{self}  {due.Commands.Count} timers are due"),

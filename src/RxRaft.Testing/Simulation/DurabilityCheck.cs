@@ -21,6 +21,8 @@ internal static class DurabilityCheck
             HasDurableMatch(node, message.Term, match, durable),
         RaftMessage.AppendEntriesReply { Result: AppendResult.Overloaded(var match) } =>
             HasDurableMatch(node, message.Term, match, durable),
+        RaftMessage.AppendEntriesReply { Result: AppendResult.Received } =>
+            durable.CurrentTerm >= message.Term && HasDurablePromise(node, message.Sender, durable),
         RaftMessage.InstallSnapshotReply { Installed: true } reply =>
             durable.CurrentTerm >= message.Term && durable.Log.Contains(reply.LastIncluded)
             && durable.Log.LastIndex >= reply.LastIncluded.Index,
@@ -34,6 +36,12 @@ internal static class DurabilityCheck
         RaftMessage.PreVote or RaftMessage.PreVoteReply => true,            // a pre-vote changes no persistent state
         _ => throw Unreachable.Case(message),
     };
+
+    /// <summary>Returns whether a node would keep, after a crash, the promise on which the leader's lease relies.</summary>
+    /// <remarks>The message may have waited for so long that the node has since shortened its promise.</remarks>
+    private static bool HasDurablePromise(NodeState node, NodeInfo sender, PersistentState durable) =>
+        durable.Metadata is { } stored && stored.Info.StartId == sender.StartId
+        && stored.PromisedTimeout >= Durations.Min(sender.Timeouts.MinElectionTimeout, node.Settings.MinElectionTimeout);
 
     /// <summary>Returns whether the entries that a node acknowledges in a term are durable.</summary>
     /// <remarks>

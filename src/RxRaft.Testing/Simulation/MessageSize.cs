@@ -41,7 +41,7 @@ internal static class MessageSize
     {
         AppendResult.Success or AppendResult.Overloaded => NumberBytes,
         AppendResult.Conflict => PositionBytes,
-        AppendResult.NeverJoined or AppendResult.StaleTerm => 0,
+        AppendResult.NeverJoined or AppendResult.StaleTerm or AppendResult.Received => 0,
         _ => throw Unreachable.Case(result),
     };
 

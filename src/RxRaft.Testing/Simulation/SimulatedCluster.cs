@@ -220,6 +220,16 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         nodesById[node].Storage.Space.OnNext(space == DiskSpace.Unlimited ? DiskSpace.Sufficient : space);
     }
 
+    /// <summary>Makes the disk of a node slow, running or not. A write that has already started keeps its latency.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="latency">Added to the latency of each write; zero ends the fault.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The latency is negative.</exception>
+    public void SlowDownStorage(NodeId node, TimeSpan latency)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(latency, TimeSpan.Zero);
+        nodesById[node].Storage.ExtraLatency = latency;
+    }
+
     /// <summary>Advances virtual time.</summary>
     /// <exception cref="PropertyViolationException">A safety property did not hold, or a service has failed.</exception>
     /// <exception cref="InvalidOperationException">The scheduler runs in real time.</exception>

@@ -21,6 +21,9 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     /// <summary>The free space. It survives crashes.</summary>
     public BehaviorSubject<DiskSpace> Space { get; } = new(RxRaft.DiskSpace.Sufficient);
 
+    /// <summary>Added to the latency of each write that starts. It survives crashes.</summary>
+    public TimeSpan ExtraLatency { get; set; }
+
     /// <summary>The state that is certain to remain after a crash at this moment.</summary>
     public PersistentState DurableState { get; private set; } = PersistentState.Empty;
 
@@ -42,7 +45,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     public IObservable<Unit> Persist(Effect.Persist change) => Observable.Create<Unit>(observer =>
     {
         pendingWrite = change;
-        return Scheduler.Schedule(random.NextBetween(faults.MinLatency, faults.MaxLatency), () =>
+        return Scheduler.Schedule(DrawLatency(), () =>
         {
             if (pendingCrash.Case is (bool isWriteCompleted, Action crash))
             {
@@ -69,7 +72,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     {
         var bytes    = InMemorySnapshots.CaptureBytes(write);
         var snapshot = new Snapshot(last, configuration, bytes.Length);
-        return Observable.Timer(random.NextBetween(faults.MinLatency, faults.MaxLatency), Scheduler).Select(_ =>
+        return Observable.Timer(DrawLatency(), Scheduler).Select(_ =>
         {
             if (IsOutOfSpace()) throw CreateDiskFullException();
             snapshotStore = snapshotStore.Add(snapshot, bytes);
@@ -96,6 +99,8 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         (pendingWrite, pendingCrash) = (None, None);
         snapshotStore = snapshotStore with { Incoming = None, Saved = None };
     }
+
+    private TimeSpan DrawLatency() => random.NextBetween(faults.MinLatency, faults.MaxLatency) + ExtraLatency;
 
     private bool IsOutOfSpace() =>
         Space.Value == RxRaft.DiskSpace.Exhausted || (Space.Value == RxRaft.DiskSpace.Low && random.NextBool(0.3));

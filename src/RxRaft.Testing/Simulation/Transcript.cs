@@ -89,6 +89,7 @@ public static class Transcript
         AppendResult.NeverJoined => "never joined a cluster",
         AppendResult.Conflict conflict => $"conflict, may match up to {conflict.Hint}",
         AppendResult.StaleTerm => "stale term",
+        AppendResult.Received => "received",
         _ => throw Unreachable.Case(result),
     };
 

@@ -162,6 +162,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             FullDisks           = random.NextBool(0.25),
             FrozenStateMachines = random.NextBool(0.15),
             RefusedConnections  = random.NextBool(0.35),
+            SlowDisks           = random.NextBool(0.15),
         };
     }
 

@@ -158,6 +158,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
+            if (plan.Faults.SlowDisks) faultInjector.SlowDisks.RequireProgress();
             return commandCheck.FindDisorder() || CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

@@ -71,13 +71,16 @@ internal static class ControlMessageReader
         new(new(proto.Term), new(proto.Round), ReadPosition(proto.LastLog)) { IsEarly = proto.IsEarly };
 
     private static RaftMessage.PreVoteReply FromProto(Proto.PreVoteReply proto) =>
-        new(new(proto.Term), new(proto.Round), proto.VoteGranted);
+        new(new(proto.Term), new(proto.Round), proto.VoteGranted) { WriteTime = ReadWriteTime(proto.WriteTime) };
 
     private static RaftMessage.RequestVote FromProto(Proto.RequestVote proto) =>
         new(new(proto.Term), ReadPosition(proto.LastLog), proto.HasTransferRound ? Some(new Round(proto.TransferRound)) : None)
         {
             IsEarly = proto.IsEarly,
+            WriteTime = ReadWriteTime(proto.WriteTime),
         };
+
+    private static TimeSpan ReadWriteTime(long ticks) => new(Math.Clamp(ticks, 0, StorageStatus.MaxWriteTime.Ticks));
 
     private static RaftMessage.RequestVoteReply FromProto(Proto.RequestVoteReply proto) =>
         new(new(proto.Term), proto.VoteGranted) { Leases = ReadLeases(proto.Leases) };

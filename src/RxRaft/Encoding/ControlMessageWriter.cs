@@ -41,8 +41,8 @@ internal static class ControlMessageWriter
             new Proto.SenderRejected { Term = term.Value, Cause = (int)cause, Subject = MetadataEncoding.ToProto(subject) },
         RaftMessage.PreVote(var term, var round, var lastLog) request =>
             new Proto.PreVote { Term = term.Value, Round = round.Value, LastLog = ToProto(lastLog), IsEarly = request.IsEarly },
-        RaftMessage.PreVoteReply(var term, var round, var granted) =>
-            new Proto.PreVoteReply { Term = term.Value, Round = round.Value, VoteGranted = granted },
+        RaftMessage.PreVoteReply(var term, var round, var granted) reply =>
+            new Proto.PreVoteReply { Term = term.Value, Round = round.Value, VoteGranted = granted, WriteTime = reply.WriteTime.Ticks },
         RaftMessage.RequestVote request => ToProto(request),
         RaftMessage.RequestVoteReply(var term, var granted) reply =>
             new Proto.RequestVoteReply { Term = term.Value, VoteGranted = granted, Leases = ToProto(reply.Leases) },
@@ -67,7 +67,13 @@ internal static class ControlMessageWriter
 
     private static Proto.RequestVote ToProto(RaftMessage.RequestVote request)
     {
-        var proto = new Proto.RequestVote { Term = request.Term.Value, LastLog = ToProto(request.LastLog), IsEarly = request.IsEarly };
+        var proto = new Proto.RequestVote
+        {
+            Term      = request.Term.Value,
+            LastLog   = ToProto(request.LastLog),
+            IsEarly   = request.IsEarly,
+            WriteTime = request.WriteTime.Ticks,
+        };
         request.TransferRound.IfSome(round => proto.TransferRound = round.Value);
         return proto;
     }

@@ -93,6 +93,7 @@ internal sealed class MessageReader
             Result.Conflict => new AppendResult.Conflict(new(new(proto.IndexTerm), new(proto.Index))),
             Result.NeverJoined => new AppendResult.NeverJoined(),
             Result.StaleTerm => new AppendResult.StaleTerm(),
+            Result.Received => new AppendResult.Received(),
             _ => null,
         };
         return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result)

@@ -121,6 +121,7 @@ internal sealed class MessageWriter(int maximum)
         AppendResult.Conflict(var hint) => (Result.Conflict, hint.Index.Value, hint.Term.Value),
         AppendResult.NeverJoined => (Result.NeverJoined, 0, 0),
         AppendResult.StaleTerm => (Result.StaleTerm, 0, 0),
+        AppendResult.Received => (Result.Received, 0, 0),
         _ => throw Unreachable.Case(result),
     };
 }

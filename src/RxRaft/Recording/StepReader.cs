@@ -39,6 +39,8 @@ internal sealed class StepReader(int maxItems)
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<StateMachineStatus>(step.Value ?? new())),
+            Kind.StorageMeasured => new Input.StorageMeasured(TreeCodec.Read<StorageStatus>(step.Value ?? new())),
+            Kind.ProbeStorage => new Input.ProbeStorage(),
             Kind.ObserverFailed => ReadObserverFailure(step),
             Kind.WallClockChanged => new Input.WallClockChanged(TreeCodec.Read<TimeSpan>(step.Value ?? new())),
             Kind.CompareWallClocks => new Input.CompareWallClocks(),

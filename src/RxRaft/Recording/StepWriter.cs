@@ -51,6 +51,8 @@ internal sealed class StepWriter
         Input.ObserverFailed(var observable, var exception) =>
             SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),
         Input.WallClockChanged(var start) => SetValue(new() { Kind = Kind.WallClockChanged }, TreeCodec.Write(start)),
+        Input.StorageMeasured(var status) => SetValue(new() { Kind = Kind.StorageMeasured }, TreeCodec.Write(status)),
+        Input.ProbeStorage => new() { Kind = Kind.ProbeStorage },
         Input.CompareWallClocks => new() { Kind = Kind.CompareWallClocks },
         Input.TimersDue(var term, var index, var commands) =>
             new() { Kind = Kind.TimersDue, Term = term.Value, Index = index.Value, Proposals = EncodeProposals(commands) },

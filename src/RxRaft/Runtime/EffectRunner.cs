@@ -8,13 +8,12 @@ namespace RxRaft;
 /// <summary>Decides when each effect of a node's steps starts. An effect after a write usually waits until the write is durable.</summary>
 /// <remarks>
 /// <para>
-/// Effects are performed one at a time and in order, with two exceptions: an effect with <see cref="Effect.CanPrecedePersist"/> or
-/// <see cref="Effect.DependsOnlyOnCommit"/> does not wait for earlier writes, and waiting writes are merged into one.
+/// Effects are performed one at a time and in order, with the exceptions that <see cref="Effect"/> lists.
 /// </para>
 /// <para>
-/// The first exception is safe: a leader may send entries before its own storage has them (§10.2.1), and committed entries are already
-/// durable at a quorum, so the state machine need not wait for this node's writes. The second one is group commit: a write starts at the
-/// end of a batch of inputs, and includes the queued writes after it.
+/// They are safe: a leader may send entries before its own storage has them (§10.2.1), and committed entries are already durable at a
+/// quorum, so the state machine need not wait for this node's writes. Merged writes are group commit: a write starts at the end of a batch
+/// of inputs, and includes the queued writes after it.
 /// </para>
 /// <para>Effects start on the thread that drains the input queue, so starting one must not take long. No locks are needed.</para>
 /// </remarks>
@@ -27,6 +26,7 @@ internal sealed class EffectRunner : IDisposable
     private readonly Action onStateMachineEffectCompleted;
     private readonly Queue<Effect> queuedEffects = new();
     private readonly CompositeDisposable runningEffects = [];
+    private readonly WriteProgress writes = new();
     private int orderedEffectCount;         // running effects that the queued ones wait for
     private int stateMachineEffectCount;    // effects for the state machine, queued or running
 
@@ -62,7 +62,8 @@ internal sealed class EffectRunner : IDisposable
         for (var i = 0; i < effects.Count; i++)
         {
             var effect = effects[i];
-            if (effect.CanPrecedePersist) RunUnorderedEffect(effect);
+            if (effect is Effect.Persist write) writes.OnRequested(write);
+            if (effect.CanPrecedePersist || (effect.DependsOnlyOnTerm && writes.AreTermAndPromiseDurable)) RunUnorderedEffect(effect);
             else RunOrEnqueue(effect);
         }
     }
@@ -131,16 +132,21 @@ internal sealed class EffectRunner : IDisposable
     {
         orderedEffectCount--;
         if (wasForStateMachine) stateMachineEffectCount--;
+        if (orderedEffectCount == 0) writes.OnStartedWritesDurable();
     }
 
     /// <summary>Removes the queued writes that can be merged with this one, and returns the merged write.</summary>
     private Effect.Persist MergeQueuedWrites(Effect.Persist write)
     {
-        var (merged, canMerge) = (write, true);
+        var (merged, count, canMerge) = (write, 1, true);
         for (var remaining = queuedEffects.Count; remaining > 0; remaining--)
         {
             var effect = queuedEffects.Dequeue();
-            if (canMerge && effect is Effect.Persist next && next.CanBeMerged) merged = merged.MergeWith(next);
+            if (canMerge && effect is Effect.Persist next && next.CanBeMerged)
+            {
+                merged = merged.MergeWith(next);
+                count++;
+            }
             else
             {
                 canMerge &= effect is not (Effect.Persist or Effect.WriteSnapshotChunk or Effect.RestoreSnapshot);
@@ -148,6 +154,7 @@ internal sealed class EffectRunner : IDisposable
             }
         }
 
+        writes.OnStarted(count);
         return merged;
     }
 

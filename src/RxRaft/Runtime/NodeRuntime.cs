@@ -82,11 +82,25 @@ internal sealed class NodeRuntime : IDisposable
             Options.Transport, Options.Storage, stateMachineWork, Clients.Pending, inputQueue.RunExclusively);
         var perform = Options.Simulation.InterceptEffects(interpreter.Perform);
         var step = RecordSteps(Options.Simulation.Step);
+        var timing = new TimingMonitor(Report);
 
         pipeline.Disposable = new CompositeDisposable(
-            RaftPipeline.Run(bootTransition, inputs, perform, inputQueue, Threads.Node, now, step).Subscribe(OnStep, StopImmediately),
+            RaftPipeline.Run(bootTransition, inputs, Perform, inputQueue, Threads.Node, now, Step).Subscribe(OnStep, StopImmediately),
             Clients.Timeouts.Start(Threads.Timers),
             inputQueue.BatchCompleted.Subscribe(_ => Options.Transport.Flush()));
+
+        IObservable<Input> Perform(Effect effect)
+        {
+            if (effect is Effect.Persist) timing.OnWriteStarted(now());
+            return perform(effect);
+        }
+
+        Transition Step(NodeState state, Input input)
+        {
+            var transition = step(state, input);
+            timing.OnStep(input, transition.State);
+            return transition;
+        }
     }
 
     /// <summary>Stops the node after the leader's work has returned. Completes when nothing of the node runs any more.</summary>

@@ -14,8 +14,7 @@ public static class RaftPipeline
     /// <param name="inputs">Inputs from outside the node, from any thread. Their times are set here.</param>
     /// <param name="perform">
     /// Performs one effect when subscribed to, emits the resulting inputs, and completes when the effect is done. Effects are performed
-    /// one at a time and in order, with two exceptions: an effect with <see cref="Effect.CanPrecedePersist"/> or
-    /// <see cref="Effect.DependsOnlyOnCommit"/> does not wait for earlier writes, and waiting writes are merged into one.
+    /// one at a time and in order, with the exceptions that <see cref="Effect"/> lists.
     /// </param>
     /// <param name="scheduler">Runs all steps and timers of this node, on a single thread, and is the clock in virtual time.</param>
     /// <param name="step">The step function; by default <see cref="Raft.Step"/>. Tests pass variants of it.</param>

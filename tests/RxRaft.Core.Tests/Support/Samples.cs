@@ -41,6 +41,7 @@ internal static class Samples
         new AppendResult.Conflict(LogPosition.Zero),
         new AppendResult.NeverJoined(),
         new AppendResult.StaleTerm(),
+        new AppendResult.Received(),
     ];
 
     public static Input[] Inputs(NodeState node) =>
@@ -61,6 +62,8 @@ internal static class Samples
         new Input.StateMachineMeasured(new(StateMachineLoad.Blocked, false, new StalledWork(LogIndex.Zero, "a read"))) { At = node.Now },
         new Input.ObserverFailed("Role", "failure") { At = node.Now },
         new Input.WallClockChanged(TimeSpan.FromDays(1)) { At = node.Now },
+        new Input.StorageMeasured(new(TimeSpan.FromSeconds(1), node.Now)) { At = node.Now },
+        new Input.ProbeStorage { At = node.Now },
         new Input.CompareWallClocks { At = node.Now },
         new Input.TimersDue(node.CurrentTerm, node.CommitIndex, []) { At = node.Now },
         new Input.AlarmChanged(AlarmKind.TimerStuck, "a problem") { At = node.Now },

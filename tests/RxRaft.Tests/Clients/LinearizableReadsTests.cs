@@ -47,7 +47,7 @@ public sealed class LinearizableReadsTests
 
         Assert.Equal(2, cluster.GetResult(command));
         Assert.InRange(cluster.GetResult(read), 1, 2);
-        cluster.RunUntil(() => cluster.Leader != oldLeader, "another leader");
+        cluster.RunUntil(() => oldLeader.State.Role is not Role.Leader, "the leader steps down");
         Assert.Equal(3, cluster.GetResult(follower.ProposeAsync("c")));
     }
 

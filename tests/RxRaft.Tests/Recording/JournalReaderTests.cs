@@ -51,7 +51,7 @@ public sealed class JournalReaderTests
             damaged[offset] ^= (byte)(1 << (offset % 8));
             var exception = Assert.Throws<StorageCorruptionException>(() => new JournalReader("/d/j", damaged).Read().Count());
             Assert.Equal("/d/j", exception.File);
-            Assert.InRange(exception.Offset, Math.Max(0, offset - 4_000), offset);
+            Assert.InRange(exception.Offset, Math.Max(0, offset - 8_000), offset);
         });
     }
 

@@ -10,6 +10,7 @@ public sealed class EffectRunnerTests
 {
     private static readonly NodeId S2 = new(2);
     private static readonly Snapshot Snapshot = new(new LogPosition(new Term(1), new LogIndex(1)), ClusterConfiguration.Of(1, 2, 3), 3);
+    private static readonly NodeMetadata Metadata = NodeMetadata.CreateBlank(new(1)) with { PromisedTimeout = TimeSpan.FromSeconds(2) };
 
     private readonly Subject<Transition> steps = new();
     private readonly FakeInputQueue inputQueue = new();
@@ -41,6 +42,44 @@ public sealed class EffectRunnerTests
         Step(new Effect.Send(S2, NodeHarness.CreateHeartbeat(term: 9, round: 1)));
 
         Assert.Equal(["write 1", "send 9"], started);
+    }
+
+    [Fact]
+    public void Receipt_passes_writes_that_change_neither_term_nor_promise()
+    {
+        StoreMetadata();
+        Step(Write(2), Send(1), Write(3) with { Metadata = Metadata with { AbandonedDisk = new DiskId(7) } });
+        inputQueue.CompleteBatch();
+        Step(Receipt(1));
+
+        Assert.Equal(["write 2-3", "send 1"], started);
+    }
+
+    [Fact]
+    public void Receipt_waits_for_the_write_of_its_term()
+    {
+        StoreMetadata();
+        Step(Write(2));
+        inputQueue.CompleteBatch();
+        Step(Write(3) with { CurrentTerm = new Term(2) });
+        CompleteEffect();
+        Step(Receipt(2));
+        Assert.Equal(["write 2", "write 3"], started);
+
+        CompleteEffect();
+        Assert.Equal(["write 2", "write 3", "send 2"], started);
+    }
+
+    [Fact]
+    public void Receipt_waits_for_a_write_that_changes_the_promise_although_a_later_one_changes_it_back()
+    {
+        StoreMetadata();
+        Step(Write(2) with { Metadata = Metadata with { PromisedTimeout = TimeSpan.FromSeconds(1) } });
+        inputQueue.CompleteBatch();
+        Step(Write(3) with { Metadata = Metadata }, Receipt(1));
+        CompleteEffect();
+
+        Assert.Equal(["write 2", "write 3"], started);
     }
 
     [Fact]
@@ -179,6 +218,14 @@ public sealed class EffectRunnerTests
 
     private void Step(params Effect[] effects) => steps.OnNext(new Transition(null!, toSeq(effects), []));
 
+    private void StoreMetadata()
+    {
+        Step(Write(1) with { Metadata = Metadata });
+        inputQueue.CompleteBatch();
+        CompleteEffect();
+        started.Clear();
+    }
+
     /// <summary>Completes the effect that has been running for the longest time.</summary>
     private void CompleteEffect()
     {
@@ -210,6 +257,9 @@ public sealed class EffectRunnerTests
     }
 
     private static Effect.Send Send(ulong term) => new(S2, new RaftMessage.RequestVoteReply(new Term(term), VoteGranted: true));
+
+    private static Effect.Send Receipt(ulong term) =>
+        new(S2, new RaftMessage.AppendEntriesReply(new Term(term), Round.Zero, new AppendResult.Received()));
 
     private static Effect.Apply Apply(ulong index) => new(Write(index).Entries);
 

@@ -47,6 +47,8 @@ internal static class GeneratedInputs
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
         Gen.Const((Input)new Input.CompareWallClocks()),
+        Gen.Const((Input)new Input.ProbeStorage()),
+        Gen.Long[0, TimeSpan.TicksPerMinute].Select(ticks => (Input)new Input.StorageMeasured(new(new(ticks), MonotonicTime.Never))),
         Gen.Select(GeneratedMessages.Term, GeneratedMessages.Index, GeneratedMessages.Command.Array[0, 3], (term, index, commands) =>
             (Input)new Input.TimersDue(term, index, toSeq(commands).Map(command => new Proposal(command)).Strict())),
         Gen.Bool.Select(exists => (Input)new Input.AlarmChanged(AlarmKind.TimerStuck, exists ? "a problem" : None)),

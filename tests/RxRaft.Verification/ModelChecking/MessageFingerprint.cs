@@ -49,6 +49,7 @@ internal static class MessageFingerprint
         AppendResult.Conflict conflict => fingerprint.AddWord(3UL).AddPosition(conflict.Hint),
         AppendResult.NeverJoined => fingerprint.AddWord(4UL),
         AppendResult.StaleTerm => fingerprint.AddWord(5UL),
+        AppendResult.Received => fingerprint.AddWord(6UL),
         _ => throw Unreachable.Case(result),
     };
 

@@ -6,7 +6,8 @@ namespace RxRaft.Protocol;
 /// <summary>Leader election: RequestVote and its reply.</summary>
 /// <remarks>
 /// §3.4 leader election, §3.6.1 election restriction. <see cref="Raft.Step"/> ensures that a vote is durable before the
-/// reply is sent (§3.8).
+/// reply is sent (§3.8). So an election needs two writes in turn, and with slow disks, the candidate and its voters wait longer for the
+/// result. No other timeout of the election changes, because leases rely on them.
 /// </remarks>
 internal static class Election
 {
@@ -16,7 +17,8 @@ internal static class Election
     /// <remarks>Term and vote change in the same step, so the node cannot vote for another candidate (§3.4).</remarks>
     public static Transition StartElection(NodeState state, PreCandidate preCandidate)
     {
-        var candidate = BecomeCandidate(state, preCandidate.CampaignStart, transferRound: None, preCandidate.IsEarly);
+        var candidate = BecomeCandidate(
+            state, preCandidate.CampaignStart, transferRound: None, preCandidate.IsEarly, preCandidate.WriteTime);
         if (preCandidate.IsEarly)
             candidate = LeaseHandover.AddReport(EarlyElection.RecordVote(candidate), LeaseHandover.CreateVoteReport(state));
 
@@ -33,8 +35,8 @@ internal static class Election
     /// <remarks>§3.10.</remarks>
     public static Transition StartTransferElection(NodeState state, NodeId leader, TimeoutNow request)
     {
-        var candidate = LeaseHandover.AddReport(BecomeCandidate(state, state.Now, request.Round, isEarly: false), request.Leases);
-        return candidate
+        var candidate = BecomeCandidate(state, state.Now, request.Round, isEarly: false, writeTimeOfVoters: TimeSpan.Zero);
+        return LeaseHandover.AddReport(candidate, request.Leases)
             .WithReason(new Reason.TransferAccepted(leader, candidate.CurrentTerm))
             .Then(now => SendVoteRequests(now, now.GetOtherVoters()));
     }
@@ -107,7 +109,7 @@ internal static class Election
         var upToDate = request.LastLog >= state.LastLog;                                    // §3.6.1
         var mayReplaceLeader = MayReplaceLeader(state, request);                            // §4.2.3
         var granted = alreadyGranted || (canVote && upToDate && mayReplaceLeader);
-        var voter = granted && canVote ? GrantVote(state, candidate) : state;
+        var voter = granted && canVote ? GrantVote(state, candidate, request) : state;
         if (granted && EarlyElection.Allows(state, request)) voter = EarlyElection.RecordVote(voter);
         var leases = granted && request.IsEarly ? LeaseHandover.CreateVoteReport(state) : default;
 
@@ -132,8 +134,9 @@ internal static class Election
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(voter, reply, cause));
     }
 
-    private static NodeState GrantVote(NodeState state, NodeId candidate) =>
-        state.ResetElectionDeadline() with { VotedFor = candidate, Role = new Follower(None) };
+    private static NodeState GrantVote(NodeState state, NodeId candidate, RequestVote request) =>
+        state.ResetElectionDeadline(Durations.Max(request.WriteTime, state.Storage.WriteTime))
+            with { VotedFor = candidate, Role = new Follower(None) };
 
     private static VoteRejectionCause GetVoteRejectionCause(NodeState state, RequestVote request) =>
         state.VotedFor.Match<VoteRejectionCause>(
@@ -142,15 +145,21 @@ internal static class Election
                 : !MayReplaceLeader(state, request) ? state.GetWithholdingReason()
                 : new VoteRejectionCause.LogBehind(request.LastLog, state.LastLog));
 
-    private static NodeState BecomeCandidate(NodeState state, MonotonicTime campaignStart, Option<Round> transferRound, bool isEarly)
+    private static NodeState BecomeCandidate(
+        NodeState state, MonotonicTime campaignStart, Option<Round> transferRound, bool isEarly, TimeSpan writeTimeOfVoters)
     {
         Require(state.CanCampaign);
 
-        return LeaseHandover.ClearReports(state).ResetElectionDeadline() with
+        var writeTime = Durations.Max(writeTimeOfVoters, state.Storage.WriteTime);
+        return LeaseHandover.ClearReports(state).ResetElectionDeadline(writeTime) with
         {
             CurrentTerm = GetElectionTerm(state),
             VotedFor = state.Self,
-            Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound) { IsEarly = isEarly },
+            Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound)
+            {
+                IsEarly = isEarly,
+                WriteTime = writeTime,
+            },
         };
     }
 
@@ -168,7 +177,11 @@ internal static class Election
     private static Transition SendVoteRequests(NodeState state, Seq<NodeId> voters)
     {
         var candidate = (Candidate)state.Role;
-        var request = new RequestVote(state.CurrentTerm, state.LastLog, candidate.TransferRound) { IsEarly = candidate.IsEarly };
+        var request = new RequestVote(state.CurrentTerm, state.LastLog, candidate.TransferRound)
+        {
+            IsEarly = candidate.IsEarly,
+            WriteTime = candidate.WriteTime,
+        };
         return state.SendToAll(voters, request);
     }
 }

@@ -65,7 +65,7 @@ internal static class LeaderLifecycle
             ? TimeSpan.Zero
             : leader.StorageProgress.StallDuration + settings.HeartbeatInterval
                 + (delay < settings.MinElectionTimeout ? delay : TimeSpan.Zero);
-        return stallDuration >= settings.StorageStallTimeout && !state.IsQuorumAlone
+        return stallDuration >= state.StorageStallTimeout && !state.IsQuorumAlone
             ? StepDown(state, leader, new StepDownCause.StorageStalled(stallDuration))
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
                 .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)

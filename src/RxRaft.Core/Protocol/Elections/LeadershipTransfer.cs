@@ -35,7 +35,7 @@ internal static class LeadershipTransfer
             return state.Reject(
                 request, RejectionCause.ChangeInProgress, $"a leadership transfer to {pending.Target} is already in progress");
 
-        var deadline = state.Now + state.Settings.MaxElectionTimeout;
+        var deadline = state.Now + state.WriteRoundTimeout;
         var transfer = new PendingTransfer(request, target, deadline, IsTargetNotified: false, HeldProposals: [], HeldSize: 0);
         return WithRequests(state, leader, leader.Requests with { Transfer = transfer })
             .WithReason(new Reason.TransferStarted(state.Self, target))
@@ -143,7 +143,7 @@ internal static class LeadershipTransfer
     /// </summary>
     private static Transition AbortTransfer(NodeState state, Leader leader, PendingTransfer transfer)
     {
-        var timeout = TextFormat.Milliseconds(state.Settings.MaxElectionTimeout);
+        var timeout = TextFormat.Milliseconds(state.WriteRoundTimeout);
         RequestOutcome outcome = transfer.IsTargetNotified
             ? new RequestOutcome.Unknown()
             : new RequestOutcome.Rejected(RejectionCause.NotCaughtUp, $"{transfer.Target} has not caught up within {timeout}");

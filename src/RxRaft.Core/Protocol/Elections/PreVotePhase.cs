@@ -48,7 +48,7 @@ internal static class PreVotePhase
                     : Option<VoteRejectionCause>.None;
 
         return state
-            .Send(candidate, new PreVoteReply(newerTerm, request.Round, rejection.IsNone))
+            .Send(candidate, new PreVoteReply(newerTerm, request.Round, rejection.IsNone) { WriteTime = state.Storage.WriteTime })
             .WithReason(rejection.Match<Reason>(
                 cause => new Reason.PreVoteRejected(candidate, request.Term.Next, cause),
                 () => new Reason.PreVoteGranted(candidate, request.Term.Next)))
@@ -66,7 +66,12 @@ internal static class PreVotePhase
         // The voter may lose the leader a moment later, so its rejection is not final.
         if (preCandidate.IsEarly && !reply.VoteGranted) return state.WithReason(new Reason.PreVoteCounted(voter, false));
 
-        return (state with { Role = preCandidate with { Votes = preCandidate.Votes.Add(voter, reply.VoteGranted) } })
+        var counted = preCandidate with
+        {
+            Votes = preCandidate.Votes.Add(voter, reply.VoteGranted),
+            WriteTime = reply.VoteGranted ? Durations.Max(preCandidate.WriteTime, reply.WriteTime) : preCandidate.WriteTime,
+        };
+        return (state with { Role = counted })
             .WithReason(new Reason.PreVoteCounted(voter, reply.VoteGranted))
             .Then(StartElectionIfWon);
 

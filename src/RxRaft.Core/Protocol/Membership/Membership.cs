@@ -126,7 +126,7 @@ internal static class Membership
         Replication.StartRoundWithAll(WithChange(state, leader, change with
         {
             CheckRound = state.Round.Next,
-            Deadline = state.Now + state.Settings.MaxElectionTimeout,
+            Deadline = state.Now + state.WriteRoundTimeout,
         }));
 
     /// <summary>
@@ -211,5 +211,5 @@ internal static class Membership
         : None;
 
     // §4.2.1: a change fails if a new member never catches up, so that it does not block later changes.
-    private static MonotonicTime GetCatchUpDeadline(NodeState state) => state.Now + state.Settings.MaxElectionTimeout * 10;
+    private static MonotonicTime GetCatchUpDeadline(NodeState state) => state.Now + state.WriteRoundTimeout * 10;
 }

@@ -9,12 +9,14 @@ internal static class FollowerReplication
 {
     /// <summary>Appends the leader's entries, if the log contains the entry directly before them.</summary>
     /// <param name="state">A node in the request's term.</param>
-    /// <returns>Exactly one reply.</returns>
+    /// <returns>Exactly one reply with a result. With a slow storage, a receipt precedes it.</returns>
     public static Transition OnAppendEntries(NodeState state, NodeId leader, AppendEntries request)
     {
         Require(request.Term == state.CurrentTerm);
 
         var follower = FollowLeader(SpaceShortage.RecordAppend(state, request), leader, request.Round);
+        if (state.Storage.IsSlow) follower = follower.Then(SlowStorage.SendReceipt);
+
         return HasNoData(state) && request.Entries.IsEmpty
                 ? follower.Then(Reply, leader, request, new AppendResult.NeverJoined())
             : !state.Log.Contains(request.PrevLog)

@@ -54,7 +54,7 @@ internal static class ProgressTracker
             // The rest of a window whose first append was refused. A new window for each such reply would multiply the messages.
             AppendResult.NeverJoined when answered is FollowerProgress.Probe probe && reply.Round < probe.ProbeRound => answered,
             AppendResult.NeverJoined => ReplicateAfter(state, answered, LogIndex.Zero),
-            AppendResult.StaleTerm => answered,         // answers a request of an earlier term: no information
+            AppendResult.StaleTerm or AppendResult.Received => answered,        // no information about the log
             _ => throw Unreachable.Case(reply.Result),
         };
         return updated.Applied == reply.Applied ? updated : updated with { Applied = reply.Applied };

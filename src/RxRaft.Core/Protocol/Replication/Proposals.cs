@@ -216,7 +216,7 @@ internal static class Proposals
             (nameof(Limits.MaxPendingProposals), state.Settings.Limits.MaxPendingProposals),
             accepted =>
             {
-                var deadline = state.Now + state.Settings.MaxElectionTimeout;
+                var deadline = state.Now + state.WriteRoundTimeout;
                 var pending = accepted.Fold(state.ForwardedRequests.Proposals, (all, proposal) =>
                     all.AddOrUpdate(proposal.Request, deadline));
                 return (state with { ForwardedRequests = state.ForwardedRequests with { Proposals = pending } })

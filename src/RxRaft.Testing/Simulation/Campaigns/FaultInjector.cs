@@ -12,6 +12,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     private readonly StorageLossRecovery storageLossRecovery = new(cluster, faultKinds.RestoredBackups);
     private readonly DeploymentFaults deployments = new(cluster, random);
 
+    public SlowDiskFaults SlowDisks { get; } = new(cluster, random);
+
     /// <summary>Its steps are among the faults, and it is finished with them. None unless the run has such an upgrade.</summary>
     public Option<FeatureUpgrade> Upgrade { get; init; }
 
@@ -35,6 +37,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     {
         cluster.CrashAt(default);
         if (faultKinds.FullDisks) FreeDisks();
+        SlowDisks.Finish();
         if (faultKinds.FrozenStateMachines) cluster.RunningNodes.Iter(node => cluster.FreezeStateMachine(node, TimeSpan.Zero));
         cluster.Network.Faults = NetworkFaults.None;
         cluster.Network.HealAll();
@@ -79,6 +82,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
             actions += Seq<Action<NodeId>>(SuspendIfRunning, _ => cluster.Leader.IfSome(SuspendIfRunning));
         if (faultKinds.FullDisks)
             actions += Seq<Action<NodeId>>(ChangeDiskSpace, ChangeDiskSpace, _ => cluster.Nodes.Iter(ChangeDiskSpace), _ => FreeDisks());
+        if (faultKinds.SlowDisks)
+            actions += SlowDisks.CreateActions();
         if (faultKinds.FrozenStateMachines)
             actions += Seq<Action<NodeId>>(FreezeIfRunning, _ => cluster.Leader.IfSome(FreezeIfRunning));
         if (faultKinds.RefusedConnections)

@@ -55,6 +55,9 @@ internal sealed record FaultKinds
     /// <summary>Disks run short of space, one or all together. Needs <see cref="StorageFaults.CanFillUp"/>.</summary>
     public bool FullDisks { get; init; }
 
+    /// <summary>Writes take about an election timeout, on one disk or on all. See <see cref="SlowDiskFaults"/>.</summary>
+    public bool SlowDisks { get; init; }
+
     /// <summary>State machines, often the leader's, hang for up to 5 s.</summary>
     public bool FrozenStateMachines { get; init; }
 
@@ -76,7 +79,7 @@ internal sealed record FaultKinds
                 (Shutdowns, "shutdowns"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
             (Suspends, "suspends"), (FullDisks, "full disks"), (FrozenStateMachines, "frozen state machines"),
-                (RefusedConnections, "refused connections"),
+                (RefusedConnections, "refused connections"), (SlowDisks, "slow disks"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))
             .Filter(kind => kind.IsEnabled).Map(kind => kind.Name).Strict();

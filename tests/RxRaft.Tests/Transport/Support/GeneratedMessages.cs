@@ -85,6 +85,7 @@ internal static class GeneratedMessages
         Index.Select(index => (AppendResult)new AppendResult.Overloaded(index)),
         Position.Select(hint => (AppendResult)new AppendResult.Conflict(hint)),
         Gen.Const((AppendResult)new AppendResult.NeverJoined()),
+        Gen.Const((AppendResult)new AppendResult.Received()),
         Gen.Const((AppendResult)new AppendResult.StaleTerm()));
 
     private static readonly Gen<RequestOutcome> Outcome = Gen.OneOf(
@@ -126,9 +127,14 @@ internal static class GeneratedMessages
         Append, Append, Append, SnapshotChunk,
         Gen.Select(Term, Round, Position, Gen.Bool, (term, round, lastLog, isEarly) =>
             (RaftMessage)new PreVote(term, round, lastLog) { IsEarly = isEarly }),
-        Gen.Select(Term, Round, Gen.Bool, (term, round, isGranted) => (RaftMessage)new PreVoteReply(term, round, isGranted)),
+        Gen.Select(Term, Round, Gen.Bool, (term, round, isGranted) =>
+            (RaftMessage)new PreVoteReply(term, round, isGranted) { WriteTime = new((long)(term.Value % 1000)) }),
         Gen.Select(Term, Position, Gen.Bool, Round, (term, lastLog, isTransfer, round) =>
-            (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None) { IsEarly = round.Value % 2 == 1 }),
+            (RaftMessage)new RequestVote(term, lastLog, isTransfer ? round : None)
+            {
+                IsEarly = round.Value % 2 == 1,
+                WriteTime = new((long)(term.Value % 1000)),
+            }),
         Gen.Select(Term, Gen.Bool, Leases, (term, isGranted, leases) =>
             (RaftMessage)new RequestVoteReply(term, isGranted) { Leases = isGranted ? leases : default }),
         Gen.Select(Term, Round, Result, Gen.Bool, Position, Gen.Enum<StateMachineLoad>(), (term, round, result, isShort, applied, load) =>

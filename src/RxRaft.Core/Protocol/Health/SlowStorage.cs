@@ -1,0 +1,36 @@
+using static RxRaft.Protocol.RaftMessage;
+using static RxRaft.Protocol.Role;
+
+namespace RxRaft.Protocol;
+
+/// <summary>Keeps the leader and its lease while the replies of followers wait for slow writes.</summary>
+/// <remarks>
+/// §6.2 and §6.4.1 only need to know that a follower has received a round. So a follower with a slow storage sends a receipt before its
+/// reply. A receipt acknowledges no entry, and waits only for the follower's term and promise (<see cref="Effect.DependsOnlyOnTerm"/>).
+/// </remarks>
+internal static class SlowStorage
+{
+    /// <summary>Records a measurement. The reply to the latest round may already wait, so it gets its receipt now.</summary>
+    public static Transition OnMeasured(NodeState state, StorageStatus status) => SendReceipt(state with { Storage = status });
+
+    /// <summary>Stores the metadata again, without a change, so that the runtime has a write to measure.</summary>
+    public static Transition OnProbeStorage(NodeState state) => state.WithStored(state.Identity.Stored with { }).ToTransition();
+
+    /// <summary>Tells the leader which round has arrived last, if the storage is slow.</summary>
+    /// <remarks>A storage that has stopped gets no such help: it must not keep a leader that can commit nothing.</remarks>
+    public static Transition SendReceipt(NodeState state)
+    {
+        if (state.Role is not Follower { LeaderId.Case: NodeId leader } || state.HasNeverJoined) return state.ToTransition();
+
+        var hasStopped = state.Now - state.Storage.SlowWriteStart >= state.StorageStallTimeout;
+        return state.Storage.IsSlow && !hasStopped
+            ? state.Send(leader, new AppendEntriesReply(state.CurrentTerm, state.LastLeaderRound, new AppendResult.Received()))
+            : state.ToTransition();
+    }
+
+    /// <summary>Counts a receipt as contact with the follower. Its progress changes only with the reply that follows.</summary>
+    public static Transition OnReceipt(NodeState state, Leader leader, NodeId follower, Round round) =>
+        round > leader.GetContactRound(follower)
+            ? LeaderLifecycle.ConfirmLeadership(state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, round) })
+            : state.ToTransition();
+}

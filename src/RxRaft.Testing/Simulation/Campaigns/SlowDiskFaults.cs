@@ -1,0 +1,42 @@
+using System.Linq;
+
+namespace RxRaft.Testing;
+
+/// <summary>Slows disks down until two writes no longer fit into an election timeout.</summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="random">Chooses the disks and their latency.</param>
+internal sealed class SlowDiskFaults(SimulatedCluster cluster, SeededRandom random)
+{
+    public Seq<Action<NodeId>> CreateActions() => Seq<Action<NodeId>>(SlowDown, _ => cluster.Nodes.Iter(SlowDown), _ => Finish());
+
+    public void Finish() => cluster.Nodes.Iter(node => cluster.SlowDownStorage(node, TimeSpan.Zero));
+
+    /// <summary>Requires that a cluster without other faults replaces its leader although all disks are slow.</summary>
+    /// <exception cref="LivenessException">No leader commits an entry in time. For that, it must outlast a write.</exception>
+    public void RequireProgress()
+    {
+        if (cluster.Leader.Case is not NodeId oldLeader) return;
+
+        var old = cluster.GetState(oldLeader);
+        var latency = 1.5 * old.Settings.MaxElectionTimeout;
+        cluster.Nodes.Iter(node => cluster.SlowDownStorage(node, latency));
+        cluster.Crash(oldLeader);
+        if (!CanElectWithout(old)) cluster.Restart(oldLeader);
+
+        var limit = 100 * latency;
+        if (!cluster.RunUntil(current => current.Leader.Map(current.GetState).Exists(HasCommitted), limit))
+            throw new LivenessException(TextFormat.Invariant(
+                $"no leader within {limit.TotalSeconds:0} s, while each write takes {latency.TotalSeconds:0.0} s, seed {cluster.Seed}"));
+    }
+
+    private static bool HasCommitted(NodeState state) => state.Role is Role.Leader leader && state.CommitIndex >= leader.TermStartIndex;
+
+    private bool CanElectWithout(NodeState leader)
+    {
+        var others = cluster.RunningNodes.Where(node => cluster.GetState(node).IsVoter).Select(node => (node, true));
+        return leader.Configuration.CountVotes(toMap(others)) is VoteResult.Won;
+    }
+
+    private void SlowDown(NodeId node) =>
+        cluster.SlowDownStorage(node, cluster.Options.Settings.MinElectionTimeout * random.NextBetween(0.2, 1.5));
+}
