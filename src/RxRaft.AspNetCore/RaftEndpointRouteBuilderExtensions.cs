@@ -65,6 +65,8 @@ public static class RaftEndpointRouteBuilderExtensions
             .Describe(prefix + "TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
         restricted.MapPut("snapshot", endpoints.TakeSnapshot)
             .Describe(prefix + "TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
+        restricted.MapPut("confirmation", endpoints.ConfirmRestore)
+            .Describe(prefix + "ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
         restricted.MapPut("outbox", endpoints.StartOutbox)
             .Describe(prefix + "StartRaftOutbox", "Starts the outbox of a cluster that was restored under another name.", 409, 504);
         restricted.MapGet("backup", endpoints.DownloadBackup).WithName(prefix + "DownloadRaftBackup")

@@ -38,6 +38,8 @@ internal sealed class RaftEndpoints(RaftOperations operations)
 
     public Task<IResult> TakeSnapshot(CancellationToken aborted) => GetStatusAfter(operations.TakeSnapshotAsync(aborted), aborted);
 
+    public Task<IResult> ConfirmRestore(CancellationToken aborted) => GetStatusAfter(operations.ConfirmRestoreAsync(aborted), aborted);
+
     public Task<IResult> StartOutbox(CancellationToken aborted) => GetStatusAfter(operations.StartOutboxAsync(aborted), aborted);
 
     public async Task<IResult> DownloadBackup(string? stale, HttpResponse response, CancellationToken aborted)

@@ -94,7 +94,7 @@ public static class Raft
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
-        Input.StartOutbox(var request) => Membership.OnStartOutbox(state, request),
+        Input.EndPause(var request, var pause) => Membership.OnEndPause(state, request, pause),
         Input.TakeSnapshot(var request) => SnapshotRequests.OnTakeSnapshot(state, request),
         Input.ForeignPeerFound(var peer) => Identification.OnForeignPeerFound(state, peer),
         Input.BeginShutdown(var request) => LeadershipTransfer.OnBeginShutdown(state, request),

@@ -33,7 +33,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     /// <summary>False if the state alone shows that the node does not take part.</summary>
     /// <remarks>The alarm <see cref="AlarmKind.IdentityRejected"/> does not show that: a foreign node can raise it everywhere.</remarks>
     internal static bool MayServe(NodeState state) =>
-        state.LeaderId.IsSome && DelayCauses.IsAcceptedMember(state)
+        state.LeaderId.IsSome && DelayCauses.IsAcceptedMember(state) && !state.IsServicePaused
         && !state.HasAlarm(AlarmKind.ApplyStopped) && !state.HasAlarm(AlarmKind.StateMachineStalled);
 
     /// <summary>

@@ -15,86 +15,54 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     private static readonly JsonSerializerOptions Strict =
         new(JsonSerializerOptions.Web) { RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true };
 
-    private readonly HashSet<Uri> reached = [];
-
     /// <summary>The longest wait for a change.</summary>
     public TimeSpan MaxWait => maxWait;
 
-    /// <summary>Returns the view of the first node that knows a leader; without one, that of the first node that answers.</summary>
-    public async Task<RaftStatus> GetStatusAsync(CancellationToken cancellationToken)
-    {
-        RaftStatus? first = null;
-        try
-        {
-            return await TryNodesAsync(async url =>
-            {
-                var status = await GetStatusAsync(url, cancellationToken);
-                if (first is not { Members.Count: > 0 }) first = status;
-                return status.Leader is not null ? status : throw new ToolException(ExitCode.Unavailable, "There is no leader");
-            });
-        }
-        catch (ToolException) when (first is not null)
-        {
-            return first;
-        }
-    }
+    /// <summary>Asks all addresses for the status at the same time.</summary>
+    public async Task<NodeAnswers> AskAllAsync(CancellationToken cancellationToken) =>
+        new(await Task.WhenAll(urls.Select(url => AskAsync(url, cancellationToken))));
 
     /// <summary>Requests a change, and returns the status after it.</summary>
-    public Task<RaftStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
-        TryNodesAsync(async url =>
-        {
-            await RequireAnswerAsync(url, cancellationToken);
-            using var request = new HttpRequestMessage(method, $"{url}/{path}");
-            if (body is not null) request.Content = JsonContent.Create(body);
-            return await SendAsync(request, maxWait, ReadStatusAsync, cancellationToken);
-        });
-
-    /// <summary>Starts a download. The caller reads and disposes the response.</summary>
-    public Task<HttpResponseMessage> DownloadAsync(string path, CancellationToken cancellationToken) => TryNodesAsync(async url =>
+    public async Task<RaftStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken)
     {
-        await RequireAnswerAsync(url, cancellationToken);
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{url}/{path}");
-        return await SendAsync(request, maxWait, (response, _) => Task.FromResult(response), cancellationToken);
-    });
-
-    public void Dispose() => http.Dispose();
-
-    private async Task<T> TryNodesAsync<T>(Func<Uri, Task<T>> attempt)
-    {
-        var problems = new List<(Uri Url, string Message)>();
-        foreach (var url in urls)
+        var answers = await AskAllAsync(cancellationToken);
+        ToolException? first = null;
+        foreach (var node in answers.RequireOneCluster())
             try
             {
-                return await attempt(url);
+                using var request = new HttpRequestMessage(method, $"{node.Url}/{path}");
+                if (body is not null) request.Content = JsonContent.Create(body);
+                return await SendAsync(request, maxWait, ReadStatusAsync, cancellationToken);
             }
             catch (ToolException failure) when (failure.Code == ExitCode.Unavailable)
             {
-                problems.Add((url, failure.Message));
+                first ??= failure;
             }
 
-        throw new ToolException(ExitCode.Unavailable, problems.Find(problem => reached.Contains(problem.Url)).Message
-            ?? string.Concat(problems.Select(problem => $"{problem.Message}. ")) + "Give the HTTP address of a running node with --url");
+        throw first!;
     }
 
-    /// <summary>Checks that the node answers. A frozen process would accept a change now, and execute it at any later time.</summary>
-    private async Task RequireAnswerAsync(Uri url, CancellationToken cancellationToken)
+    /// <summary>Starts a download from one node. The caller reads and disposes the response.</summary>
+    public async Task<HttpResponseMessage> DownloadAsync(Uri url, string path, CancellationToken cancellationToken)
     {
-        try
-        {
-            await GetStatusAsync(url, cancellationToken);
-        }
-        catch (ToolException failure) when (failure.Code == ExitCode.NotAllowed)
-        {
-            // The status has a policy of its own.
-        }
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{url}/{path}");
+        return await SendAsync(request, maxWait, (response, _) => Task.FromResult(response), cancellationToken);
     }
 
-    private async Task<RaftStatus> GetStatusAsync(Uri url, CancellationToken cancellationToken)
+    public void Dispose() => http.Dispose();
+
+    private async Task<NodeAnswer> AskAsync(Uri url, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
-        var status = await SendAsync(request, maxWait < StatusTimeout ? maxWait : StatusTimeout, ReadStatusAsync, cancellationToken);
-        reached.Add(url);
-        return status;
+        var limit = maxWait < StatusTimeout ? maxWait : StatusTimeout;
+        try
+        {
+            return new(url, await SendAsync(request, limit, ReadStatusAsync, cancellationToken));
+        }
+        catch (ToolException failure)
+        {
+            return new(url, Status: null, failure);
+        }
     }
 
     private async Task<T> SendAsync<T>(

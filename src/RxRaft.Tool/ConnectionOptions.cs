@@ -17,7 +17,7 @@ internal static class ConnectionOptions
     {
         command.Add(new Option<string[]>(Url)
         {
-            Description = "HTTP addresses of nodes, separated by commas; the first that can serve is used. "
+            Description = "HTTP addresses of nodes, separated by commas; all are asked. "
                 + "Default: RXRAFT_URL, or ports 5001 to 5003 of this machine.",
         });
         command.Add(new Option<string>(TokenFile) { HelpName = "file", Description = "Holds the bearer token. Default: RXRAFT_TOKEN." });

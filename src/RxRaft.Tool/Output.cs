@@ -33,6 +33,13 @@ internal sealed class Output(ParseResult input) : IDisposable
         if (!isJson) Print(line, line);
     }
 
+    /// <summary>Prints a line to the error stream, about something that does not end the command.</summary>
+    public void Warn(string text)
+    {
+        EraseProgress();
+        errors.WriteLine($"Warning: {ToOneLine(text)}.");
+    }
+
     /// <summary>Shows how far long work has come: in place in a terminal, otherwise as a line every 2 s. Short work shows none.</summary>
     public void ShowProgress(string text)
     {

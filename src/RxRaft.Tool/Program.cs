@@ -22,6 +22,7 @@ internal static class Program
             BackupCommands.CreateBackup(),
             BackupCommands.CreateVerify(),
             RecoveryCommands.CreateRestore(),
+            ChangeCommands.CreateConfirm(),
             ChangeCommands.CreateStartOutbox(),
             RecoveryCommands.CreateRecover(),
             LogCommand.Create(),

@@ -296,9 +296,9 @@ public class RaftNode : IAsyncDisposable
     internal virtual Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.Clients.Read(static (object? _) => true, deadline, cancellationToken);
 
-    /// <summary>Ends the pause of the outbox in a restored copy. Call it at the leader; it ends like a change of the members.</summary>
-    internal Task<RequestOutcome> StartOutboxAsync(CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.StartOutbox(request), cancellationToken);
+    /// <summary>Ends a pause of a restored cluster. Call it at the leader; it ends like a change of the members.</summary>
+    internal Task<RequestOutcome> EndPauseAsync(ClusterPauses pause, CancellationToken cancellationToken = default) =>
+        Runtime.Operators.Submit(request => new Input.EndPause(request, pause), cancellationToken);
 
     /// <summary>Keeps the node from becoming the leader, until it is restarted.</summary>
     internal Task BeginShutdownAsync(CancellationToken cancellationToken) =>

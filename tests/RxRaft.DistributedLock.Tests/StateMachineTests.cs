@@ -27,6 +27,18 @@ public sealed class StateMachineTests
     }
 
     [Fact]
+    public void Held_locks_survive_a_restore()
+    {
+        var (random, table) = (new SeededRandom(1), LockTable.Empty);
+        for (var number = 1; !table.Requests.Values.Any(request => request.Token > 0); number++)
+            table = new CountedTime().Apply(table, Generate(random, number, table), default).State;
+
+        var restored = ((IStateMachine<LockTable, LockCommand, LockResult>)Machine).ApplyRestore(table, isCopy: false, default);
+
+        Assert.Equal(table, restored, SimulatedLocks.TableComparer);
+    }
+
+    [Fact]
     public void Indexes_and_snapshots_agree_with_a_plain_list()
     {
         var (random, machine, model) = (new SeededRandom(1), new CountedTime(), new ListModel());

@@ -1,6 +1,8 @@
 using System.IO;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 
@@ -32,7 +34,7 @@ public sealed class DisasterRecoveryTests
         await load;
 
         using var restored = new DurableHosts(name);
-        DataDirectory.Restore(path, restored.GetPath(3), new(3), name == "test" ? null : new(name));
+        await DataDirectory.RestoreAsync(path, restored.GetPath(3), new(3), new() { Cluster = new(name), SkipsProbe = name == "test" });
         await restored.Start(1, 2, 3);
 
         var state = await restored.ReadEverywhere();
@@ -97,16 +99,31 @@ public sealed class DisasterRecoveryTests
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
-    public async Task Restore_at_every_node_raises_an_alarm_at_every_node()
+    public async Task Node_that_is_restored_beside_its_running_cluster_serves_nobody_and_draws_no_clients_away()
     {
-        using var old = await StartWithOneWrite();
-        var backup = await old.Save(await old[1].CreateBackupAsync(Cluster));
-        using var hosts = new DurableHosts();
-        for (var id = 1UL; id <= 3; id++) DataDirectory.Restore(backup, hosts.GetPath(id), new(id));
-
+        using var hosts = new DurableHosts
+        {
+            AddNode = (services, section) => services.AddRaft(section, ListStateMachine.Instance).ServeClients(),
+        };
         await hosts.Start(1, 2, 3);
+        await hosts[1].ProposeAsync("a");
+        await hosts.ReadEverywhere();
+        var backup = await hosts.Save(await hosts[1].CreateBackupAsync(Cluster));
+        hosts.Stop(1);
+        hosts.Wipe(1);
+        await DataDirectory.RestoreAsync(backup, hosts.GetPath(1), new(1), new() { SkipsProbe = true });
+        await hosts.Start(1);
+        await hosts.WaitFor(1, state => state.Role is Role.Leader);
+        await hosts.WaitFor(2, state => state.HasAlarm(AlarmKind.IdentityRejected));
 
-        for (var id = 1; id <= 3; id++) await hosts.WaitForLog(id, "After 'rxraft recover' or 'rxraft restore' at one node");
+        string[] addresses = [.. hosts.GetService<TcpTransport>(1).PeerAddresses.Values];
+        await using var client = RemoteClient.Connect(
+            new() { Cluster = Cluster, Addresses = addresses, RequestTimeout = TestHosts.MaxWait }, ListStateMachine.Instance);
+        await WebHosts.WaitUntil(() => hosts.GetService<TcpTransport>(1).Clients.Count == 1);
+        foreach (var command in new[] { "b", "c" }) await client.ProposeAsync(command);
+
+        Assert.Equal(Array("a", "b", "c"), await hosts[3].ReadAsync(state => state));
+        Assert.Contains("cannot serve: the restore is not confirmed yet", await hosts.DescribeReadiness(1));
     }
 
     [Fact]

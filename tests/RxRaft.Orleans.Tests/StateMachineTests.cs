@@ -62,6 +62,24 @@ public sealed class StateMachineTests
         Assert.Equal(Enumerable.Range(4, OrleansStateMachine.MaxDeadSilos).Prepend(1), ports);
     }
 
+    [Fact]
+    public void Restore_removes_the_silos_of_every_cluster_and_keeps_grains_and_reminders()
+    {
+        var (machine, key) = (new OrleansStateMachine(), new RowKey("s", 1, "a", "n"));
+        var silo = MembershipTableTests.CreateEntry(1, SiloStatus.Active).ToRow();
+        OrleansCommand[] commands =
+        [
+            new WriteSilo("a", silo, null, 1, "0"), new WriteSilo("b", silo, null, 1, "0"),
+            new WriteGrain(key, ByteString.CopyFromUtf8("data"), null), new WriteReminder(key, 1, TimeSpan.FromMinutes(1)),
+        ];
+        var old = commands.Aggregate(machine.InitialState, (state, command) => machine.Apply(state, command, default).State);
+
+        var restored = machine.ApplyRestore(old, isCopy: false, default);
+
+        Assert.Equal([(2, 0), (2, 0)], restored.Tables.Select(table => (table.Version, table.Rows.Count)).ToArray());
+        Assert.Equal((old.Grains[key], old.Reminders[key]), (restored.Grains[key], restored.Reminders[key]));
+    }
+
     /// <summary>The ETags come from the state of any node, so some are old.</summary>
     private static OrleansCommand CreateCommand(SeededRandom random, int number, OrleansState state)
     {

@@ -121,6 +121,30 @@ public sealed class RunningClusterTests : IAsyncLifetime
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
+    public async Task Restore_at_each_node_serves_nothing_until_an_operator_chooses_one()
+    {
+        var file = replicas.GetPath("flags.backup");
+        await replicas.SetFlag(1, "a");
+        (await replicas.RunAt(1, "backup", file)).Succeeds();
+        await replicas.Wipe(1, 2, 3);
+        foreach (var id in replicas.Ids) (await ToolRun.Run("restore", file, "--data", replicas.GetPath(id), "--node", $"{id}")).Succeeds();
+        foreach (var id in replicas.Ids) await replicas.Start(id);
+        await Replicas.WaitUntil(() => Task.FromResult(replicas.Ids.All(id => replicas.GetNode(id).Status.Role is NodeRole.Leader)));
+        string[] others = ["--url", $"{replicas.GetUrl(2)},{replicas.GetUrl(3)}"];
+
+        Assert.Equal(3, Regex.Count((await replicas.RunAt(1, ["status", .. others])).Output, "unconfirmed"));
+        (await replicas.RunAt(1, ["backup", file, "--force", .. others])).Fails(ExitCode.Refused, "different clusters");
+
+        (await replicas.RunAt(1, "confirm")).Succeeds("is confirmed");
+        await replicas.SetFlag(1, "b");
+        Assert.Contains("one of several clusters", (await replicas.RunAt(1, "backup", file, "--force")).Errors);
+        await replicas.Wipe(2, 3);
+        await replicas.Start(2);
+        Assert.Equal(["a", "b"], await replicas.GetFlags(2));
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Service_returns_after_two_of_three_disks_are_lost()
     {
         await replicas.SetFlag(3, "a");

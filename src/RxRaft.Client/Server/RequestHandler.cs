@@ -84,9 +84,11 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             (known as IFeedFilter<TState, TCommand, TResult>)?.Bind(argument) ?? throw new InvalidOperationException("It is not a filter");
     }
 
-    private static ulong GetLeader(NodeState state) => state.LeaderId.IfNone(default(NodeId)).Value;
+    /// <remarks>A restored node has the highest term. It must not draw clients away from a cluster that serves them.</remarks>
+    private static ulong GetLeader(NodeState state) => state.IsServicePaused ? 0 : state.LeaderId.IfNone(default(NodeId)).Value;
 
-    private static bool IsReady(NodeState state) => !state.IsShuttingDown && !state.HasAlarm(AlarmKind.ApplyStopped);
+    private static bool IsReady(NodeState state) =>
+        !state.IsShuttingDown && !state.IsServicePaused && !state.HasAlarm(AlarmKind.ApplyStopped);
 
     private static RaftRequestException Reject(string reason, RejectionCause cause = RejectionCause.InvalidRequest) =>
         new(new RequestOutcome.Rejected(cause, reason));

@@ -110,8 +110,9 @@ internal static class ReasonText
     public static string Format(SenderRejectionCause cause) => cause switch
     {
         SenderRejectionCause.OtherCluster =>
-            "its storage belongs to another cluster; stop the nodes of the cluster that you do not want to keep. After 'rxraft recover' "
-            + "or 'rxraft restore' at one node, all other nodes must start with empty directories",
+            "their storages belong to different clusters, which 'rxraft status' shows if it has the addresses of both; stop the nodes of "
+            + "the cluster that you do not want to keep. After 'rxraft recover' or 'rxraft restore' at one node, all other nodes must "
+            + "start with empty directories, if that node's cluster is the one to keep",
         SenderRejectionCause.OtherDisk =>
             "its storage was wiped or restored, or a second node has its id; make sure that only one runs, then remove it and add it again",
         SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries =>

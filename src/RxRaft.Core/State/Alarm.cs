@@ -52,6 +52,11 @@ public enum AlarmKind
     /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>
     OutboxPaused = 15,
 
+    /// <summary>
+    /// The cluster was restored or recovered, and serves nothing until a majority of the node's peers has joined, or an operator confirms.
+    /// </summary>
+    RestoreUnconfirmed = 16,
+
     /// <summary>Writes, or the answers of other nodes, usually take too long for the election timeout. The message has the times.</summary>
     TimeoutsTooShort = 29,
 

@@ -33,8 +33,14 @@ public sealed record ClusterMetadata(
     /// <summary>The members whose address has changed, or was set by an operator.</summary>
     public Map<NodeId, AddressChange> AddressChanges { get; init; } = [];
 
-    /// <summary>Whether outboxes wait for an operator. A copy of a cluster must not send the mails of the original.</summary>
-    public bool IsOutboxPaused { get; init; }
+    /// <summary>What waits since a restore or recovery.</summary>
+    public ClusterPauses Pauses { get; init; }
+
+    /// <summary>
+    /// The configuration entry that the latest restore or recovery has appended; zero if there was none. At that entry, each node calls
+    /// <see cref="IStateMachine{TState, TCommand, TResult}.ApplyRestore"/>.
+    /// </summary>
+    public LogIndex RestoreIndex { get; init; }
 
     /// <summary>Whether there is no cluster yet, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 0;
@@ -44,8 +50,27 @@ public sealed record ClusterMetadata(
         + Addresses.Fold(0, static (size, address) => size + 16 + address.Length)
         + AddressChanges.Fold(0, static (size, change) => size + 16 + change.Previous.Length + change.Announced.Length);
 
+    /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>
+    internal bool IsPaused(ClusterPauses pause) => (Pauses & pause) != 0;
+
     /// <summary>Whether a node is a voter with another disk than this one.</summary>
     internal bool HasOtherDisk(NodeId node, DiskId disk) => Disks.Find(node).IfNone(disk) != disk;
+}
+
+/// <summary>What a cluster does not do after a restore or recovery, because another cluster with the same data may run.</summary>
+/// <remarks>The numbers are part of the formats of messages and storage, and must not change.</remarks>
+[Flags]
+[Experimental("RXRAFT001")]
+public enum ClusterPauses
+{
+    /// <summary>Nothing is paused.</summary>
+    None = 0,
+
+    /// <summary>Outboxes wait for an operator. A copy of a cluster must not send the mails of the original.</summary>
+    Outbox = 1,
+
+    /// <summary>Commands, reads, timers and the lease wait until a majority of the listed voters has joined, or for an operator.</summary>
+    Service = 2,
 }
 
 /// <summary>What a cluster remembers about the latest change of a member's address.</summary>

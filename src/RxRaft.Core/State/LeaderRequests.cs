@@ -75,8 +75,8 @@ public sealed record PendingMembershipChange(RequestId Request, Set<NodeId> Vote
     /// <summary>The address that the operator has given for a member.</summary>
     public Option<(NodeId Node, string Address)> Address { get; init; }
 
-    /// <summary>Whether the change ends the pause of the outbox.</summary>
-    public bool StartsOutbox { get; init; }
+    /// <summary>The pause that the change ends, if any.</summary>
+    public ClusterPauses EndedPause { get; init; }
 
     /// <summary>The configuration after the change.</summary>
     public ClusterConfiguration TargetConfiguration => new ClusterConfiguration.Simple(Voters, Learners);

@@ -68,6 +68,22 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </remarks>
     TState UpgradeState(TState state, int featureLevel) => state;
 
+    /// <summary>
+    /// Changes the state after <c>rxraft restore</c> or <c>rxraft recover</c> has made a new cluster from it. By default it stays as it is.
+    /// </summary>
+    /// <param name="state">The last state of the old cluster that was saved. It must not be changed.</param>
+    /// <param name="isCopy">
+    /// Whether the old cluster may still serve: this one has another name, or comes from such a copy whose outbox was never started.
+    /// </param>
+    /// <param name="context">The entry that marks the restore. Its two clocks are those of the last entries before it.</param>
+    /// <returns>The state for the first command, timer and linearizable read of the new cluster.</returns>
+    /// <remarks>
+    /// Remove what describes the old deployment, such as the addresses of its processes. Every node calls it once for each restore, at the
+    /// same entry of the log. So it must be deterministic, like <see cref="Apply"/>, and a change needs a new feature level. If it throws,
+    /// the node stops applying until it is restarted with a corrected program.
+    /// </remarks>
+    TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => state;
+
     /// <summary>Returns the command that is due next, and when. By default none.</summary>
     /// <param name="state">The leader's latest state. The result must depend on nothing else.</param>
     /// <remarks>

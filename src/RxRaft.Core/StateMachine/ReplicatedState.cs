@@ -27,7 +27,8 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
 /// <remarks>
 /// An exception of the state machine becomes <see cref="RequestOutcome{TResult}.Failed"/>. The methods throw only where this node must not
 /// continue: for a feature level that the state machine does not support, a command that it cannot read, a failure of the machine, or
-/// an exception of <see cref="IStateMachine{TState, TCommand, TResult}.UpgradeState"/>. A builder cannot be used after that.
+/// an exception of <see cref="IStateMachine{TState, TCommand, TResult}.UpgradeState"/> or
+/// <see cref="IStateMachine{TState, TCommand, TResult}.ApplyRestore"/>. A builder cannot be used after that.
 /// </remarks>
 [Experimental("RXRAFT001")]
 public static class ReplicatedState
@@ -96,7 +97,7 @@ public static class ReplicatedState
             Payload.Command command =>
                 ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
-            Payload.Configure configure => SetFeatureLevel(stateMachine, builder, configure.Configuration.Metadata.FeatureLevel),
+            Payload.Configure configure => ApplyMetadata(stateMachine, builder, configure.Configuration.Metadata),
             Payload.Noop or Payload.CheckState or Payload.ClockTick => CommandOutcome<TResult>.None,
             _ => throw Unreachable.Case(entry.Payload),
         };
@@ -121,17 +122,25 @@ public static class ReplicatedState
         if (command.WallClock != 0) builder.WallClock = new(command.WallClock * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
     }
 
-    private static CommandOutcome<TResult> SetFeatureLevel<TState, TCommand, TResult>(
+    private static CommandOutcome<TResult> ApplyMetadata<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
+    {
+        SetFeatureLevel(stateMachine, builder, metadata.FeatureLevel);
+        if (metadata.RestoreIndex == builder.LastApplied)
+            builder.State = stateMachine.ApplyRestore(builder.State, isCopy: metadata.IsPaused(ClusterPauses.Outbox), builder.Context);
+        return CommandOutcome<TResult>.None;
+    }
+
+    private static void SetFeatureLevel<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, int level)
     {
         if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
-        if (level == builder.FeatureLevel) return CommandOutcome<TResult>.None;
+        if (level == builder.FeatureLevel) return;
 
         // The initial state of a program is already one of its lowest level.
         for (var next = Math.Max(builder.FeatureLevel, stateMachine.MinFeatureLevel) + 1; next <= level; next++)
             builder.State = stateMachine.UpgradeState(builder.State, next);
         builder.SetFeatureLevel(level);
-        return CommandOutcome<TResult>.None;
     }
 
     private static CommandOutcome<TResult> OpenSession<TState, TResult>(
@@ -200,12 +209,7 @@ public static class ReplicatedState
         var command = stateMachine.CommandSerializer.Deserialize(bytes);        // a newer program may be able to read it
         try
         {
-            var context = new ApplyContext(builder.FeatureLevel, builder.ElapsedTime, builder.LastApplied)
-            {
-                Term = builder.Term,
-                WallClock = builder.WallClock,
-            };
-            (builder.State, var result) = stateMachine.Apply(builder.State, command, context);
+            (builder.State, var result) = stateMachine.Apply(builder.State, command, builder.Context);
             builder.LastCommand = builder.LastApplied;
             return new(result, Other: null);
         }

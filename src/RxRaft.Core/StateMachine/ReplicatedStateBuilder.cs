@@ -56,6 +56,9 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
 
     internal KeyedResults<TResult> KeyedResults { get; set; }
 
+    /// <summary>That of the entry that is being applied.</summary>
+    internal ApplyContext Context => new(FeatureLevel, ElapsedTime, LastApplied) { Term = Term, WallClock = WallClock };
+
     /// <summary>Adds the time before a command, and removes idempotency keys that have expired.</summary>
     internal void AdvanceClock(TimeSpan duration)
     {

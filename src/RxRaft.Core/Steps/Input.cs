@@ -53,9 +53,10 @@ public abstract record Input
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record TrustStorage(RequestId Request) : Input;
 
-    /// <summary>An operator ends the pause of the outbox: see <see cref="ClusterMetadata.IsOutboxPaused"/>.</summary>
+    /// <summary>An operator ends a pause that has begun with a restore or recovery.</summary>
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
-    public sealed record StartOutbox(RequestId Request) : Input;
+    /// <param name="Pause">The pause. It is no error if it has ended before.</param>
+    public sealed record EndPause(RequestId Request, ClusterPauses Pause) : Input;
 
     /// <summary>An operator requests a snapshot of all entries that this node knows to be committed.</summary>
     /// <param name="Request">Identifies the answer.</param>

@@ -95,6 +95,9 @@ public sealed record NodeState(
     /// <summary>Whether the node has never been a member of a cluster. It then waits for a leader and does not vote.</summary>
     public bool HasNeverJoined => Log.Configuration.IsEmpty;
 
+    /// <summary>Whether the cluster is a restored one that must not serve yet. Its leader takes no requests, and holds no lease.</summary>
+    internal bool IsServicePaused => Configuration.Metadata.IsPaused(ClusterPauses.Service);
+
     /// <summary>The size of the entries that the state machine has not applied yet, in bytes.</summary>
     public long Backlog => Log.Size - AppliedSize;
 
@@ -162,7 +165,7 @@ public sealed record NodeState(
     /// </para>
     /// </remarks>
     public Option<MonotonicTime> LeaseEnd =>
-        Role is Role.Leader { IsConfirmed: true } leader && !Failover.DelaysLease
+        Role is Role.Leader { IsConfirmed: true } leader && !Failover.DelaysLease && !IsServicePaused
         && (leader.Requests.LastTransferRound == Round.Zero || GetQuorumRound(leader) > leader.Requests.LastTransferRound)
             ? Some(leader.LastQuorumContact + GetLeaseDuration(leader))
             : None;

@@ -70,7 +70,9 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
             case OperatorRequest.Remove or OperatorRequest.Transfer:
                 return new(RaftOperationFailure.NotMember, $"{target} is not a member: the members are {members}");
             case OperatorRequest.StartOutbox:
-                return ToReply(await node.StartOutboxAsync().ConfigureAwait(false));
+                return ToReply(await node.EndPauseAsync(ClusterPauses.Outbox).ConfigureAwait(false));
+            case OperatorRequest.ConfirmRestore:
+                return ToReply(await node.EndPauseAsync(ClusterPauses.Service).ConfigureAwait(false));
             default:
                 return new(RaftOperationFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
         }

@@ -53,6 +53,15 @@ public sealed class RaftOperations
     public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Transfer, target?.Value), cancellationToken);
 
+    /// <summary>Lets a restored or recovered cluster serve before a majority of its peers has joined. Does nothing if it serves.</summary>
+    /// <remarks>
+    /// First make sure that neither the old cluster nor another restore of it serves the same clients. Never call it at every start.
+    /// Until the other nodes join, acknowledged writes are on fewer disks than usual.
+    /// </remarks>
+    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    public Task ConfirmRestoreAsync(CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.ConfirmRestore), cancellationToken);
+
     /// <summary>Starts the outboxes of a cluster that was restored under another name. Does nothing if they are not paused.</summary>
     /// <remarks>All items that wait are then done, also those that the original cluster has done since the backup.</remarks>
     /// <exception cref="RaftOperationException">The request has failed.</exception>

@@ -29,6 +29,12 @@ internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, Orl
             : (state, new(state.Revision, false));
     }
 
+    /// <summary>
+    /// Removes all silos, and so the gateways. New silos would otherwise join those of the old cluster, which may still run elsewhere.
+    /// </summary>
+    public override OrleansState ApplyRestore(OrleansState state, bool isCopy, ApplyContext context) =>
+        state.Tables.Fold(state, (current, table) => Apply(current, new RemoveAllSilos(table.ClusterId), context).State);
+
     private static OrleansState? TryApply(OrleansState state, OrleansCommand command, string eTag) => command switch
     {
         WriteSilo write => ChangeTable(state, write.ClusterId, table => WriteRow(table, write, eTag)),

@@ -37,7 +37,7 @@ internal static class ReplayTranscript
         Input.ChangeMembership(var request, var change) => $"{self}  {request} requests a membership change: {Describe(change)}",
         Input.Bootstrap(var request) => $"{self}  {request} requests a bootstrap",
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
-        Input.StartOutbox(var request) => $"{self}  {request} requests the start of the outbox",
+        Input.EndPause(var request, var pause) => $"{self}  {request} requests the end of the pause {pause}",
         Input.TakeSnapshot(var request) => $"{self}  {request} requests a snapshot",
         Input.BeginShutdown(var request) => $"{self}  {request} begins the shutdown",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",

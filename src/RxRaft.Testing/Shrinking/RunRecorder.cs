@@ -134,7 +134,7 @@ internal sealed class RunRecorder
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
             Input.ApplyStopped or Input.CommandFailed => Add(new ScheduleEvent.ApplyFailure(NextEventNumber, at, id, input)),
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage
-                or Input.BeginShutdown or Input.TakeSnapshot or Input.StartOutbox =>
+                or Input.BeginShutdown or Input.TakeSnapshot or Input.EndPause =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };

@@ -25,6 +25,8 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
+    public virtual TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => inner.ApplyRestore(state, isCopy, context);
+
     public Option<Timer<TCommand>> GetNextTimer(TState state) => inner.GetNextTimer(state);
 
     public object? GetComparedValue(TState state) => inner.GetComparedValue(state);

@@ -9,26 +9,20 @@ internal static class BackupCommands
     {
         var file = new Argument<string>("file") { Description = "The file to create. It appears only when it is complete and checked." };
         var data = CommandExtensions.CreateDataOption();
-        var stale = new Option<bool>("--stale") { Description = "Work without a leader: take the whole log of the node that answers." };
+        var stale = new Option<bool>("--stale") { Description = "Work without a leader: take the latest log among the nodes." };
         var force = new Option<bool>("--force") { Description = "Replace an existing file." };
         return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, data }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 var path = input.GetRequiredValue(file);
-                var info = await SaveAsync(path, input.GetValue(force), output, async destination =>
-                {
-                    if (input.GetDirectory(data) is { } directory)
-                    {
-                        using var backup = DataDirectory.CreateBackup(directory, output.TrackBytes("Reading"), cancellationToken);
-                        await backup.WriteToAsync(destination, output.TrackBytes("Writing", backup.Info.FileBytes), cancellationToken);
-                        return;
-                    }
-
-                    using var client = input.Connect();
-                    await DownloadAsync(client, input.GetValue(stale), destination, output, cancellationToken);
-                }, cancellationToken);
+                RequireDestination(path, input.GetValue(force));
+                var info = input.GetDirectory(data) is { } directory
+                    ? await Save(destination => ReadDirectoryAsync(directory, destination, output, cancellationToken))
+                    : await SaveFromBestNodeAsync(input, input.GetValue(stale), Save, output, cancellationToken);
                 output.Print(info, $"Saved {path}: {Describe(info)}");
                 return ExitCode.Success;
+
+                Task<BackupInfo> Save(Func<Stream, Task> write) => SaveAsync(path, input.GetValue(force), output, write, cancellationToken);
             });
     }
 
@@ -54,15 +48,63 @@ internal static class BackupCommands
         + $"from S{info.Node} at {info.CreatedAt:u}"
         + (info.MayBeStale ? ". It lacks any writes that had not reached this node." : ".");
 
+    private static void RequireDestination(string path, bool mayReplace)
+    {
+        var folder = path == "-" || Directory.Exists(path) ? null : GetFolder(path);
+        if (!Directory.Exists(folder) || folder == "/dev")
+            throw new ToolException(ExitCode.Usage, $"Cannot create '{path}': name a file in an existing directory");
+        if (File.Exists(path) && !mayReplace) throw new ToolException(ExitCode.Refused, $"{path} exists: use another name, or --force");
+    }
+
+    private static string? GetFolder(string path) => Path.GetDirectoryName(Path.GetFullPath(path));
+
+    private static async Task ReadDirectoryAsync(string directory, Stream destination, Output output, CancellationToken cancellationToken)
+    {
+        using var backup = DataDirectory.CreateBackup(directory, output.TrackBytes("Reading"), cancellationToken);
+        await backup.WriteToAsync(destination, output.TrackBytes("Writing", backup.Info.FileBytes), cancellationToken);
+    }
+
+    /// <summary>Tries the nodes from the best to the worst. For a stale backup, the best has the latest log (§3.6.1).</summary>
+    private static async Task<BackupInfo> SaveFromBestNodeAsync(
+        ParseResult input, bool allowStale, Func<Func<Stream, Task>, Task<BackupInfo>> save, Output output,
+        CancellationToken cancellationToken)
+    {
+        using var client = input.Connect();
+        var nodes = (await client.AskAllAsync(cancellationToken)).RequireOneCluster();
+        NodeAnswer[] sources = allowStale
+            ? [.. nodes.OrderByDescending(node => (node.Status?.Node.LastTerm, node.Status?.Node.LastIndex))]
+            : [.. nodes.OrderByDescending(node => node.Status?.Leader is not null)];
+        for (var i = 0; ; i++)
+            try
+            {
+                var url = sources[i].Url;
+                var info = await save(destination => DownloadAsync(client, url, allowStale, destination, output, cancellationToken));
+                if (sources[i].Status is { } source) WarnAboutSource(info, source, nodes, output);
+                return info;
+            }
+            catch (Exception failure) when (i < sources.Length - 1 && ExitCodes.Find(failure) is ExitCode.Unavailable or ExitCode.Damaged)
+            {
+                output.Warn($"No backup from {sources[i].Url.Authority}, so the next node is tried: {failure.Message}");
+            }
+    }
+
+    /// <remarks>The nodes also report on members and other clusters whose HTTP addresses were not given.</remarks>
+    private static void WarnAboutSource(BackupInfo info, RaftStatus source, IEnumerable<NodeAnswer> nodes, Output output)
+    {
+        if (source.Node.Alarms.Any(alarm => alarm is nameof(AlarmKind.IdentityRejected) or nameof(AlarmKind.RestoreUnconfirmed)))
+            output.Warn($"S{info.Node} may belong to one of several clusters: run rxraft status with the addresses of all nodes");
+        if (!info.MayBeStale) return;
+
+        var reports = nodes.SelectMany(node => node.Status?.Members ?? []).Select(member => member.Node).OfType<RaftNodeStatus>();
+        if (reports.MaxBy(node => (node.LastTerm, node.LastIndex)) is { } latest
+            && (latest.LastTerm, latest.LastIndex).CompareTo((info.LastTerm, info.LastIndex)) > 0)
+            output.Warn($"S{latest.Id} has a later log, up to entry {latest.LastIndex}: take the backup from its address or its directory");
+    }
+
     /// <summary>Writes beside the file and renames, so that a failure never leaves half a backup, or destroys the previous one.</summary>
     private static async Task<BackupInfo> SaveAsync(
         string path, bool mayReplace, Output output, Func<Stream, Task> write, CancellationToken cancellationToken)
     {
-        var folder = path == "-" || Directory.Exists(path) ? null : Path.GetDirectoryName(Path.GetFullPath(path));
-        if (!Directory.Exists(folder) || folder == "/dev")
-            throw new ToolException(ExitCode.Usage, $"Cannot create '{path}': name a file in an existing directory");
-        if (File.Exists(path) && !mayReplace) throw new ToolException(ExitCode.Refused, $"{path} exists: use another name, or --force");
-
         var unfinished = $"{path}.{Guid.NewGuid():N}.part";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -76,7 +118,7 @@ internal static class BackupCommands
 
             var info = BackupFile.Verify(unfinished, output.TrackBytes("Checking"), cancellationToken);
             File.Move(unfinished, path, mayReplace);
-            if (!OperatingSystem.IsWindows()) Libc.SyncDirectory(folder);
+            if (!OperatingSystem.IsWindows()) Libc.SyncDirectory(GetFolder(path)!);
             return info;
         }
         finally
@@ -86,9 +128,9 @@ internal static class BackupCommands
     }
 
     private static async Task DownloadAsync(
-        ClusterClient client, bool allowStale, Stream destination, Output output, CancellationToken cancellationToken)
+        ClusterClient client, Uri url, bool allowStale, Stream destination, Output output, CancellationToken cancellationToken)
     {
-        using var response = await client.DownloadAsync(allowStale ? "backup?stale=true" : "backup", cancellationToken);
+        using var response = await client.DownloadAsync(url, allowStale ? "backup?stale=true" : "backup", cancellationToken);
         await using var source = await response.Content.ReadAsStreamAsync(cancellationToken);
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var progress = output.TrackBytes("Downloading", response.Content.Headers.ContentLength);
@@ -109,7 +151,7 @@ internal static class BackupCommands
             catch (Exception failure) when (failure is IOException || (failure is OperationCanceledException && !IsInterrupted()))
             {
                 throw new ToolException(ExitCode.Unavailable,
-                    $"The download stopped after {Output.FormatBytes(destination.Position)}: see the node's log, or try another node");
+                    $"The download stopped after {Output.FormatBytes(destination.Position)}: see the log of {url.Authority}");
             }
         }
 

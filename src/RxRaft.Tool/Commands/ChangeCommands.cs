@@ -66,6 +66,15 @@ internal static class ChangeCommands
                 + $"{Output.FormatBytes(status.Node.SnapshotBytes)}.");
         });
 
+    public static Command CreateConfirm() =>
+        new Command("confirm", "Let a restored or recovered cluster serve before a majority of its Peers has joined.")
+            .WithChange(async (_, client, output, cancellationToken) =>
+            {
+                var change = client.ChangeAsync(HttpMethod.Put, "confirmation", body: null, cancellationToken);
+                var status = await ShowWaitAsync(change, "Confirming", output);
+                output.Print(status, [$"The cluster {status.Cluster} is confirmed, and serves.", .. StatusText.FormatMembers(status)]);
+            });
+
     public static Command CreateStartOutbox() =>
         new Command("start-outbox", "Start the outbox of a cluster that was restored under another name.")
             .WithChange(async (_, client, output, cancellationToken) =>
@@ -129,7 +138,7 @@ internal static class ChangeCommands
     {
         try
         {
-            return (await client.GetStatusAsync(cancellationToken)).Members.FirstOrDefault(member => member.Id == id.Value);
+            return (await client.AskAllAsync(cancellationToken)).Best.Members.FirstOrDefault(member => member.Id == id.Value);
         }
         catch (ToolException)
         {

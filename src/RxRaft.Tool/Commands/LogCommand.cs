@@ -43,7 +43,7 @@ internal static class LogCommand
         {
             cancellationToken.ThrowIfCancellationRequested();
             var entry = log[new(index)];
-            var (kind, content) = Describe(entry.Payload);
+            var (kind, content) = Describe(entry);
             output.PrintItem(
                 new Row(index, entry.Term.Value, kind, content, (entry.Payload as Payload.Command)?.Bytes),
                 FormatRow($"{index}", $"{entry.Term.Value}", kind, content));
@@ -53,15 +53,16 @@ internal static class LogCommand
             $"{index.PadRight(indexWidth)}  {term.PadRight(termWidth)}  {kind,-13}  {content}".TrimEnd();
     }
 
-    private static (string Kind, string Content) Describe(Payload payload) => payload switch
+    private static (string Kind, string Content) Describe(LogEntry entry) => entry.Payload switch
     {
         Payload.Command command => ("command", FormatCommand(command.Bytes.Span)),
+        Payload.Configure(var members) when members.Metadata.RestoreIndex == entry.Index => ("restore", $"{members}"),
         Payload.Configure(var members) => ("configuration", $"{members}, feature level {members.Metadata.FeatureLevel}"),
         Payload.Noop => ("noop", ""),
         Payload.OpenSession open => ("open-session", open.IsOrdered ? "ordered" : ""),
         Payload.ClockTick => ("clock-tick", ""),
         Payload.CheckState => ("check-state", ""),
-        _ => throw Unreachable.Case(payload),
+        _ => throw Unreachable.Case(entry.Payload),
     };
 
     private static string FormatCommand(ReadOnlySpan<byte> bytes)

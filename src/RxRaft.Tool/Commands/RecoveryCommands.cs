@@ -12,16 +12,25 @@ internal static class RecoveryCommands
         var data = CreateDataOption("The empty data directory of one node.", isRequired: true);
         var node = new Option<string>("--node") { HelpName = "id", Description = "The id of that node.", Required = true };
         var cluster = new Option<string>("--cluster") { HelpName = "name", Description = "A new name. Default: that in the backup." };
-        return new Command("restore", "Create a new cluster from a backup. Run it for ONE node only.") { file, data, node, cluster }
-            .WithAction((input, output, cancellationToken) =>
+        var addresses = CreateAddressOption("Where another node could still run, if the backup does not say.");
+        var noProbe = new Option<bool>("--no-probe") { Description = "Restore although something answers at the address of a node." };
+        return new Command("restore", "Create a new cluster from a backup. Stop all nodes first, and run it for ONE node only.")
+        {
+            file, data, node, cluster, addresses, noProbe,
+        }.WithAction(async (input, output, cancellationToken) =>
+        {
+            var path = BackupCommands.RequireFile(input.GetRequiredValue(file));
+            var options = new RestoreOptions
             {
-                var path = BackupCommands.RequireFile(input.GetRequiredValue(file));
-                var report = DataDirectory.Restore(
-                    path, input.GetRequiredValue(data), ParseId(input.GetRequiredValue(node)),
-                    input.GetValue(cluster) is { } name ? new ClusterId(name) : null,
-                    output.TrackBytes("Restoring", new FileInfo(path).Length), cancellationToken);
-                return Print(report, isDryRun: false, output);
-            });
+                Cluster = input.GetValue(cluster) is { } name ? new ClusterId(name) : null,
+                Addresses = ParseAddresses(input.GetValue(addresses)),
+                SkipsProbe = input.GetValue(noProbe),
+            };
+            var report = await DataDirectory.RestoreAsync(
+                path, input.GetRequiredValue(data), ParseId(input.GetRequiredValue(node)), options,
+                output.TrackBytes("Restoring", new FileInfo(path).Length), cancellationToken);
+            return Print(report, isDryRun: false, output);
+        });
     }
 
     public static Command CreateRecover()
@@ -38,11 +47,7 @@ internal static class RecoveryCommands
             HelpName = "id=term:index",
             Description = "A survivor on another machine, with the last entry that 'status --data' shows there.",
         };
-        var addresses = new Option<string[]>("--address")
-        {
-            HelpName = "id=host:port",
-            Description = "Where another node could still run, if the log does not say.",
-        };
+        var addresses = CreateAddressOption("Where another node could still run, if the log does not say.");
         var dryRun = new Option<bool>("--dry-run") { Description = "Make all checks, but change nothing." };
         return new Command("recover", "Create a new cluster from a survivor, after most disks were lost. Stop all nodes first.")
         {
@@ -53,7 +58,7 @@ internal static class RecoveryCommands
             {
                 Lost = [.. SplitValues(input.GetValue(lost)).Select(id => ParseId(id).Value)],
                 Survivors = [.. SplitValues(input.GetValue(survivors)).Select(ParseSurvivor)],
-                Addresses = SplitValues(input.GetValue(addresses)).Select(ParseAddress).ToDictionary(),
+                Addresses = ParseAddresses(input.GetValue(addresses)),
                 DryRun = input.GetValue(dryRun),
             };
             var progress = output.TrackBytes("Reading");
@@ -63,6 +68,11 @@ internal static class RecoveryCommands
             return Print(report, options.DryRun, output);
         });
     }
+
+    private static Option<string[]> CreateAddressOption(string description) =>
+        new("--address") { HelpName = "id=host:port", Description = description };
+
+    private static Dictionary<ulong, string> ParseAddresses(string[]? values) => SplitValues(values).Select(ParseAddress).ToDictionary();
 
     /// <summary>Puts the directory first that <see cref="DataDirectory.RecoverAsync"/> accepts as the best.</summary>
     private static string[] SortByLog(string[] directories, IProgress<long> progress, CancellationToken cancellationToken) =>
@@ -81,16 +91,18 @@ internal static class RecoveryCommands
             $"S{report.Node} {(isDryRun ? "would become" : "is now")} the only member of a new cluster {report.Cluster}, "
                 + $"with all entries up to {report.LastIndex}.",
             .. report.Warnings.Select(warning => $"Warning: {warning}."),
-            isDryRun ? "Nothing was changed."
-                : $"Start S{report.Node}, and the other nodes with empty directories: they join by themselves.",
-            .. isDryRun ? [] : new[] { DescribePeers(report.Node) },
+            .. isDryRun ? ["Nothing was changed."] : DescribeNextSteps(report.Node),
         ]);
         return ExitCode.Success;
     }
 
     /// <remarks>A node that was added later is usually missing there, and blank nodes that all answer each other bootstrap.</remarks>
-    private static string DescribePeers(ulong node) =>
-        $"Each must have S{node}, at its current address, in Peers: otherwise they may create a second, empty cluster.";
+    private static string[] DescribeNextSteps(ulong node) =>
+    [
+        $"Start S{node}, and the other nodes with empty directories: they join by themselves.",
+        $"Each must have S{node}, at its current address, in Peers: otherwise they may create a second, empty cluster.",
+        $"The cluster serves when a majority of the Peers of S{node} has joined, or after rxraft confirm.",
+    ];
 
     private static Survivor ParseSurvivor(string text) =>
         text.Split('=', ':') is [var id, var termText, var indexText]

@@ -6,18 +6,19 @@ namespace RxRaft.Tool;
 internal static class StatusCommands
 {
     public static Command CreateStatus() => Create("status", "Show the leader and the health of all members, or check a data directory.",
-        (status, output) =>
+        (answers, output) =>
         {
-            output.Print(status, StatusText.Format(status));
+            var status = answers.Best;
+            output.Print(answers.ToJson(), [.. StatusText.Format(status), .. answers.DescribeDisagreement()]);
             return status.Leader is null ? ExitCode.Unavailable
-                : StatusText.FindProblems(status).Any() ? ExitCode.Degraded : ExitCode.Success;
+                : answers.AreOfSeveralClusters || StatusText.FindProblems(status).Any() ? ExitCode.Degraded : ExitCode.Success;
         },
         (report, output) => output.Print(report, DirectoryText.Format(report)));
 
     public static Command CreateMembers() => Create("members", "List the voters and learners.",
-        (status, output) =>
+        (answers, output) =>
         {
-            output.Print(status.Members, StatusText.FormatMembers(status));
+            output.Print(answers.Best.Members, [.. StatusText.FormatMembers(answers.Best), .. answers.DescribeDisagreement()]);
             return ExitCode.Success;
         },
         (report, output) => output.Print(report.Members, DirectoryText.FormatMembers(report)));
@@ -35,7 +36,8 @@ internal static class StatusCommands
     }
 
     private static Command Create(
-        string name, string description, Func<RaftStatus, Output, ExitCode> printRunning, Action<DataDirectoryReport, Output> printStopped)
+        string name, string description, Func<NodeAnswers, Output, ExitCode> printRunning,
+        Action<DataDirectoryReport, Output> printStopped)
     {
         var data = CommandExtensions.CreateDataOption();
         return new Command(name, description) { data }.WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
@@ -44,7 +46,7 @@ internal static class StatusCommands
                 return Inspect(directory, output, contents => printStopped(contents.Report, output), cancellationToken);
 
             using var client = input.Connect();
-            return printRunning(await client.GetStatusAsync(cancellationToken), output);
+            return printRunning(await client.AskAllAsync(cancellationToken), output);
         });
     }
 }

@@ -41,7 +41,8 @@ internal static class MetadataEncoding
             Identity     = metadata.Identity.Value,
             Timeouts     = ToProto(metadata.Timeouts),
             FeatureLevel = metadata.FeatureLevel == 1 ? 0 : metadata.FeatureLevel,
-            IsOutboxPaused = metadata.IsOutboxPaused,
+            Pauses       = (uint)metadata.Pauses,
+            RestoreIndex = metadata.RestoreIndex.Value,
         };
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
         foreach (var (node, address) in metadata.Addresses) proto.Addresses.Add(node.Value, address);
@@ -59,7 +60,8 @@ internal static class MetadataEncoding
             ConfigurationEncoding.ReadSet(proto.Removed))
         {
             FeatureLevel = Math.Max(1, proto.FeatureLevel),
-            IsOutboxPaused = proto.IsOutboxPaused,
+            Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
+            RestoreIndex = new(proto.RestoreIndex),
             Addresses    = toMap(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
             AddressChanges = toMap(proto.AddressChanges.Select(change =>
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),

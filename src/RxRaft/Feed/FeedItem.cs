@@ -83,6 +83,6 @@ public enum ResetCause
     /// </summary>
     OtherHistory = 2,
 
-    /// <summary><c>UpgradeState</c> has changed the state at a new feature level. The subscriber misses no command.</summary>
+    /// <summary><c>UpgradeState</c> or <c>ApplyRestore</c> has changed the state. The subscriber misses no command.</summary>
     Upgrade = 3,
 }

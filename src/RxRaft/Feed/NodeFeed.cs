@@ -46,12 +46,12 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     /// <param name="applied">The commands among them that the state machine has applied.</param>
     /// <param name="last">The last entry.</param>
     /// <param name="state">The state after it.</param>
-    /// <param name="hasNewLevel">Whether this is a single entry that has raised the feature level.</param>
-    public void OnApplied(ReadOnlySpan<AppliedCommand<TResult>> applied, LogPosition last, TState state, bool hasNewLevel)
+    /// <param name="isConfiguration">Whether this is a single configuration. A new feature level or a restore may change the state.</param>
+    public void OnApplied(ReadOnlySpan<AppliedCommand<TResult>> applied, LogPosition last, TState state, bool isConfiguration)
     {
         var resultSize = 0;
         foreach (ref readonly var command in applied) resultSize = resultSizes.Estimate(command.Result);
-        Window.Append(applied, resultSize, last, state, isUpgrade: hasNewLevel && !IsSame(Window.Latest.State, state));
+        Window.Append(applied, resultSize, last, state, isUpgrade: isConfiguration && !IsSame(Window.Latest.State, state));
         Signal.Raise();
     }
 

@@ -62,7 +62,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
         && node.LatestState.Index >= leader.TermStartIndex
         && state.CommitIndex >= leader.TermStartIndex;      // the pause is read from that state, which may be published a moment later
 
-    private bool IsPaused() => node.State.CommittedMetadata.IsOutboxPaused;
+    private bool IsPaused() => node.State.CommittedMetadata.IsPaused(ClusterPauses.Outbox);
 
     /// <summary>Completes when a condition on the node or its state machine holds, or the lease is lost.</summary>
     private async Task WaitUntil(Func<bool> condition, CancellationToken leaseLost)

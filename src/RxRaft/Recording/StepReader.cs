@@ -31,7 +31,7 @@ internal sealed class StepReader(int maxItems)
             Kind.Read => new Input.Read(ReadRequests(step)),
             Kind.Bootstrap => new Input.Bootstrap(ReadSingleRequest(step)),
             Kind.TrustStorage => new Input.TrustStorage(ReadSingleRequest(step)),
-            Kind.StartOutbox => new Input.StartOutbox(ReadSingleRequest(step)),
+            Kind.EndPause => new Input.EndPause(ReadSingleRequest(step), TreeCodec.Read<ClusterPauses>(step.Value ?? new())),
             Kind.TakeSnapshot => new Input.TakeSnapshot(ReadSingleRequest(step)),
             Kind.BeginShutdown => new Input.BeginShutdown(ReadSingleRequest(step)),
             Kind.ChangeMembership => new Input.ChangeMembership(

@@ -39,7 +39,7 @@ internal sealed class StepWriter
         Input.Read(var requests) => CreateRequestStep(Kind.Read, requests),
         Input.Bootstrap(var request) => CreateRequestStep(Kind.Bootstrap, Seq1(request)),
         Input.TrustStorage(var request) => CreateRequestStep(Kind.TrustStorage, Seq1(request)),
-        Input.StartOutbox(var request) => CreateRequestStep(Kind.StartOutbox, Seq1(request)),
+        Input.EndPause(var request, var pause) => SetValue(CreateRequestStep(Kind.EndPause, Seq1(request)), TreeCodec.Write(pause)),
         Input.TakeSnapshot(var request) => CreateRequestStep(Kind.TakeSnapshot, Seq1(request)),
         Input.BeginShutdown(var request) => CreateRequestStep(Kind.BeginShutdown, Seq1(request)),
         Input.ChangeMembership(var request, var change) => SetValue(

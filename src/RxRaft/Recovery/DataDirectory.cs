@@ -35,19 +35,20 @@ internal static class DataDirectory
 
     /// <summary>
     /// Creates a new cluster from a backup, with a new identity and one voter. <b>Restore at one node only</b>: the others start with
-    /// empty directories, and join by themselves.
+    /// empty directories, and join by themselves. It serves when a majority has joined.
     /// </summary>
     /// <param name="backup">The path of the backup. It is verified before anything is written.</param>
     /// <param name="directory">A missing or empty directory, or one with an unfinished restore.</param>
     /// <param name="node">The id of the node that will use the directory. It need not have been a member.</param>
-    /// <param name="cluster">The name of the new cluster; by default the old one. With another, its outbox is paused.</param>
+    /// <param name="options">The name of the new cluster, and which nodes must not answer.</param>
     /// <param name="progress">Receives a number of bytes that grows to the length of the backup.</param>
     /// <param name="cancellationToken">Ends the work. As after a failure, the written data is deleted.</param>
     /// <exception cref="InvalidBackupException">The backup is missing, incomplete, damaged or too new.</exception>
     /// <exception cref="StorageUnusableException">The directory is not empty, is in use, or cannot be written.</exception>
+    /// <exception cref="RecoveryRefusedException">Another node answers.</exception>
     /// <exception cref="ArgumentException">The node's id is 0.</exception>
-    public static NewClusterReport Restore(
-        string backup, string directory, NodeId node, ClusterId? cluster = null, IProgress<long>? progress = null,
+    public static async Task<NewClusterReport> RestoreAsync(
+        string backup, string directory, NodeId node, RestoreOptions options, IProgress<long>? progress = null,
         CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
@@ -55,8 +56,11 @@ internal static class DataDirectory
 
         using var file = BackupFile.Open(backup);
         var old   = BackupFile.Read(file, backup, bytes => Report(bytes / 2));
-        var name  = cluster ?? old.Cluster;
-        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, isCopy: name != old.Cluster);
+        var name  = options.Cluster ?? old.Cluster;
+        var probeWarnings = options.SkipsProbe
+            ? []
+            : await MemberProbe.RequireSilenceAsync(old, options, cancellationToken).ConfigureAwait(false);
+        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, options.IsCopyOf(old));
         try
         {
             var files = RealFileSystem.OpenExisting(RealFileSystem.OpenOrCreate(directory).Directory, FileAccess.ReadWrite);
@@ -66,7 +70,10 @@ internal static class DataDirectory
 
             var stale = old.MayBeStale ? Some($"No quorum confirmed this backup: it lacks writes that had not reached {old.Node}") : None;
             var owner = files.NewFileOwner is { User: not 0 } ? None : WarnAboutRoot(files);
-            return NewCluster.Describe(files.Directory, name, node, state) with { Warnings = [.. Seq(stale, owner).Somes()] };
+            return NewCluster.Describe(files.Directory, name, node, state, old.Log) with
+            {
+                Warnings = [.. probeWarnings, .. Seq(stale, owner).Somes()],
+            };
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -4,6 +4,7 @@ namespace RxRaft.Storage;
 /// <remarks>
 /// Every configuration is replaced, not only the latest: a node that joins uses each one that it receives (§4.1), and would contact the
 /// members of the old cluster. Positions, commands and feature levels stay, so every state machine computes the same state as before.
+/// One more configuration marks the restore for the state machines, and pauses the service.
 /// </remarks>
 internal static class NewCluster
 {
@@ -24,10 +25,7 @@ internal static class NewCluster
         var (identity, disk) = (ClusterIdentity.FromRandom(drawRandom()), new DiskId(drawRandom()));
         var latest   = old.Configuration.Metadata;
         var timeouts = latest.Timeouts;
-        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), [])
-        {
-            IsOutboxPaused = isCopy || latest.IsOutboxPaused,
-        };
+        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), []);
 
         var snapshot = old.Snapshot with { Configuration = Replace(old.Snapshot.Configuration) };
         LogEntry[] entries = [.. old.EntriesAfter(old.Base.Index)];
@@ -35,15 +33,28 @@ internal static class NewCluster
             if (entries[i].Payload is Payload.Configure(var configuration))
                 entries[i] = entries[i] with { Payload = new Payload.Configure(Replace(configuration)) };
 
-        var log  = RaftLog.FromSnapshot(snapshot, old.Base).Append(entries.AsSeq()).WithSnapshot(snapshot, old.Base);
+        var position = new LogPosition(GetFirstTerm(oldTerm, now), old.LastIndex.Next);
+        var pauses   = latest.Pauses | ClusterPauses.Service | (isCopy ? ClusterPauses.Outbox : ClusterPauses.None);
+        var restore  = old.Configuration with { Metadata = latest with { Pauses = pauses, RestoreIndex = position.Index } };
+
+        var log  = RaftLog.FromSnapshot(snapshot, old.Base).Append(entries.AsSeq()).WithSnapshot(snapshot, old.Base)
+            .Append(Seq1(new LogEntry(position, new Payload.Configure(Replace(restore)))));
         var info = new NodeInfo(identity, disk, StartCount: 1, StartId: disk.Value, metadata.LibraryLevel, timeouts, timeouts);
-        return new(GetFirstTerm(oldTerm, now), None, log)
+        return new(position.Term, None, log)
         {
             Metadata = new(info, Peers: [], timeouts.MinElectionTimeout, FirstConfiguration: ClusterConfiguration.Empty),
         };
 
-        ClusterConfiguration Replace(ClusterConfiguration configuration) =>
-            ClusterConfiguration.Of(self.Value) with { Metadata = metadata with { FeatureLevel = configuration.Metadata.FeatureLevel } };
+        // State machines read these values, also those of an earlier restore.
+        ClusterConfiguration Replace(ClusterConfiguration configuration) => ClusterConfiguration.Of(self.Value) with
+        {
+            Metadata = metadata with
+            {
+                FeatureLevel = configuration.Metadata.FeatureLevel,
+                Pauses       = configuration.Metadata.Pauses,
+                RestoreIndex = configuration.Metadata.RestoreIndex,
+            },
+        };
     }
 
     /// <summary>Returns a term above those of all earlier clusters with this data, because terms are fencing tokens.</summary>
@@ -57,9 +68,9 @@ internal static class NewCluster
         return new(time > Math.Max(old.Value, TermsAhead) ? time : checked(old.Value + TermsAhead + time));
     }
 
-    public static NewClusterReport Describe(string directory, ClusterId cluster, NodeId self, PersistentState state) => new(
+    public static NewClusterReport Describe(string directory, ClusterId cluster, NodeId self, PersistentState state, RaftLog old) => new(
         directory, cluster.Name, state.Log.Configuration.Metadata.Identity.ToString(), self.Value, state.CurrentTerm.Value,
-        state.Log.LastIndex.Value, state.Log.Last.Term.Value, Warnings: []);
+        old.LastIndex.Value, old.Last.Term.Value, Warnings: []);
 
     /// <summary>Creates an allocator that works on the calling thread.</summary>
     public static SegmentAllocator CreateAllocator(IFileSystem files, ClusterId cluster, NodeId self, long segmentBytes) =>

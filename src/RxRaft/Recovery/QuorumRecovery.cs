@@ -36,7 +36,7 @@ internal static class QuorumRecovery
         cancellationToken.ThrowIfCancellationRequested();
         if (!options.DryRun) Write(files, own, change, state.Log.Snapshot);
 
-        return NewCluster.Describe(files.Directory, own.Cluster, own.Node, state) with
+        return NewCluster.Describe(files.Directory, own.Cluster, own.Node, state, own.Log) with
         {
             Warnings = [.. probeWarnings, .. FindWarnings(own, survivors.Tail, named)],
         };

@@ -103,7 +103,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// </summary>
     private void ApplyBatch(EntryRun run, int first, int end)
     {
-        var levelBefore = replicatedState.FeatureLevel;
         try
         {
             for (var i = first; i < end; i++)
@@ -121,7 +120,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         {
             // Also for the entries before one that cannot be applied.
             progress.ElapsedTime = replicatedState.ElapsedTime;
-            if (appliedStates.Count > 0) Publish(run.First.Term, hasNewLevel: replicatedState.FeatureLevel != levelBefore);
+            if (appliedStates.Count > 0) Publish(run.First.Term, isConfiguration: run.First.Payload is Payload.Configure);
             if (requests.Count > 0)         // followers usually have no waiting clients
                 for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(run, first + i, outcomes[i]);
             appliedStates.Clear();
@@ -130,10 +129,10 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         }
     }
 
-    private void Publish(Term term, bool hasNewLevel)
+    private void Publish(Term term, bool isConfiguration)
     {
         var (index, state) = appliedStates[^1];
-        feed?.OnApplied(CollectionsMarshal.AsSpan(appliedCommands), new(term, index), state, hasNewLevel);
+        feed?.OnApplied(CollectionsMarshal.AsSpan(appliedCommands), new(term, index), state, isConfiguration);
         states.PublishBatch(appliedStates);
     }
 

@@ -52,7 +52,7 @@ internal static class Samples
         new Input.Propose(Seq1(Proposal(1))) { At = node.Now },
         new Input.Bootstrap(Request(5)) { At = node.Now },
         new Input.TrustStorage(Request(5)) { At = node.Now },
-        new Input.StartOutbox(Request(5)) { At = node.Now },
+        new Input.EndPause(Request(5), ClusterPauses.Outbox) { At = node.Now },
         new Input.TakeSnapshot(Request(5)) { At = node.Now },
         new Input.BeginShutdown(Request(5)) { At = node.Now },
         new Input.Read(Seq1(Request(2))) { At = node.Now },

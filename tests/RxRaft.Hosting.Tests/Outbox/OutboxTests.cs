@@ -172,15 +172,17 @@ public sealed class OutboxTests
         isReceiverUp = true;
 
         using var copy = Create("staging");
-        DataDirectory.Restore(backup, copy.GetPath(1), new(1), new("staging"));
+        await DataDirectory.RestoreAsync(backup, copy.GetPath(1), new(1), new() { Cluster = new("staging") });
         await copy.Start(1);
+        await copy.WaitFor(1, state => state.Role is Role.Leader && state.CommitIndex == state.Log.LastIndex);
+        await copy.GetService<RaftOperations>(1).ConfirmRestoreAsync();
         await copy.WaitFor(1, state => state.HasAlarm(AlarmKind.OutboxPaused));
         await copy.GetService<RaftOperations>(1).TakeSnapshotAsync();
         backup = await copy.Save(await copy.GetService<RaftOperations>(1).CreateBackupAsync());
         copy.Stop(1);
 
         using var second = Create("staging");
-        DataDirectory.Restore(backup, second.GetPath(1), new(1));
+        await DataDirectory.RestoreAsync(backup, second.GetPath(1), new(1), new());
         await second.Start(1, 2, 3);
         for (var id = 1; id <= 3; id++) await second.WaitFor(id, state => state.Configuration == ClusterConfiguration.Of(1, 2, 3));
         second.Stop(1, 2, 3);
@@ -193,7 +195,7 @@ public sealed class OutboxTests
         await second.GetService<RaftOperations>(2).StartOutboxAsync();
         Assert.Equal(key, await sent.Task.WaitAsync(TestHosts.MaxWait));
         for (var id = 2; id <= 3; id++)
-            await second.WaitFor(id, state => !state.HasAlarm(AlarmKind.OutboxPaused) && !state.CommittedMetadata.IsOutboxPaused);
+            await second.WaitFor(id, state => !state.HasAlarm(AlarmKind.OutboxPaused) && state.CommittedMetadata.Pauses == default);
 
         DurableHosts Create(string name) => new(name)
         {

@@ -85,11 +85,11 @@ public sealed class DataDirectoryTests
         using var source = OldCluster.Create().CopyToDisk();
         var (backup, target) = (source.GetFilePath("b"), source.GetFilePath("target"));
         await File.WriteAllBytesAsync(backup, await DataDirectory.CreateBackup(source.Path).ToBytes());
-        Assert.Throws<OperationCanceledException>(
-            () => DataDirectory.Restore(backup, target, new(1), null, null, new CancellationToken(true)));
+        await Assert.ThrowsAsync<OperationCanceledException>(
+            () => DataDirectory.RestoreAsync(backup, target, new(1), new(), null, new CancellationToken(true)));
 
         await File.AppendAllTextAsync(backup, "x");
-        Assert.Throws<InvalidBackupException>(() => DataDirectory.Restore(backup, target, new(1)));
+        await Assert.ThrowsAsync<InvalidBackupException>(() => DataDirectory.RestoreAsync(backup, target, new(1), new()));
         Assert.False(Directory.Exists(target));
     }
 

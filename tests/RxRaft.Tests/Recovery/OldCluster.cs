@@ -78,7 +78,10 @@ internal static class OldCluster
         Assert.Equal(
             old.EntriesAfter(old.Base.Index).Select(entry =>
                 entry.Payload is Payload.Configure(var members) ? entry with { Payload = Alone(members.Metadata.FeatureLevel) } : entry),
-            log.EntriesAfter(log.Base.Index));
+            log.EntriesBetween(log.Base.Index, old.LastIndex));
+        Assert.Equal(old.LastIndex.Next, log.LastIndex);
+        Assert.Equal(
+            metadata with { FeatureLevel = 2, Pauses = ClusterPauses.Service, RestoreIndex = log.LastIndex }, log.Configuration.Metadata);
 
         Payload.Configure Alone(int featureLevel) =>
             new(ClusterConfiguration.Of(1) with { Metadata = metadata with { FeatureLevel = featureLevel } });

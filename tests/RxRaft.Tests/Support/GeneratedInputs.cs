@@ -34,7 +34,7 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Request, Change, (request, change) => (Input)new Input.ChangeMembership(request, change)),
         GeneratedMessages.Request.Select(request => (Input)new Input.Bootstrap(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.TrustStorage(request)),
-        GeneratedMessages.Request.Select(request => (Input)new Input.StartOutbox(request)),
+        GeneratedMessages.Request.Select(request => (Input)new Input.EndPause(request, ClusterPauses.Service)),
         GeneratedMessages.Request.Select(request => (Input)new Input.TakeSnapshot(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.BeginShutdown(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),

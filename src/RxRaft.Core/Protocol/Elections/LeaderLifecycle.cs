@@ -69,7 +69,7 @@ internal static class LeaderLifecycle
             ? StepDown(state, leader, new StepDownCause.StorageStalled(stallDuration))
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
                 .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)
-                .Then(FeatureLevels.RaiseIfPossible).Then(MemberAddresses.RecordIfIdle);
+                .Then(RestoredCluster.ConfirmIfJoined).Then(FeatureLevels.RaiseIfPossible).Then(MemberAddresses.RecordIfIdle);
     }
 
     /// <summary>Steps down because no quorum has answered for the maximum election timeout.</summary>
@@ -118,7 +118,7 @@ internal static class LeaderLifecycle
         };
 
         var updated = state with { Role = confirmedLeader };
-        var transition = leader.IsConfirmed || state.Failover.DelaysLease
+        var transition = leader.IsConfirmed || state.Failover.DelaysLease || state.IsServicePaused
             ? updated.ToTransition()
             : updated.WithReason(new Reason.LeaseGained(state.Self, state.CurrentTerm));
         return transition.Then(LinearizableReads.OnRoundConfirmed, confirmedRound);

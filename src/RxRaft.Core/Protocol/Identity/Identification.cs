@@ -39,7 +39,7 @@ internal static class Identification
             PromiseEnd = state.Now + promised,
         };
 
-        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(Discovery.OnStart);
+        return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(Discovery.OnStart).Then(RestoredCluster.UpdateAlarm);
     }
 
     /// <summary>Passes a message to a handler, unless its sender is rejected.</summary>
@@ -82,7 +82,7 @@ internal static class Identification
     public static Transition AfterStep(NodeState state, NodeState before)
     {
         var identity = state.Identity;
-        var transition = Discovery.ContinueIfDue(AgreedTimeouts.ExpirePromise(state, identity), before);
+        var transition = Discovery.ContinueIfDue(AgreedTimeouts.ExpirePromise(state, identity), before).Then(RestoredCluster.UpdateAlarm);
         return state.Now < identity.AlarmEnd ? transition : transition.Then(EndAlarm);
     }
 

@@ -14,13 +14,13 @@ internal static class Membership
 {
     /// <summary>Starts a change at the request of an operator.</summary>
     public static Transition OnChangeMembership(NodeState state, RequestId request, MembershipChange requestedChange) =>
-        StartChange(state, request, requestedChange, startsOutbox: false);
+        StartChange(state, request, requestedChange, ClusterPauses.None);
 
-    /// <summary>Starts a change that keeps the members. The pause of the outbox is part of the configuration.</summary>
-    public static Transition OnStartOutbox(NodeState state, RequestId request) =>
-        StartChange(state, request, new MembershipChange.Add(state.Self), startsOutbox: true);
+    /// <summary>Starts a change that keeps the members. The pauses are part of the configuration.</summary>
+    public static Transition OnEndPause(NodeState state, RequestId request, ClusterPauses pause) =>
+        StartChange(state, request, new MembershipChange.Add(state.Self), pause);
 
-    private static Transition StartChange(NodeState state, RequestId request, MembershipChange requestedChange, bool startsOutbox)
+    private static Transition StartChange(NodeState state, RequestId request, MembershipChange requestedChange, ClusterPauses endedPause)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
         if (leader.Requests.Change.IsSome || HasUncommittedConfiguration(state) || state.Configuration is not Simple current)
@@ -31,14 +31,14 @@ internal static class Membership
             return state.Reject(request, RejectionCause.ChangeInProgress,
                 $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended");
 
-        var target = startsOutbox ? current : requestedChange.ApplyTo(current);
+        var target = endedPause == ClusterPauses.None ? requestedChange.ApplyTo(current) : current;
         if ((FindProblem(target) || MemberAddresses.FindProblem(current.Metadata, requestedChange)).Case is string problem)
             return state.Reject(request, RejectionCause.InvalidRequest, problem);
 
         var change = new PendingMembershipChange(request, target.Voters, target.Learners, GetCatchUpDeadline(state))
         {
             Address = requestedChange.NamedAddress,
-            StartsOutbox = startsOutbox,
+            EndedPause = endedPause,
         };
         return WithChange(state, leader, change)
             .WithReason(new Reason.MembershipChangeStarted(change.TargetConfiguration))
@@ -76,7 +76,7 @@ internal static class Membership
         if (leaderRequests.Change.Case is not PendingMembershipChange change) return state.ToTransition();
 
         var isCommitted = state.Configuration.Equals(change.TargetConfiguration) && !HasUncommittedConfiguration(state)
-            && !MemberAddresses.IsPending(state.Configuration, change) && !MustStartOutbox(state, change);
+            && !MemberAddresses.IsPending(state.Configuration, change) && !state.Configuration.Metadata.IsPaused(change.EndedPause);
         return state.Answer(change.Request, isCommitted ? new RequestOutcome.Done() : new RequestOutcome.Unknown());
     }
 
@@ -87,13 +87,10 @@ internal static class Membership
 
     private static bool HasUncommittedConfiguration(NodeState state) => state.Log.ConfigurationIndex > state.CommitIndex;
 
-    private static bool MustStartOutbox(NodeState state, PendingMembershipChange change) =>
-        change.StartsOutbox && state.Configuration.Metadata.IsOutboxPaused;
-
     private static Transition ContinueChange(NodeState state, Leader leader, Simple current, PendingMembershipChange change)
     {
         if (MemberAddresses.IsPending(current, change)) return AppendConfiguration(state, current);
-        if (MustStartOutbox(state, change)) return AppendConfiguration(state, current, current.Metadata with { IsOutboxPaused = false });
+        if (current.Metadata.IsPaused(change.EndedPause)) return RestoredCluster.EndPause(state, change.EndedPause);
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
         if (change.RollbackCause.Case is Set<NodeId> missing)
             return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.NoQuorum,

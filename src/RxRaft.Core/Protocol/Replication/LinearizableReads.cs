@@ -15,6 +15,7 @@ internal static class LinearizableReads
     /// <summary>Handles reads of local clients. A follower requests the read index from the leader.</summary>
     public static Transition OnRead(NodeState state, Seq<RequestId> requests) => state.Role switch
     {
+        Leader when state.IsServicePaused => state.Answer(requests, new RequestOutcome.NotLeader(None)),
         Leader leader => AcceptWithinLimit(state, requests, CountPendingReads(leader), accepted =>
             AddReads(state, leader, accepted.Map(ReadRequest (request) => new ReadRequest.Local(request)).Strict())),
         Follower { LeaderId.IsSome: true } =>
@@ -34,7 +35,7 @@ internal static class LinearizableReads
     /// <param name="state">A node in the request's term, or in a later one.</param>
     /// <returns>A reply, now or when a quorum has answered.</returns>
     public static Transition OnReadIndex(NodeState state, NodeId follower, ReadIndex request) =>
-        state.Role is Leader leader && CountPendingReads(leader) < state.Settings.Limits.MaxPendingReads
+        state.Role is Leader leader && !state.IsServicePaused && CountPendingReads(leader) < state.Settings.Limits.MaxPendingReads
             ? AddReads(state, leader, Seq1<ReadRequest>(new ReadRequest.Remote(follower, request.Round)))
             : state.Send(follower, new ReadIndexReply(state.CurrentTerm, request.Round, None));
 

@@ -136,7 +136,8 @@ internal static class Proposals
         new(state, Proposal.Unpack(proposals).Map(proposal => CreateAnswer(state, from, proposal, outcome)).Strict(), []);
 
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
-        SpaceShortage.RejectsCommands(state, leader)
+        state.IsServicePaused ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
+        : SpaceShortage.RejectsCommands(state, leader)
             ? AnswerAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
                 .WithReason(new Reason.ProposalsRejected(proposals.Sum(proposal => proposal.Count)))
         : leader.Requests.Transfer.Case is PendingTransfer transfer

@@ -35,16 +35,19 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         return execution.Output;
     }
 
-    /// <summary>Converts a state to a new feature level, and again with everything that can differ at another node.</summary>
-    public TState UpgradeState(TState state, int featureLevel)
+    /// <summary>Changes a state without a command, and again with everything that can differ at another node.</summary>
+    /// <param name="state">The state before.</param>
+    /// <param name="change">Calls the state machine.</param>
+    /// <param name="method">The name of the method that it calls.</param>
+    public TState Change(TState state, Func<TState, TState> change, string method)
     {
-        var upgraded = stateMachine.UpgradeState(state, featureLevel);
+        var changed = change(state);
         var reordered = Evaluate(() => new HashOrderRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state)))!;
-        var other = OtherCulture.Run(() => stateMachine.UpgradeState(reordered, featureLevel));
-        if (Evaluate(() => FindDifference(upgraded, new HashOrderRewriter(HashOrder.Original).Rewrite(other))) is { } path)
-            Report(TextFormat.Invariant($"UpgradeState gives a different {path} for level {featureLevel} at another node. It must not ")
+        var other = OtherCulture.Run(() => change(reordered));
+        if (Evaluate(() => FindDifference(changed, new HashOrderRewriter(HashOrder.Original).Rewrite(other))) is { } path)
+            Report($"{method} gives a different {path} at another node. It must not "
                 + "depend on a clock, a culture, the order of a hash collection or the shape of a tree");
-        return upgraded;
+        return changed;
     }
 
     private string? CompareNodes((NodeId Node, Execution Execution) first, NodeId node, Execution execution)

@@ -33,6 +33,10 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
             check.Apply(node, state, command, context);
 
-        public override TState UpgradeState(TState state, int featureLevel) => check.UpgradeState(state, featureLevel);
+        public override TState UpgradeState(TState state, int featureLevel) =>
+            check.Change(state, old => base.UpgradeState(old, featureLevel), nameof(UpgradeState));
+
+        public override TState ApplyRestore(TState state, bool isCopy, ApplyContext context) =>
+            check.Change(state, old => base.ApplyRestore(old, isCopy, context), nameof(ApplyRestore));
     }
 }

@@ -96,6 +96,7 @@ internal sealed class BackgroundWorkRun
         var restored = NewCluster.Create(backup.State.Log, backup.State.CurrentTerm, node, scheduler.Now, isCopy, random.NextUInt64);
         cluster.RestoreStorage(node, backup with { State = restored });
         outbox.MustBePaused = isCopy;
+        using var check = cluster.Events.Subscribe(RequireMajorityForService);
 
         // The other nodes join meanwhile. Their disks are not attacked: at first, one node has the only copy.
         var faults = new FaultInjector(cluster.Start(), random, new() { Pauses = true, LeadershipTransfers = true, Suspends = true });
@@ -108,11 +109,23 @@ internal sealed class BackgroundWorkRun
         {
             if (cluster.Leader.Case is not NodeId leader) continue;
 
-            isCopy = cluster.GetState(leader).CommittedMetadata is { IsEmpty: true } or { IsOutboxPaused: true };
-            _ = cluster[leader].StartOutboxAsync();
+            var state = cluster.GetState(leader);
+            isCopy = state.CommitIndex <= restored.Log.LastIndex || state.CommittedMetadata.IsPaused(ClusterPauses.Outbox);
+            _ = cluster[leader].EndPauseAsync(ClusterPauses.Outbox);
         }
 
         RequireAllDone(cluster);
+    }
+
+    /// <remarks>The members of a restored cluster only become more in these runs.</remarks>
+    private void RequireMajorityForService(SimulationEvent simulationEvent)
+    {
+        if (simulationEvent is not SimulationEvent.Stepped { Transition.State: { Role: Role.Leader } state }) return;
+
+        var serves = state.LeaseEnd.IsSome || (state.Log.LastIndex > state.Log.Base.Index
+            && state.Log[state.Log.LastIndex] is { Payload: Payload.Command or Payload.OpenSession or Payload.ClockTick });
+        if (serves && !state.Identity.Discovery.ListedMembers.GetQuorumValue(state.Configuration.IsVoter))
+            Fail("a restored cluster waits for a majority", $"{state.Self} serves with only the {state.Configuration}");
     }
 
     private SimulatedCluster CreateCluster(SimulatedClusterOptions options)

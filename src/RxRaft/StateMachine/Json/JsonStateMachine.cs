@@ -38,6 +38,9 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public virtual TState UpgradeState(TState state, int featureLevel) => state;
 
     /// <inheritdoc/>
+    public virtual TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => state;
+
+    /// <inheritdoc/>
     public virtual Option<Timer<TCommand>> GetNextTimer(TState state) => None;
 
     /// <inheritdoc/>

@@ -1,0 +1,48 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Keeps a restored or recovered cluster from serving until it is known to be the only one.</summary>
+/// <remarks>
+/// An addition to §4.4. Such a cluster begins with one voter, which alone is a quorum. So each further restore of the backup, and the old
+/// cluster, could acknowledge writes, too. But a disk belongs to one cluster, so only one of them can have a majority of the listed voters.
+/// Until then, its leader only replicates and changes the members: see <see cref="NodeState.IsServicePaused"/>.
+/// </remarks>
+internal static class RestoredCluster
+{
+    /// <summary>Ends the pause of the service if a majority of the listed voters has joined. Called with each heartbeat.</summary>
+    public static Transition ConfirmIfJoined(NodeState state) =>
+        state.IsServicePaused && state.Role is Role.Leader leader && Membership.IsIdle(state, leader) && HasMajorityJoined(state)
+            ? EndPause(state, ClusterPauses.Service)
+            : state.ToTransition();
+
+    /// <summary>Appends a configuration without the pause.</summary>
+    /// <param name="state">A leader that may append a configuration.</param>
+    public static Transition EndPause(NodeState state, ClusterPauses pause)
+    {
+        var metadata = state.Configuration.Metadata;
+        var ended = Membership.AppendConfiguration(state, state.Configuration, metadata with { Pauses = metadata.Pauses & ~pause });
+        return state.LeaseEnd.IsNone && ended.State.LeaseEnd.IsSome
+            ? ended.WithReason(new Reason.LeaseGained(state.Self, state.CurrentTerm))
+            : ended;
+    }
+
+    /// <summary>Raises or ends the alarm. Called at the start, and when the configuration may have changed.</summary>
+    /// <remarks>A node that joins later also receives the paused configurations, but is no voter in them.</remarks>
+    public static Transition UpdateAlarm(NodeState state) => state.IsServicePaused && state.IsVoter && !HasMajorityJoined(state)
+        ? state.RaiseAlarm(AlarmKind.RestoreUnconfirmed, DescribeWait(state))
+        : state.ClearAlarm(AlarmKind.RestoreUnconfirmed);
+
+    private static bool HasMajorityJoined(NodeState state) =>
+        state.Identity.Discovery.ListedMembers is { IsEmpty: false } listed && listed.GetQuorumValue(state.Configuration.IsVoter);
+
+    private static string DescribeWait(NodeState state)
+    {
+        var listed = state.Identity.Discovery.ListedMembers;
+        var missing = listed.MemberSet.Filter(node => listed.IsVoter(node) && !state.Configuration.IsVoter(node));
+        var wait = listed.IsEmpty
+            ? $"until an operator confirms it, because {state.Self} was started with Join."
+            : $"until a majority of the Peers of {state.Self} has joined it: start {TextFormat.Nodes(missing)} with empty directories, "
+                + "unless they run the cluster that you want to keep.";
+        return $"This cluster was restored or recovered, and serves nothing {wait} "
+            + "If no other cluster serves this data, 'rxraft confirm' (ConfirmRestoreAsync) ends the wait";
+    }
+}

@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+
+namespace RxRaft.Documentation;
+
+/// <summary>The example of "After a restore" in STATE-MACHINES.md.</summary>
+public sealed class RestoreExample
+{
+    [Fact]
+    public void Copy_keeps_its_jobs_but_neither_workers_nor_webhooks() => Assert.Equal(
+        new Cluster(["job"], [], null), new Scheduler().ApplyRestore(new(["job"], ["worker-1:80"], "https://shop"), isCopy: true, default),
+        (first, second) => first.Jobs.SequenceEqual(second.Jobs) && (first.Workers, first.Webhook) == (second.Workers, second.Webhook));
+
+    private sealed record Cluster(ImmutableList<string> Jobs, ImmutableList<string> Workers, string? Webhook);
+
+    private sealed class Scheduler : JsonStateMachine<Cluster, string, int>
+    {
+        public override Cluster InitialState => new([], [], null);
+
+        public override (Cluster State, int Result) Apply(Cluster state, string command, ApplyContext context) =>
+            (state with { Jobs = state.Jobs.Add(command) }, state.Jobs.Count + 1);
+
+        // example
+        public override Cluster ApplyRestore(Cluster state, bool isCopy, ApplyContext context) =>
+            state with { Workers = [], Webhook = isCopy ? null : state.Webhook };       // the new workers register themselves
+        // end
+    }
+}

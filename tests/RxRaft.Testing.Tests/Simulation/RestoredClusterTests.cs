@@ -1,0 +1,198 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Concurrency;
+using RxRaft.Storage;
+
+namespace RxRaft.Tests;
+
+/// <summary>Clusters that begin with a restored backup, in virtual time.</summary>
+public sealed class RestoredClusterTests : IDisposable
+{
+    private static readonly TimeSpan Long = TimeSpan.FromSeconds(2);
+    private static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
+
+    private SimulatedCluster cluster = Create(nodes: 1);
+    private StorageBackup backup;
+    private ulong lastRandom;
+
+    public RestoredClusterTests()
+    {
+        cluster.Start().RunFor(Long);
+        cluster.Await(GetNode(S1).ProposeAsync("a", idempotencyKey: "key"));
+        cluster.Await(GetNode(S1).ProposeAsync(Diary.SetTimer));
+        backup = cluster.BackUpStorage(S1);
+    }
+
+    public void Dispose() => cluster.Dispose();
+
+    [Fact]
+    public void Restored_node_alone_serves_nothing_also_after_a_restart()
+    {
+        Restore(nodes: 3, S1);
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+        AssertWaits(S1, "start S2 S3 with empty directories");
+
+        cluster.Crash(S1);
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+        AssertWaits(S1, "'rxraft confirm'");
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 2)]
+    [InlineData(3, 2)]
+    [InlineData(5, 3)]
+    public void Service_begins_when_a_majority_of_the_peers_has_joined(int nodes, int majority)
+    {
+        Restore(nodes, S1);
+        foreach (var node in cluster.Nodes.Take(majority))
+        {
+            if (node != S1) AssertWaits(S1, $"start {node} ");
+            cluster.Restart(node);
+            cluster.RunFor(Long);
+        }
+
+        AssertServes(cluster.Nodes[majority - 1]);
+    }
+
+    [Fact]
+    public void Follower_of_a_minority_serves_nothing_either()
+    {
+        Restore(nodes: 5, S1);
+        cluster.Restart(S1);
+        cluster.Restart(S2);
+        cluster.RunFor(Long);
+
+        var (read, write) = (GetNode(S2).ReadAsync(state => state), GetNode(S2).ProposeAsync("b"));
+        cluster.RunFor(Long);
+
+        Assert.False(read.IsCompletedSuccessfully || write.IsCompletedSuccessfully);
+        Assert.True(cluster.GetState(S2).HasAlarm(AlarmKind.RestoreUnconfirmed));
+    }
+
+    [Fact]
+    public void Operator_confirms_a_node_without_its_peers_once()
+    {
+        Restore(nodes: 3, S1);
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].EndPauseAsync(ClusterPauses.Service)));
+        cluster.Crash(S1);
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+
+        AssertServes(S1);
+    }
+
+    [Fact]
+    public void Node_without_listed_members_waits_for_an_operator()
+    {
+        Restore(nodes: 1, S2);
+        cluster.Restart(S2);
+        cluster.RunFor(Long);
+
+        AssertWaits(S2, "was started with Join");
+    }
+
+    [Fact]
+    public void Nodes_that_join_later_raise_no_alarm()
+    {
+        Restore(nodes: 3, S1);
+        var alarms = new List<Alarm>();
+        cluster.Restart(S1);
+        cluster.Restart(S2);
+        cluster.RunFor(Long);
+
+        cluster.Restart(S3);
+        cluster[S3].Alarms.Subscribe(alarms.AddRange);
+        cluster.RunFor(Long);
+
+        AssertServes(S3);
+        Assert.Empty(alarms);
+    }
+
+    [Fact]
+    public void Each_restore_is_applied_once_by_every_node_and_a_copy_stays_a_copy()
+    {
+        foreach (var isCopy in new[] { false, true, false })
+        {
+            Restore(nodes: 3, S1, isCopy);
+            cluster.Start().RunFor(Long);
+            backup = cluster.BackUpStorage(S2);
+        }
+
+        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired copied copied", GetNode(node).ReadStale().State));
+    }
+
+    [Fact]
+    public void Feed_shows_the_change_of_a_restore_as_a_reset()
+    {
+        Restore(nodes: 1, S1);
+        cluster.Restart(S1);
+        var resets = new List<string>();
+
+        GetNode(S1).Changes().Subscribe(item => resets.AddRange(item is FeedItem<string, string, int>.Reset reset ? [reset.State] : []));
+        cluster.RunFor(Long);
+
+        Assert.Equal(["", "a timer restored"], resets);
+    }
+
+    private static SimulatedCluster Create(int nodes, ClusterOrigin origin = ClusterOrigin.Bootstrapped, params NodeId[] joining) => new(
+        SimulatedClusterOptions.Create(nodes, seed: 1).WithStateMachine(new Diary()) with { Origin = origin, NewMembers = joining },
+        new HistoricalScheduler());
+
+    private RaftNode<string, string, int> GetNode(NodeId node) => cluster.GetNode<string, string, int>(node);
+
+    /// <summary>Replaces the cluster by blank nodes, of which one has the backup. None is started.</summary>
+    private void Restore(int nodes, NodeId node, bool isCopy = false)
+    {
+        cluster.Dispose();
+        cluster = Create(nodes, ClusterOrigin.Blank, joining: (int)node.Value > nodes ? [node] : []);
+        var old = backup.State;
+        var state = NewCluster.Create(old.Log, old.CurrentTerm, node, DateTimeOffset.UnixEpoch, isCopy, () => ++lastRandom);
+        cluster.RestoreStorage(node, backup with { State = state });
+    }
+
+    private void AssertWaits(NodeId node, string advice)
+    {
+        var read = GetNode(node).ReadAsync(state => state);
+        Assert.IsType<RequestOutcome<int>.NotLeader>(cluster.Await(GetNode(node).TryProposeAsync("b")));
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.False(read.IsCompleted);
+        Assert.Equal(NodeRole.Leader, cluster[node].Status.Role);
+        Assert.True(cluster.GetState(node).LeaseEnd.IsNone);
+        Assert.Equal("a timer restored", GetNode(node).ReadStale().State);
+        Assert.Contains(advice, Assert.Single(cluster[node].Status.Alarms).Message);
+    }
+
+    private void AssertServes(NodeId node)
+    {
+        Assert.Equal(1, cluster.Await(GetNode(node).ProposeAsync("a", idempotencyKey: "key")));
+        Assert.Equal("a restored fired", cluster.Await(GetNode(node).ReadAsync(state => state)));
+        Assert.True(cluster.GetState(cluster.Leader.Single()).LeaseEnd.IsSome);
+        Assert.All(cluster.RunningNodes, running => Assert.Empty(cluster[running].Status.Alarms));
+    }
+
+    /// <summary>Notes all that happens. Its timer is due as soon as the state is restored.</summary>
+    private sealed class Diary : JsonStateMachine<string, string, int>
+    {
+        public const string SetTimer = "timer", Fire = "fired";
+
+        public override string InitialState => "";
+
+        public override (string State, int Result) Apply(string state, string command, ApplyContext context)
+        {
+            var next = $"{(command == Fire ? state.Replace($" {SetTimer}", "") : state)} {command}".Trim();
+            return (next, next.Length);
+        }
+
+        public override string ApplyRestore(string state, bool isCopy, ApplyContext context) =>
+            $"{state} {(isCopy ? "copied" : "restored")}";
+
+        public override Option<Timer<string>> GetNextTimer(string state) => state == "a timer restored" ? At(TimeSpan.Zero, Fire) : None;
+    }
+}
