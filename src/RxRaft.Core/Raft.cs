@@ -48,6 +48,8 @@ public static class Raft
             var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
             if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
             if (Compaction.MayStartOverdueSnapshot(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
+            if (SnapshotRepair.IsDamaged(transition.State) && !now.IsEarlyTick(input))
+                transition = transition.Then(SnapshotRepair.RepairFromMemory);
             if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.AdvanceRequests, input);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
@@ -107,8 +109,9 @@ public static class Raft
         Input.WallClockChanged(var start) => (state with { Clock = state.Clock with { WallClockStart = start } }).ToTransition(),
         Input.CompareWallClocks => WallClocks.OnCompareWallClocks(state),
         Input.TimersDue due => TimerEntries.OnTimersDue(state, due),
-        Input.AlarmChanged(var kind, var message) => message.Case is string text ? state.RaiseAlarm(kind, text) : state.ClearAlarm(kind),
+        Input.AlarmChanged(var kind, var message) => state.SetAlarm(kind, message),
         Input.ObserverFailed(var observable, var exception) => state.WithReason(new Reason.ObserverFailed(observable, exception)),
+        Input.DamageChanged(var damage) => SnapshotRepair.OnDamageChanged(state, damage),
         Input.DiskSpaceChanged(var space) => SpaceShortage.OnDiskSpaceChanged(state, space),
         Input.SnapshotChunkEnded result => SnapshotInstallation.OnChunkEnded(state, result),
         Input.Applied(var index) => Compaction.OnApplied(state, index),

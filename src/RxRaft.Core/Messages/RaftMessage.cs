@@ -150,6 +150,9 @@ public abstract record RaftMessage
         /// <summary>Whether the follower's free disk space is below its reserve.</summary>
         public bool IsShortOfSpace { get; init; }
 
+        /// <summary>Inclusive: the follower's snapshot is damaged, and it needs one with this entry. Zero if it needs none.</summary>
+        public LogIndex AwaitedSnapshotIndex { get; init; }
+
         /// <summary>The progress of the follower's state machine.</summary>
         public ApplyProgress Applied { get; init; }
     }

@@ -62,4 +62,10 @@ public enum AlarmKind
 
     /// <summary>A write to this node's disk does not end, or this node is the leader of a quorum that answers but stores nothing.</summary>
     WritesStalled = 30,
+
+    /// <summary>The file of the snapshot is damaged. The node replaces it by itself, from its memory or from the leader.</summary>
+    SnapshotDamaged = 31,
+
+    /// <summary>A file of the log is damaged. The node still works, but could not start again: replace it.</summary>
+    LogDamaged = 32,
 }

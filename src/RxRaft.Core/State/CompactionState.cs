@@ -16,6 +16,9 @@ public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, lon
     /// <summary>After a failed snapshot: the earliest time of the next one, and the delay that led to this time.</summary>
     public Option<(MonotonicTime At, TimeSpan Delay)> Retry { get; init; }
 
+    /// <summary>The last entry of a snapshot whose file is damaged. The node may have replaced that snapshot since.</summary>
+    public Option<LogPosition> Damaged { get; init; }
+
     /// <summary>The requests of operators that wait for a snapshot, each with the index that the snapshot must include.</summary>
     public Seq<(RequestId Request, LogIndex Index)> Requests { get; init; } = [];
 }

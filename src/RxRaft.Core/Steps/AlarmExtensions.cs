@@ -25,5 +25,9 @@ internal static class AlarmExtensions
         ? (state with { Alarms = GetOtherAlarms(state, kind) }).WithReason(new Reason.AlarmCleared(kind))
         : state.ToTransition();
 
+    /// <summary>Raises an alarm if there is a message, and otherwise ends it.</summary>
+    public static Transition SetAlarm(this NodeState state, AlarmKind kind, Option<string> message) =>
+        message.Case is string text ? state.RaiseAlarm(kind, text) : state.ClearAlarm(kind);
+
     private static Seq<Alarm> GetOtherAlarms(NodeState state, AlarmKind kind) => state.Alarms.Filter(alarm => alarm.Kind != kind).Strict();
 }

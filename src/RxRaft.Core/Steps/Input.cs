@@ -118,6 +118,9 @@ public abstract record Input
     /// <param name="Exception">The exception as text, with its stack trace.</param>
     public sealed record ObserverFailed(string Observable, string Exception) : Input;
 
+    /// <summary>The storage has found damage in its files, or no longer needs a damaged file.</summary>
+    public sealed record DamageChanged(DamagedFiles Damage) : Input;
+
     /// <summary>The storage reports how much space it has left.</summary>
     public sealed record DiskSpaceChanged(DiskSpace Space) : Input;
 

@@ -136,6 +136,9 @@ public sealed record NodeState(
     /// <summary>The time at which the node needs its next <see cref="Input.Tick"/>.</summary>
     public MonotonicTime NextDeadline => MonotonicTime.Min(RoleDeadline, Identity.NextDeadline);
 
+    /// <summary>Whether an input is a tick before the <see cref="NextDeadline"/>, which must have no effect.</summary>
+    internal bool IsEarlyTick(Input input) => input is Input.Tick && Now < NextDeadline;
+
     /// <summary>The next deadline of the node's role.</summary>
     internal MonotonicTime RoleDeadline => Role switch
     {

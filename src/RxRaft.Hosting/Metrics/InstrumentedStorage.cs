@@ -32,6 +32,9 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     public IObservable<DiskSpace> DiskSpace => storage.DiskSpace;
 
     /// <inheritdoc/>
+    public IObservable<DamagedFiles> Damage => storage.Damage;
+
+    /// <inheritdoc/>
     public PersistentState Recover() => storage.Recover();
 
     /// <inheritdoc/>

@@ -45,6 +45,7 @@ internal static class ReplayTranscript
         Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",
         Input.WallClockChanged => $"{self}  the wall clock was set",
         Input.StorageMeasured(var status) => $"{self}  the storage is {(status.IsSlow ? "slow" : "fast")}",
+        Input.DamageChanged(var damage) => $"{self}  the files are {(damage == DamagedFiles.Intact ? "intact" : "damaged")}",
         Input.ProbeStorage => $"{self}  the storage is to be measured",
         Input.CompareWallClocks => $"{self}  a timer waits for a date",
         Input.TimersDue { Commands.IsEmpty: true } => $"{self}  a timer waits",

@@ -297,6 +297,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Whether a current or future write of any node is going to end in a crash.</summary>
     internal bool HasPendingCrash => Nodes.Exists(node => nodesById[node].Storage.HasPendingCrash);
 
+    internal SimulatedStorage GetStorage(NodeId node) => nodesById[node].Storage;
+
     internal PersistentState GetDurableState(NodeId node) => nodesById[node].Storage.DurableState;
 
     /// <summary>Whether all first members have a configuration in their storage, or had one when this was read before.</summary>

@@ -12,11 +12,18 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private Option<(bool IsWriteCompleted, Action Crash)> pendingCrash;
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
     private bool isIncomingDropped;
+    private Snapshot? damagedSnapshot;
+    private readonly BehaviorSubject<DamagedFiles> damage = new(DamagedFiles.Intact);
 
     /// <summary>Completes the writes. A process that can die without stopping its node sets its own.</summary>
     public IScheduler Scheduler { get; set; } = scheduler;
 
     public IObservable<DiskSpace> DiskSpace => faults.CanFillUp ? Space.DistinctUntilChanged() : Observable.Never<DiskSpace>();
+
+    public IObservable<DamagedFiles> Damage => damage.DistinctUntilChanged();
+
+    /// <summary>Whether the current snapshot is damaged, whether or not that has been found.</summary>
+    public bool IsSnapshotDamaged => snapshotStore.Current.Snapshot == damagedSnapshot;
 
     /// <summary>The free space. It survives crashes.</summary>
     public BehaviorSubject<DiskSpace> Space { get; } = new(RxRaft.DiskSpace.Sufficient);
@@ -35,12 +42,29 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     {
         DurableState  = recovered;
         snapshotStore = new InMemorySnapshots(new StoredSnapshot(recovered.Log.Snapshot, snapshot), None, None);
+        RemoveDamage();
+    }
+
+    /// <summary>Damages the current snapshot, unless it has no bytes. The next read or start finds that.</summary>
+    public void DamageSnapshot()
+    {
+        if (snapshotStore.Current.Snapshot.Size > 0) damagedSnapshot = snapshotStore.Current.Snapshot;
+    }
+
+    /// <summary>Reports the damage, if there is any, as the check in the background of a real storage does.</summary>
+    public void CheckFiles()
+    {
+        if (IsSnapshotDamaged) damage.OnNext(new((damagedSnapshot!.LastIncluded, CreateCorruptionException().Message), Log: None));
     }
 
     /// <summary>Copies everything that is durable.</summary>
     public StorageBackup BackUp() => new(DurableState, snapshotStore.Current.Bytes);
 
-    public PersistentState Recover() => DurableState;
+    public PersistentState Recover()
+    {
+        CheckFiles();
+        return DurableState;
+    }
 
     public IObservable<Unit> Persist(Effect.Persist change) => Observable.Create<Unit>(observer =>
     {
@@ -81,8 +105,12 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     });
 
     public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) => Observable.Defer(() =>
-        snapshotStore.Read(snapshot, offset, length).Match(
-            bytes => Observable.Return(bytes), Observable.Empty<ReadOnlyMemory<byte>>));
+    {
+        CheckFiles();
+        return snapshotStore.Read(snapshot, offset, length).Match(
+            bytes => IsSnapshotDamaged ? Observable.Throw<ReadOnlyMemory<byte>>(CreateCorruptionException()) : Observable.Return(bytes),
+            Observable.Empty<ReadOnlyMemory<byte>>);
+    });
 
     /// <summary>Lets the current or next write end in a crash.</summary>
     /// <param name="completed">Whether the write is durable after the crash, or lost.</param>
@@ -111,10 +139,23 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
 
     private static DiskFullException CreateDiskFullException() => new("The snapshot does not fit on the simulated disk");
 
+    private static StorageCorruptionException CreateCorruptionException() => new("The simulated snapshot", 0, "a bit has flipped");
+
+    /// <summary>Whether an alarm quotes the error that this storage raises for a damaged snapshot.</summary>
+    public static bool IsCausedByDamage(Alarm alarm) =>
+        alarm.Message.EndsWith(CreateCorruptionException().Message, StringComparison.Ordinal);
+
+    private void RemoveDamage()
+    {
+        damagedSnapshot = null;
+        damage.OnNext(DamagedFiles.Intact);
+    }
+
     private void CompleteWrite()
     {
         snapshotStore = pendingWrite.Fold(snapshotStore, (store, change) => store.Apply(change));
         DurableState  = pendingWrite.Fold(DurableState, (durable, change) => durable.Apply(change));
         pendingWrite  = None;
+        if (damagedSnapshot is not null && !IsSnapshotDamaged) RemoveDamage();
     }
 }

@@ -18,7 +18,9 @@ internal sealed class AlarmCheck
         AlarmKind.StateDiverged => true,
 
         // An operator may add a node with the old program after the level has risen.
-        AlarmKind.ApplyStopped => node.Identity.Info.MaxFeatureLevel >= node.Configuration.Metadata.FeatureLevel,
+        AlarmKind.ApplyStopped =>
+            node.Identity.Info.MaxFeatureLevel >= node.Configuration.Metadata.FeatureLevel && !SimulatedStorage.IsCausedByDamage(alarm),
+        AlarmKind.SnapshotDamaged => !plan.Faults.DamagedSnapshots,
         AlarmKind.StateMachineStalled => !plan.Faults.FrozenStateMachines,
         AlarmKind.SnapshotFailed => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),
         _ => false,

@@ -66,6 +66,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             .ChooseCatchUpLimits(seed)
             .ChooseStateChecks(seed)
             .ChooseRestarts(seed)
+            .ChooseDamage(seed)
             .ChooseRequestTimeout(seed)
             .ChooseSubscribers(seed)
             .ChooseKeys(seed);
@@ -239,6 +240,15 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     {
         var random = new SeededRandom(seed ^ 0x1E7E15);
         return this with { Faults = Faults with { FeatureUpgrades = random.NextBool(0.2), Shutdowns = random.NextBool(0.25) } };
+    }
+
+    /// <summary>Chooses whether snapshots are damaged, if another node always has their content. Uses its own random numbers.</summary>
+    private SwarmPlan ChooseDamage(ulong seed)
+    {
+        var keepsOtherCopies = Options.Configuration.Members.Count >= 3
+            && Faults is { StorageLosses: false, DetachedDisks: false, FeatureUpgrades: false, MembershipChanges: false };
+        var isChosen = new SeededRandom(seed ^ 0xDA3A6E).NextBool(0.6);
+        return this with { Faults = Faults with { DamagedSnapshots = keepsOtherCopies && isChosen } };
     }
 
     /// <summary>Chooses a timeout that ends requests before their clients give up. Uses its own random numbers.</summary>

@@ -156,6 +156,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
             faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
+            cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.Faults.SlowDisks) faultInjector.SlowDisks.RequireProgress();

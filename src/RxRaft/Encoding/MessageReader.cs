@@ -100,6 +100,7 @@ internal sealed class MessageReader
         {
             Sender = sender,
             IsShortOfSpace = proto.IsShortOfSpace,
+            AwaitedSnapshotIndex = new(proto.AwaitedSnapshotIndex),
             Applied = new(new(proto.LastApplied), (StateMachineLoad)Math.Min(proto.StateMachineLoad, (uint)StateMachineLoad.Blocked)),
         };
     }
@@ -142,7 +143,7 @@ internal sealed class MessageReader
 
     private Proto.AppendEntriesReply ResetAppendEntriesReply()
     {
-        appendReply.Term = appendReply.Round = appendReply.Index = appendReply.IndexTerm = 0;
+        appendReply.Term = appendReply.Round = appendReply.Index = appendReply.IndexTerm = appendReply.AwaitedSnapshotIndex = 0;
         appendReply.Result = Result.None;
         appendReply.IsShortOfSpace = false;
         appendReply.LastApplied = appendReply.StateMachineLoad = 0;

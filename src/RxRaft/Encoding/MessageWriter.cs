@@ -109,6 +109,7 @@ internal sealed class MessageWriter(int maximum)
         appendReply.Index     = index;
         appendReply.IndexTerm = term;
         appendReply.IsShortOfSpace = message.IsShortOfSpace;
+        appendReply.AwaitedSnapshotIndex = message.AwaitedSnapshotIndex.Value;
         appendReply.LastApplied = message.Applied.LastApplied.Value;
         appendReply.StateMachineLoad = (uint)message.Applied.Load;
         return appendReply;

@@ -52,6 +52,7 @@ internal sealed class StepWriter
             SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),
         Input.WallClockChanged(var start) => SetValue(new() { Kind = Kind.WallClockChanged }, TreeCodec.Write(start)),
         Input.StorageMeasured(var status) => SetValue(new() { Kind = Kind.StorageMeasured }, TreeCodec.Write(status)),
+        Input.DamageChanged(var damage) => SetValue(new() { Kind = Kind.DamageChanged }, TreeCodec.Write(damage)),
         Input.ProbeStorage => new() { Kind = Kind.ProbeStorage },
         Input.CompareWallClocks => new() { Kind = Kind.CompareWallClocks },
         Input.TimersDue(var term, var index, var commands) =>

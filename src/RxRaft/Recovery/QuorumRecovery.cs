@@ -32,7 +32,7 @@ internal static class QuorumRecovery
         RequireAllVoters(own, lost, named);
 
         var state  = NewCluster.Create(own.Log, own.State.CurrentTerm, own.Node, DateTimeOffset.UtcNow);
-        var change = CreateChange(state);
+        var change = CreateChange(state, rewritesAll: own.Contents.Damage is not null);
         cancellationToken.ThrowIfCancellationRequested();
         if (!options.DryRun) Write(files, own, change, state.Log.Snapshot);
 
@@ -44,7 +44,8 @@ internal static class QuorumRecovery
 
     private static SurvivorLog Summarize(StoppedStorage storage, ClusterConfiguration configuration) => new(
         storage.Node, storage.Log.Last,
-        CanVote: storage.State.Metadata is not { } stored || !configuration.Metadata.HasOtherDisk(storage.Node, stored.Info.Disk));
+        CanVote: storage.Contents.Damage is null
+            && (storage.State.Metadata is not { } stored || !configuration.Metadata.HasOtherDisk(storage.Node, stored.Info.Disk)));
 
     private static void RequireSameCluster(StoppedStorage own, StoppedStorage other)
     {
@@ -98,13 +99,14 @@ internal static class QuorumRecovery
             .Map(learner => $"The learner {learner} was not named as a survivor: its log may be later than that of {own.Node}")
             .Concat(otherSurvivors.Map(other => $"{other.Id} still belongs to the old cluster: empty its directory before you start it"))
             .Concat(RestoredStorage.IsOldCopy(own.State, own.Node)
-                ? Seq1($"{own.Directory} is an old copy: the writes since that copy are lost") : Seq<string>());
+                ? Seq1($"{own.Directory} is an old copy: the writes since that copy are lost") : Seq<string>())
+            .Concat(Optional(own.Contents.Damage).Map(damage => $"{damage.Message}. The snapshot covers that part, so nothing is lost"));
 
-    /// <summary>Creates one change, because that is atomic. It rewrites the entries from the first configuration on.</summary>
-    private static Effect.Persist CreateChange(PersistentState state)
+    /// <summary>Creates one change, because that is atomic. It rewrites the entries from the first configuration on, or all.</summary>
+    private static Effect.Persist CreateChange(PersistentState state, bool rewritesAll)
     {
         var (log, kept) = (state.Log, state.Log.Base.Index);
-        while (kept < log.LastIndex && log[kept.Next].Payload is not Payload.Configure) kept = kept.Next;
+        while (!rewritesAll && kept < log.LastIndex && log[kept.Next].Payload is not Payload.Configure) kept = kept.Next;
 
         return log.Size - log.GetSizeUpTo(kept) <= MaxRewrittenBytes
             ? new(state.CurrentTerm, None, log.Snapshot, log.Base, kept, log.EntriesAfter(kept), log.Last) { Metadata = state.Metadata }
@@ -117,7 +119,16 @@ internal static class QuorumRecovery
         var allocator    = NewCluster.CreateAllocator(files, own.Cluster, own.Node, segmentBytes);
         var (contents, active) = new StorageInitializer(files, own.Cluster, own.Node, allocator).Repair(own.Contents);
         var snapshotFile = contents.Summary.SnapshotFile with { Snapshot = snapshot };
-        NewCluster.Write(contents, active, allocator, writer => writer.Add(change, snapshotFile));
+        NewCluster.Write(contents, active, allocator, writer =>
+        {
+            writer.Add(change, snapshotFile, startsSegment: contents.Damage is not null);
+            if (contents.Damage is null) return;
+
+            // The last one first: a start ignores all segments before a missing one.
+            writer.Sync();
+            foreach (var segment in writer.TakeObsoleteSegments().Rev()) files.Delete(StorageFileNames.ForSegment(segment));
+            files.SyncDirectory();
+        });
     }
 
     private sealed record SurvivorLog(NodeId Id, LogPosition Last, bool CanVote);

@@ -24,12 +24,13 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
         files.TryLock(StorageFileNames.Lock) ?? throw StorageUnusableException.Create(files.Directory, "is in use: stop its node first");
 
     /// <summary>Reads a locked directory from which a new cluster could start.</summary>
-    /// <exception cref="StorageCorruptionException">A file is damaged.</exception>
+    /// <exception cref="StorageCorruptionException">A file is damaged, and not only in entries that the snapshot covers.</exception>
     /// <exception cref="StorageUnusableException">The node has not joined a cluster, or the format is too new.</exception>
     public static StoppedStorage Read(IFileSystem files)
     {
         var (cluster, node) = StorageReader.ReadOwner(files);
-        var storage = new StoppedStorage(files.Directory, cluster, node, new StorageReader(files, cluster, node).Read());
+        var contents = new StorageReader(files, cluster, node) { Tolerates = ToleratedDamage.CoveredEntries }.Read();
+        var storage = new StoppedStorage(files.Directory, cluster, node, contents);
         if (storage.Log.Configuration.IsEmpty)
             throw StorageUnusableException.Create(files.Directory, $"has no cluster's data, because {node} is blank: use another node");
 

@@ -51,18 +51,22 @@ internal sealed class EffectInterpreter(
             .Catch((DiskFullException _) => Observable.Return(false))
             .Select(isStored => new Input.SnapshotChunkEnded(isStored, chunk.IsAwaited));
 
+    /// <remarks>A chunk of a damaged snapshot counts as a lost message. The storage reports the damage.</remarks>
     private IObservable<Input> SendChunk(Effect.SendSnapshotChunk chunk) =>
         storage.ReadSnapshot(chunk.Snapshot, chunk.Offset, chunk.Length).SelectMany(bytes =>
         {
             var message = chunk.ToMessage(bytes);
             runExclusively(() => Send(chunk.To, message));
             return Completed;
-        });
+        })
+        .Catch((StorageCorruptionException _) => Completed);
 
     /// <summary>Reads the snapshot now, before a later write can replace it, and then queues the restore.</summary>
     private IObservable<Input> RestoreSnapshot(Snapshot snapshot) =>
         storage.ReadSnapshot(snapshot, offset: 0, checked((int)snapshot.Size)).FirstAsync()
-            .SelectMany(bytes => EnqueueStateMachineWork(new StateMachineWorkItem.Restore(snapshot, bytes)));
+            .Select(bytes => new StateMachineWorkItem.Restore(snapshot, bytes))
+            .Catch((StorageCorruptionException damage) => Observable.Return(new StateMachineWorkItem.Restore(snapshot, default, damage)))
+            .SelectMany(EnqueueStateMachineWork);
 
     private IObservable<Input> EnqueueStateMachineWork(StateMachineWorkItem work)
     {

@@ -118,11 +118,12 @@ internal sealed class NodeRuntime : IDisposable
     {
         var transport = Options.Transport;
         var diskSpace = Options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
+        var damage = Options.Storage.Damage.SkipWhile(DamagedFiles.Intact.Equals).Select(Input (found) => new Input.DamageChanged(found));
         var refusals = transport.RefusedConnections.Select(Input (peer) => new Input.ConnectionRefused(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
         var measurements = monitor?.Run(Threads.Node, wallClock) ?? Observable.Never<Input>();
         return new InputSources(
-            Local: Seq(stateMachineResults, diskSpace, refusals, foreignPeers, measurements, reports, Clients.Queue.Inputs),
+            Local: Seq(stateMachineResults, diskSpace, damage, refusals, foreignPeers, measurements, reports, Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
     }

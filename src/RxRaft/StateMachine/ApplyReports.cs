@@ -22,7 +22,9 @@ internal static class ApplyReports
         TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));
 
     private static string GetAdvice(Exception failure) =>
-        LocalFailures.IsLocal(failure) ? "Remove the cause and restart it" : "Restart it with a matching version of the program";
+        failure is StorageCorruptionException ? "It waits for a snapshot from the leader"
+        : LocalFailures.IsLocal(failure) ? "Remove the cause and restart it"
+        : "Restart it with a matching version of the program";
 
     public static string Describe(Exception failure) => $"{failure.GetType().Name}: {CommandText.ToOneLine(failure.Message)}";
 

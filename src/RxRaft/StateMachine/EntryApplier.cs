@@ -82,8 +82,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
-            stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
-            return Seq1<Input>(stopped);
+            return Seq1(Stop(snapshot, failure));
         }
 
         if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
@@ -96,6 +95,10 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
+
+    /// <summary>Applies nothing more, because a snapshot cannot be read.</summary>
+    public Input Stop(Snapshot snapshot, Exception failure) =>
+        stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
 
     /// <summary>
     /// Applies some entries, publishes their states, and then answers their clients. In this order, so that an answered client never sees

@@ -12,7 +12,7 @@ internal sealed class NullStateMachineWorker(IStorage storage, PendingRequests r
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
         StateMachineWorkItem.Apply(var entries) => Observable.Return(new Input.Applied(entries[^1].Index)),
-        StateMachineWorkItem.Restore(var snapshot, _) => Observable.Return(new Input.Applied(snapshot.LastIncluded.Index)),
+        StateMachineWorkItem.Restore(var snapshot, _, _) => Observable.Return(new Input.Applied(snapshot.LastIncluded.Index)),
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) =>
             Observable.Defer(() => storage.SaveSnapshot(last, configuration, _ => { })).ToInput(),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),

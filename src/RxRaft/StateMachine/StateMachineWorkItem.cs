@@ -17,6 +17,7 @@ internal abstract record StateMachineWorkItem
     /// <summary>Writes the current state into a snapshot, without delaying the next work items.</summary>
     public sealed record TakeSnapshot(LogPosition Last, ClusterConfiguration Configuration) : StateMachineWorkItem;
 
-    /// <summary>Replaces the state with that of a snapshot.</summary>
-    public sealed record Restore(Snapshot Snapshot, ReadOnlyMemory<byte> Bytes) : StateMachineWorkItem;
+    /// <summary>Replaces the state with that of a snapshot. If its file has damage, the state machine stops instead.</summary>
+    public sealed record Restore(Snapshot Snapshot, ReadOnlyMemory<byte> Bytes, StorageCorruptionException? Damage = null)
+        : StateMachineWorkItem;
 }

@@ -59,7 +59,8 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Restore(var snapshot, var bytes) => applier.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
+        StateMachineWorkItem.Restore(var snapshot, _, { } damage) => Observable.Return(applier.Stop(snapshot, damage)),
+        StateMachineWorkItem.Restore(var snapshot, var bytes, _) => applier.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
         _ when applier.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),

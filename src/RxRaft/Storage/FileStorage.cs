@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.IO;
+using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
@@ -12,8 +14,9 @@ namespace RxRaft.Storage;
 /// <remarks>
 /// <para>
 /// A write completes after an fsync; waiting writes share one. A write that a crash interrupted is removed at the next
-/// start. Any other damage prevents the start. Only one process at a time can open the directory. Storage/README.md,
-/// beside the source code, describes the file format.
+/// start. Any other damage prevents the start, except in a snapshot that another member can replace. The files of a running node are
+/// checked in the background. Only one process at a time can open the directory. Storage/README.md, beside the source code, describes
+/// the file format.
 /// </para>
 /// <para>
 /// Windows has no fsync for directories. There a power loss can remove the name of a new file, and with it acknowledged
@@ -29,6 +32,7 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
     private static readonly TimeSpan SpacePollInterval = TimeSpan.FromSeconds(1);
 
     private readonly StorageEngine engine;
+    private readonly TimeSpan checkInterval;
     private readonly BatchWorker<StorageWorkItem> worker;
     private readonly BatchWorker<Action> backgroundWorker;
     private readonly ReaderWriterLockSlim usageLock = new();
@@ -51,6 +55,7 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
             throw;
         }
 
+        checkInterval = options.CheckInterval;
         worker = new($"raft storage {self}", engine.ProcessBatch);
         (Owner, RecoveryReport, recoveredState) = (self, engine.RecoveryReport, engine.RecoveredState);
         if (recoveredState is { Log.Configuration.IsEmpty: false, Metadata: { } metadata }) RecoveredIdentity = metadata.Info.Cluster;
@@ -92,6 +97,10 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
     public IObservable<DiskSpace> DiskSpace => Observable.Using(
         () => new DedicatedThreadScheduler("raft disk space").Repeat(SpacePollInterval, () => engine.PollDiskSpace()),
         _ => engine.SpaceMonitor.Reports);
+
+    /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
+    public IObservable<DamagedFiles> Damage => Observable.Using(StartChecks, _ => engine.DamageMonitor.Reports);
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
@@ -139,6 +148,30 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
         usageLock.EnterWriteLock();         // waits until no snapshot is being saved or read
         engine.Dispose();
         usageLock.ExitWriteLock();
+    }
+
+    private IDisposable StartChecks()
+    {
+        const double BytesPerInterval = 64 << 20;
+        if (checkInterval == TimeSpan.Zero) return Disposable.Empty;
+
+        var scheduler = new DedicatedThreadScheduler("raft file check");
+        scheduler.Schedule(checkInterval, again => again(checkInterval * Math.Max(1, TryCheckFiles() / BytesPerInterval)));
+        return scheduler;
+    }
+
+    /// <returns>The number of bytes that were checked.</returns>
+    private long TryCheckFiles()
+    {
+        try
+        {
+            return RunWhileOpen(engine.DamageMonitor.CheckFiles);
+        }
+        catch (Exception failure)
+            when (failure is ObjectDisposedException or IOException or UnauthorizedAccessException or OutOfMemoryException)
+        {
+            return 0;       // says nothing about the content of the files, and the next check may succeed
+        }
     }
 
     private T RunWhileOpen<T>(Func<T> work)

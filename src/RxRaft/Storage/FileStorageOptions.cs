@@ -39,6 +39,13 @@ public sealed record FileStorageOptions
     /// </remarks>
     public long ReservedBytes { get; init; } = 64 << 20;
 
+    /// <summary>
+    /// The pause between two checks of all files of a running node, for each 64 MiB of them. At most one day, by default one minute.
+    /// Zero turns the checks off.
+    /// </summary>
+    /// <remarks>So by default the checks read about 1 MiB per second at most. On Linux they read the disk, not the page cache.</remarks>
+    public TimeSpan CheckInterval { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>Whether to open a directory that another node has proved to be an old copy. Off by default.</summary>
     /// <remarks>The node then runs, but counts in no quorum before <see cref="RaftNode.TrustStorageAsync"/>.</remarks>
     public bool AllowOldCopy { get; init; }
@@ -55,6 +62,9 @@ public sealed record FileStorageOptions
     internal Seq<string> Problems => Seq(
             FindRangeProblem(nameof(SegmentBytes), SegmentBytes, MinSegmentBytes),
             FindRangeProblem(nameof(MaxBatchBytes), MaxBatchBytes, minimum: 1),
+            CheckInterval >= TimeSpan.Zero && CheckInterval <= TimeSpan.FromDays(1)
+                ? None
+                : Some($"{nameof(CheckInterval)} is {CheckInterval}: it must be at least 0 and at most one day"),
             ReservedBytes >= 0 ? None : Some(TextFormat.Invariant($"{nameof(ReservedBytes)} is {ReservedBytes}: it must be at least 0")))
         .Somes().Strict();
 

@@ -24,7 +24,8 @@ namespace RxRaft.Storage;
 /// <b>Failures:</b> an error, an exception, or a write that completes without a value halts the node. After a failed write the storage
 /// cannot know what is durable. It must not confirm any later write until it is reopened. Snapshots are the exception. If
 /// <see cref="SaveSnapshot"/> fails with an <see cref="System.IO.IOException"/>, the snapshot was discarded and the storage is still
-/// usable. The node raises an alarm and tries again later. For a snapshot from a leader that does not fit, see <see cref="DiskSpace"/>.
+/// usable. The node raises an alarm and tries again later. For a snapshot from a leader that does not fit, see <see cref="DiskSpace"/>,
+/// and for a damaged one, <see cref="Damage"/>.
 /// </para>
 /// <para>
 /// <b>Shutdown:</b> a node that stops unsubscribes from running operations. These may still become durable or not. But each
@@ -44,6 +45,14 @@ public interface IStorage
     /// again later.
     /// </remarks>
     IObservable<DiskSpace> DiskSpace => System.Reactive.Linq.Observable.Never<DiskSpace>();
+
+    /// <summary>The damage that the storage has found in its data. By default it emits nothing.</summary>
+    /// <remarks>
+    /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time. While it reports the
+    /// snapshot, <see cref="ReadSnapshot"/> fails with a <see cref="StorageCorruptionException"/>, and the node repairs the snapshot.
+    /// </remarks>
+    [Experimental("RXRAFT001")]
+    IObservable<DamagedFiles> Damage => System.Reactive.Linq.Observable.Never<DamagedFiles>();
 
     /// <summary>
     /// Returns the state that was durable when the node last stopped; <see cref="PersistentState.Empty"/> for new storage.

@@ -25,14 +25,18 @@ internal sealed class StorageEngine : IDisposable
     {
         (this.files, this.directoryLock) = (files, directoryLock);
         this.runInBackground = work => runInBackground(() => RunAndRecordFailure(work));
-        readState = () => new StorageReader(files, cluster, self, logWriter!.FirstSegmentNumber).Read().State;
+        readState = () =>
+            new StorageReader(files, cluster, self, logWriter!.DurableExtent.FirstSegment) { Tolerates = ToleratedDamage.Snapshot }
+                .Read().State;
         segmentAllocator = new SegmentAllocator(
             files, StorageReader.GetClusterChecksum(cluster), self, options.SegmentBytes, this.runInBackground, createSalt);
 
         var (contents, activeSegment) = new StorageInitializer(files, cluster, self, segmentAllocator).OpenOrCreate(options.AllowOldCopy);
         (RecoveryReport, RecoveredState) = (contents.RecoveryReport, contents.State);
         logWriter = new LogWriter(contents, activeSegment, segmentAllocator, options.MaxBatchBytes);
-        snapshotStore = new SnapshotStore(files, contents.Summary.SnapshotFile, this.runInBackground);
+        snapshotStore = new SnapshotStore(files, contents.Summary.SnapshotFile, contents.Damage, this.runInBackground);
+        DamageMonitor = new DamageMonitor(files, cluster, self, logWriter, snapshotStore, this.runInBackground);
+        snapshotStore.OnDamageChanged = DamageMonitor.Report;
         SpaceMonitor = new DiskSpaceMonitor(files, logWriter, segmentAllocator, snapshotStore, options.ReservedBytes);
         SpaceMonitor.Measure();
         segmentAllocator.OnPrepared = SpaceMonitor.Measure;
@@ -40,6 +44,9 @@ internal sealed class StorageEngine : IDisposable
 
     /// <summary>Reports how much space is left.</summary>
     public DiskSpaceMonitor SpaceMonitor { get; }
+
+    /// <summary>Checks the files, and reports damage.</summary>
+    public DamageMonitor DamageMonitor { get; }
 
     /// <summary>The name of the directory in messages.</summary>
     public string Directory => files.Directory;
@@ -136,7 +143,7 @@ internal sealed class StorageEngine : IDisposable
         {
             return snapshotStore.Read(snapshot, offset, length);
         }
-        catch (Exception exception) when (exception is not ArgumentException)
+        catch (Exception exception) when (exception is not (ArgumentException or StorageCorruptionException))
         {
             throw RecordFailure(exception);
         }

@@ -9,7 +9,7 @@ internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, N
         var isNew = new StorageReader(files, cluster, self).IsNew();
         if (isNew) CreateFiles();
 
-        var contents = new StorageReader(files, cluster, self).Read();
+        var contents = new StorageReader(files, cluster, self) { Tolerates = ToleratedDamage.Snapshot }.Read();
         if (!allowOldCopy && RestoredStorage.IsOldCopy(contents.State, self))
             throw new StorageUnusableException(files.Directory,
                 $"another node has proved that it is an old copy, which may lack votes and acknowledged writes. Remove {self} from the "

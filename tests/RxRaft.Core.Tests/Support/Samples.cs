@@ -63,6 +63,7 @@ internal static class Samples
         new Input.ObserverFailed("Role", "failure") { At = node.Now },
         new Input.WallClockChanged(TimeSpan.FromDays(1)) { At = node.Now },
         new Input.StorageMeasured(new(TimeSpan.FromSeconds(1), node.Now)) { At = node.Now },
+        new Input.DamageChanged(new((node.Snapshot.LastIncluded, "a problem"), "another one")) { At = node.Now },
         new Input.ProbeStorage { At = node.Now },
         new Input.CompareWallClocks { At = node.Now },
         new Input.TimersDue(node.CurrentTerm, node.CommitIndex, []) { At = node.Now },

@@ -121,10 +121,11 @@ public sealed class StorageCorruptionExceptionTests
 
     private void AssertProblem(string file, long offset, string problem) => Assert.Equal(problem, GetProblem(file, offset));
 
-    /// <summary>Opens the storage, and returns the message after the file and the offset.</summary>
+    /// <summary>Reads the storage, and returns the message after the file and the offset.</summary>
     private string GetProblem(string file, long offset)
     {
-        var exception = Assert.Throws<StorageCorruptionException>(() => new StorageEngineDriver(files));
+        var reader    = new StorageReader(files, StorageEngineDriver.Cluster, StorageEngineDriver.Self);
+        var exception = Assert.Throws<StorageCorruptionException>(reader.Read);
         var start     = $"/disk/{file} is damaged at byte {offset}: ";
         Assert.StartsWith(start, exception.Message, StringComparison.Ordinal);
         Assert.Equal(($"/disk/{file}", offset), (exception.File, exception.Offset));

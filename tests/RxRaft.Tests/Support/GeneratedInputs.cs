@@ -48,6 +48,7 @@ internal static class GeneratedInputs
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
         Gen.Const((Input)new Input.CompareWallClocks()),
         Gen.Const((Input)new Input.ProbeStorage()),
+        Gen.Const((Input)new Input.DamageChanged(new((LogPosition.Zero, "a problem"), None))),
         Gen.Long[0, TimeSpan.TicksPerMinute].Select(ticks => (Input)new Input.StorageMeasured(new(new(ticks), MonotonicTime.Never))),
         Gen.Select(GeneratedMessages.Term, GeneratedMessages.Index, GeneratedMessages.Command.Array[0, 3], (term, index, commands) =>
             (Input)new Input.TimersDue(term, index, toSeq(commands).Map(command => new Proposal(command)).Strict())),

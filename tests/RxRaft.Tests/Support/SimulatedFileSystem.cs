@@ -143,6 +143,14 @@ internal sealed class SimulatedFileSystem : IFileSystem
         set => files[name] = durableFiles[name] = new SimulatedFile(value);
     }
 
+    /// <summary>Flips a bit in a file, also for those who have it open.</summary>
+    public void FlipBit(string name, int offset)
+    {
+        using var file = Open(name);
+        file.Write([(byte)(this[name][offset] ^ 4)], offset);
+        file.Sync();
+    }
+
     /// <summary>Removes a file durably, without a call of the storage.</summary>
     public void Remove(string name)
     {

@@ -12,8 +12,15 @@ internal static class StateChecks
     /// <remarks>Also in an idle cluster, because a restart from a snapshot can change a state without any command.</remarks>
     public static Transition StartCheckIfDue(NodeState state)
     {
-        var (interval, check) = (state.Settings.StateCheckInterval, state.StateCheck);
-        if (interval == TimeSpan.Zero || state.Now - check.LastCheckTime < interval) return state.ToTransition();
+        var interval = state.Settings.StateCheckInterval;
+        var isDue = interval > TimeSpan.Zero && state.Now - state.StateCheck.LastCheckTime >= interval;
+        return isDue ? StartCheck(state) : state.ToTransition();
+    }
+
+    /// <summary>Starts a check if the node is the leader, and has applied its last one.</summary>
+    public static Transition StartCheck(NodeState state)
+    {
+        var check = state.StateCheck;
 
         // The target of a leadership transfer must keep the whole log (§3.10).
         var canAppend = state.Role is Role.Leader { Requests.Transfer.IsNone: true };

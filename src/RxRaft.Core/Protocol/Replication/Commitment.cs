@@ -35,7 +35,7 @@ internal static class Commitment
     /// <param name="state">A follower.</param>
     /// <param name="leaderCommit">At most the last index at which this log is known to agree with the leader's.</param>
     public static Transition OnLeaderCommit(NodeState state, LogIndex leaderCommit) =>
-        leaderCommit > state.CommitIndex
+        leaderCommit > state.CommitIndex && !SnapshotRepair.AwaitsLeader(state)
             ? (state with { CommitIndex = leaderCommit })
                 .WithReason(new Reason.CommitAdvanced(leaderCommit))
                 .Then(AlarmExtensions.ClearAlarm, AlarmKind.IncomingSnapshotDropped)    // another leader may still have the entries

@@ -79,6 +79,7 @@ internal static class FollowerReplication
         {
             Sender = state.Identity.Info,
             IsShortOfSpace = state.Space.IsShort,
+            AwaitedSnapshotIndex = SnapshotRepair.GetAwaitedIndex(state),
             Applied = StateMachineStalls.CreateReport(state),
         });
 

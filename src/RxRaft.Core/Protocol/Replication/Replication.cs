@@ -87,6 +87,8 @@ internal static class Replication
         var transition = LeaderLifecycle.ConfirmLeadership(state, SpaceShortage.RecordReply(updatedLeader, from, reply))
             .Then(OnProgressChanged, from, follower, reply.Result is AppendResult.Conflict)
             .Then(SendPendingEntries);
+        if (reply.AwaitedSnapshotIndex > LogIndex.Zero)
+            transition = transition.Then(SnapshotRepair.OnSnapshotAwaited, from, reply.AwaitedSnapshotIndex);
         return StateMachineStalls.HasProblem(state) ? transition.Then(StateMachineStalls.TransferIfAhead, from, reply) : transition;
 
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(from, reply, cause));

@@ -43,11 +43,10 @@ internal static class Compaction
     /// <summary>Whether a snapshot has failed or the feature level has risen, and this step may start the next snapshot.</summary>
     /// <remarks>
     /// It must not wait for applied entries: an idle node, or one with a full disk, gets none. It needs no deadline of its own, because
-    /// every node takes a step at least once in an election timeout. Early ticks must have no effect.
+    /// every node takes a step at least once in an election timeout.
     /// </remarks>
     public static bool MayStartOverdueSnapshot(NodeState state, Input input) =>
-        (state.Compaction.Retry.IsSome || IsAboveSnapshotLevel(state, state.Configuration))
-        && (input is not Input.Tick || state.Now >= state.NextDeadline);
+        (state.Compaction.Retry.IsSome || IsAboveSnapshotLevel(state, state.Configuration)) && !state.IsEarlyTick(input);
 
     private static Transition CompactLog(NodeState state, Snapshot snapshot)
     {

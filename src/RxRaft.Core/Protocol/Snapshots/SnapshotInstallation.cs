@@ -94,9 +94,9 @@ internal static class SnapshotInstallation
         // later round reports less.
         var isLatest = reply.Round > install.LastAnsweredRound;
         var answered = isLatest ? install with { LastAnsweredRound = reply.Round } : install;
+        var matchIndex = LogIndex.Max(install.MatchIndex, reply.LastIncluded.Index);        // after a repair, the log may be longer
         var progress = reply.Installed
-            ? ProgressTracker.ReplicateAfter(
-                state, answered with { MatchIndex = reply.LastIncluded.Index }, reply.LastIncluded.Index)
+            ? ProgressTracker.ReplicateAfter(state, answered with { MatchIndex = matchIndex }, matchIndex)
             : UpdateReceivedBytes(state, answered, reply.ReceivedBytes, isLatest);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
         var transition = LeaderLifecycle.ConfirmLeadership(state, CatchUp.RecordReply(state, updatedLeader, from, reply));

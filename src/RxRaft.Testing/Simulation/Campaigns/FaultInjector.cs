@@ -17,6 +17,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     /// <summary>Its steps are among the faults, and it is finished with them. None unless the run has such an upgrade.</summary>
     public Option<FeatureUpgrade> Upgrade { get; init; }
 
+    /// <summary>Whether the snapshot of any node is damaged.</summary>
+    public bool HasDamagedSnapshot => cluster.Nodes.Any(node => cluster.GetStorage(node).IsSnapshotDamaged);
+
     /// <summary>Injects faults one after another, and runs the cluster for 20-300 ms after each.</summary>
     /// <param name="faultCount">The number of faults.</param>
     public void Inject(int faultCount)
@@ -38,6 +41,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         cluster.CrashAt(default);
         if (faultKinds.FullDisks) FreeDisks();
         SlowDisks.Finish();
+        cluster.Nodes.Iter(node => cluster.GetStorage(node).CheckFiles());
         if (faultKinds.FrozenStateMachines) cluster.RunningNodes.Iter(node => cluster.FreezeStateMachine(node, TimeSpan.Zero));
         cluster.Network.Faults = NetworkFaults.None;
         cluster.Network.HealAll();
@@ -82,6 +86,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
             actions += Seq<Action<NodeId>>(SuspendIfRunning, _ => cluster.Leader.IfSome(SuspendIfRunning));
         if (faultKinds.FullDisks)
             actions += Seq<Action<NodeId>>(ChangeDiskSpace, ChangeDiskSpace, _ => cluster.Nodes.Iter(ChangeDiskSpace), _ => FreeDisks());
+        if (faultKinds.DamagedSnapshots)
+            actions += Seq<Action<NodeId>>(DamageSnapshot, _ => cluster.Leader.IfSome(DamageSnapshot));
         if (faultKinds.SlowDisks)
             actions += SlowDisks.CreateActions();
         if (faultKinds.FrozenStateMachines)
@@ -168,6 +174,15 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
 
         // A stall is noticed after 2 s. The next faults then occur during the transfer, instead of ending the leadership before it.
         if (cluster.Leader == node && random.NextBool(0.5)) cluster.RunFor(TimeSpan.FromSeconds(1.9));
+    }
+
+    private void DamageSnapshot(NodeId node)
+    {
+        if (HasDamagedSnapshot) return;
+
+        cluster.GetStorage(node).DamageSnapshot();
+        if (random.NextBool(0.5)) cluster.GetStorage(node).CheckFiles();
+        else if (cluster.IsRunning(node) && random.NextBool(0.7)) KillAndRestart(node);
     }
 
     private void ChangeDiskSpace(NodeId node) => cluster.SetDiskSpace(node, DiskSpace.Sufficient + random.NextInt(3));

@@ -58,6 +58,12 @@ internal sealed record FaultKinds
     /// <summary>Writes take about an election timeout, on one disk or on all. See <see cref="SlowDiskFaults"/>.</summary>
     public bool SlowDisks { get; init; }
 
+    /// <summary>
+    /// The snapshot of one node at a time is damaged, and often the node then restarts. Do not combine it with faults that remove or
+    /// lose the other copies.
+    /// </summary>
+    public bool DamagedSnapshots { get; init; }
+
     /// <summary>State machines, often the leader's, hang for up to 5 s.</summary>
     public bool FrozenStateMachines { get; init; }
 
@@ -79,7 +85,7 @@ internal sealed record FaultKinds
                 (Shutdowns, "shutdowns"),
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
             (Suspends, "suspends"), (FullDisks, "full disks"), (FrozenStateMachines, "frozen state machines"),
-                (RefusedConnections, "refused connections"), (SlowDisks, "slow disks"),
+                (RefusedConnections, "refused connections"), (SlowDisks, "slow disks"), (DamagedSnapshots, "damaged snapshots"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))
             .Filter(kind => kind.IsEnabled).Map(kind => kind.Name).Strict();

@@ -64,4 +64,7 @@ internal interface IFile : IDisposable
 
     /// <summary>Makes all written bytes durable.</summary>
     void Sync();
+
+    /// <summary>Asks the operating system to read the first bytes of the file from the disk again, not from its cache.</summary>
+    void DropCache(long length) { }
 }

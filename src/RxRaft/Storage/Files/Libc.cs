@@ -77,6 +77,13 @@ internal static class Libc
     /// <summary>Changes the owner of a file. A failure is ignored, because some file systems have one fixed owner.</summary>
     public static void TrySetOwner(SafeFileHandle file, (uint User, uint Group) owner) => _ = Fchown(file, owner.User, owner.Group);
 
+    /// <summary>Removes the beginning of a file from the page cache, on 64-bit Linux. Pages that are not durable yet stay.</summary>
+    public static void TryDropCache(SafeFileHandle file, long length)
+    {
+        const int DontNeed = 4;                                             // POSIX_FADV_DONTNEED
+        if (IsLinux && Environment.Is64BitProcess && length > 0) _ = Fadvise(file, offset: 0, length, DontNeed);
+    }
+
     private static SafeFileHandle OpenDirectory(string path)
     {
         var closeOnExec = IsLinux ? 0x80000 : 0x1000000;                    // O_CLOEXEC; O_RDONLY is 0 on all systems
@@ -101,6 +108,9 @@ internal static class Libc
 
     [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static extern int Flock(SafeFileHandle file, int operation);
+
+    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    private static extern int Fadvise(SafeFileHandle file, long offset, long length, int advice);
 
     [DllImport("libc", EntryPoint = "statx")]
     private static extern int Statx(int directory, byte[] path, int flags, int mask, [Out] uint[] result);

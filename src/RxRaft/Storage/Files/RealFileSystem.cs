@@ -183,6 +183,8 @@ internal sealed class RealFileSystem : IFileSystem
             else RandomAccess.FlushToDisk(handle);
         }
 
+        public void DropCache(long length) => Libc.TryDropCache(handle, length);
+
         public void Dispose() => handle.Dispose();
     }
 }

@@ -12,6 +12,7 @@ internal sealed class LogBuilder
     private readonly List<LogEntry> entries = [];           // consecutive, starting after indexBeforeEntries
     private LogIndex indexBeforeEntries;
     private bool hasBegun;
+    private bool isInGap;                                   // records were skipped, and none has been read since
 
     /// <summary>The log after the records so far, without its entries.</summary>
     public LogSummary Summary { get; private set; } = LogSummary.Empty;
@@ -25,6 +26,9 @@ internal sealed class LogBuilder
     /// <summary>The number of entries in those changes.</summary>
     public long EntryCount { get; private set; }
 
+    /// <summary>The first damage that was skipped; null if there was none.</summary>
+    public StorageCorruptionException? SkippedDamage { get; private set; }
+
     /// <summary>The first and last missing entry after the log's base, both inclusive; none if all are in the segments.</summary>
     public Option<(LogIndex First, LogIndex Last)> MissingEntries =>
         indexBeforeEntries > Summary.Base.Index ? (Summary.Base.Index.Next, indexBeforeEntries) : None;
@@ -33,6 +37,9 @@ internal sealed class LogBuilder
     /// <returns>A description of the error; null if the segment follows the previous ones.</returns>
     public string? BeginSegment(ulong segment, LogSummary checkpoint)
     {
+        if (isInGap) (hasBegun, isInGap) = (false, false);
+        else if (SkippedDamage is not null && checkpoint.Last == Summary.Last) Summary = checkpoint;     // it has what the gap had
+
         if (hasBegun && checkpoint != Summary)
             return $"the segment begins with {Describe(checkpoint)}, but the previous one ends with {Describe(Summary)}";
 
@@ -57,6 +64,7 @@ internal sealed class LogBuilder
     public string? AddChange(LogRecord.Change change)
     {
         var (persist, file) = change;
+        if (isInGap) ContinueAt(persist);
         if (!hasBegun) return "the log does not begin with a checkpoint";
         if (Summary.FindError(persist) is { } error) return error;
         if (HasDecreasingTerm(persist)) return $"{persist.Entries[0].Position} follows an entry of a later term";
@@ -68,6 +76,28 @@ internal sealed class LogBuilder
         Segments = Segments.KeepThrough(persist.LastKeptIndex);
         (ChangeCount, EntryCount) = (ChangeCount + 1, EntryCount + persist.Entries.Count);
         return null;
+    }
+
+    /// <summary>Skips records that cannot be read. They may have replaced any entry, so all entries so far are forgotten.</summary>
+    public void SkipDamage(StorageCorruptionException damage)
+    {
+        SkippedDamage ??= damage;
+        isInGap = true;
+        entries.Clear();
+    }
+
+    /// <summary>After skipped damage, lets the log begin at its snapshot.</summary>
+    /// <remarks>Every record has the term and the vote, and only the metadata may be out of date.</remarks>
+    /// <exception cref="StorageCorruptionException">The damage may have cost the last record, or entries after the snapshot.</exception>
+    public void CloseGaps()
+    {
+        if (SkippedDamage is null) return;
+
+        var snapshot = Summary.SnapshotFile.Snapshot.LastIncluded;
+        if (isInGap || indexBeforeEntries > snapshot.Index) throw SkippedDamage;
+
+        Summary = Summary with { Base = snapshot };
+        RemoveThrough(snapshot.Index);
     }
 
     /// <summary>Checks the complete log. No entry may be missing, see <see cref="MissingEntries"/>.</summary>
@@ -104,6 +134,14 @@ internal sealed class LogBuilder
         }
 
         return last == Summary.Last ? null : $"the log ends at {last}, not at {Summary.Last}";
+    }
+
+    /// <summary>Ends a gap: the log was at least as long as the next change says. The term of that entry is not needed.</summary>
+    private void ContinueAt(Effect.Persist change)
+    {
+        var kept = change.Entries.IsEmpty ? change.LastLog : new(Summary.Base.Term, change.LastKeptIndex);
+        (hasBegun, isInGap, indexBeforeEntries) = (true, false, kept.Index);
+        Summary = Summary with { Last = kept };
     }
 
     /// <summary>Returns whether a change appends an entry after one of a later term.</summary>

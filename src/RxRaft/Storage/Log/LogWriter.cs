@@ -1,3 +1,5 @@
+using System.Threading;
+
 namespace RxRaft.Storage;
 
 /// <summary>Appends changes to the log. Not thread-safe; it must not be used again after an exception.</summary>
@@ -9,6 +11,8 @@ internal sealed class LogWriter
     private readonly int maxBatchBytes;
     private readonly StorageByteWriter recordBuffer = new();
     private readonly StorageByteWriter frameBuffer = new();
+    private readonly Lock extentGate = new();
+    private LogExtent durableExtent;
     private LogSegment activeSegment;
     private IFile? previousFile;            // the previous segment, until the active one has its first frame
     private LogSegments segments;
@@ -28,12 +32,19 @@ internal sealed class LogWriter
         (segments, durableSummary, summary) = (contents.Segments, contents.Summary, contents.Summary);
         (endOffset, nextSequence) = (contents.ActiveEnd.Offset, Math.Max(1, contents.ActiveEnd.NextSequence));
         IsSegmentHalfFull = endOffset > activeSegment.Header.Size / 2;
+        PublishExtent();
         segmentAllocator.Prepare(activeSegment.Header.Number + 1);
         BeginFrame(IsAtSegmentStart);
     }
 
-    /// <summary>The first segment that the log needs. Later segments stay at least until the next write.</summary>
-    public ulong FirstSegmentNumber => segments.All[0].Number;
+    /// <summary>Where the durable log is. May be read on any thread. A segment is deleted only after this has left it.</summary>
+    public LogExtent DurableExtent
+    {
+        get
+        {
+            lock (extentGate) return durableExtent;
+        }
+    }
 
     /// <summary>Whether more than half of the active segment is used. May be read on any thread.</summary>
     public bool IsSegmentHalfFull { get; private set; }
@@ -41,10 +52,11 @@ internal sealed class LogWriter
     /// <summary>
     /// Adds a change to the next frame. First makes earlier changes durable if the frame or the segment has no space for it.
     /// </summary>
+    /// <param name="startsSegment">Whether the change goes into a new segment although the active one has space.</param>
     /// <exception cref="InvalidOperationException">
     /// The change does not follow the stored state, or is too large. It could not be read back.
     /// </exception>
-    public void Add(Effect.Persist change, Option<SnapshotFile> file)
+    public void Add(Effect.Persist change, Option<SnapshotFile> file, bool startsSegment = false)
     {
         if (summary.FindError(change) is { } error)
             throw new InvalidOperationException($"The change does not follow the stored state: {error}");
@@ -54,7 +66,7 @@ internal sealed class LogWriter
         if (recordBuffer.Length > MaxChangeBytes)
             throw new InvalidOperationException($"The change has {recordBuffer.Length} bytes; the maximum is {MaxChangeBytes}");
         if (recordCount > 0 && FrameLengthWithRecord > maxBatchBytes) Sync();
-        if (FrameLengthWithRecord > activeSegment.Header.Size - endOffset) RollToNextSegment();
+        if (startsSegment || FrameLengthWithRecord > activeSegment.Header.Size - endOffset) RollToNextSegment();
         frameBuffer.WriteBytes(recordBuffer.Written);
         recordCount++;
 
@@ -77,6 +89,7 @@ internal sealed class LogWriter
         activeSegment.File.Sync();
         (endOffset, nextSequence, durableSummary, recordCount) = (frameEnd, nextSequence + 1, summary, 0);
         IsSegmentHalfFull = endOffset > activeSegment.Header.Size / 2;
+        PublishExtent();
         BeginFrame(isFirst: false);
         MarkPreviousSegmentComplete();
     }
@@ -86,6 +99,7 @@ internal sealed class LogWriter
     {
         var (needed, obsolete) = segments.SplitAt(durableSummary.Base.Index);
         segments = needed;
+        PublishExtent();
         return obsolete;
     }
 
@@ -100,6 +114,11 @@ internal sealed class LogWriter
     /// <summary>The length of the frame with the record that is to be added, in bytes.</summary>
     private long FrameLengthWithRecord =>
         ((long)frameBuffer.Length + recordBuffer.Length + LogFrame.BlockSize - 1) / LogFrame.BlockSize * LogFrame.BlockSize;
+
+    private void PublishExtent()
+    {
+        lock (extentGate) durableExtent = new(segments.All[0].Number, activeSegment.Header.Number, endOffset);
+    }
 
     /// <summary>Begins a frame. The first frame of a segment begins with a checkpoint.</summary>
     private void BeginFrame(bool isFirst)

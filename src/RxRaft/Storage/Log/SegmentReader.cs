@@ -18,16 +18,38 @@ internal sealed class SegmentReader(SegmentHeader header, string path, bool mayB
     /// <summary>Reads all frames.</summary>
     /// <param name="content">The whole file, after <see cref="RecycledSegmentTable.ClearUnwrittenSectors"/>.</param>
     /// <param name="sequence">The sequence number of the first frame; 0 if it is unknown.</param>
-    /// <param name="onRecord">Called for each record, with the offset of its frame.</param>
+    /// <param name="onRecord">Called for each record, with the offset of its frame. Null to check only the checksums.</param>
+    /// <param name="onDamage">Called instead of an exception. Reading then continues at the next frame with a valid header.</param>
     /// <exception cref="StorageCorruptionException">The segment is damaged.</exception>
-    public SegmentEnd Read(ReadOnlyMemory<byte> content, ulong sequence, Action<LogRecord, long> onRecord)
+    public SegmentEnd Read(
+        ReadOnlyMemory<byte> content, ulong sequence, Action<LogRecord, long>? onRecord,
+        Action<StorageCorruptionException>? onDamage = null)
+    {
+        var start = header.FirstFrameOffset;
+        while (true)
+        {
+            try
+            {
+                return ReadFrom(start, content, sequence, onRecord);
+            }
+            catch (StorageCorruptionException damage) when (onDamage is not null)
+            {
+                onDamage(damage);
+                var damagedBlock = Math.Max(start, damage.Offset / LogFrame.BlockSize * LogFrame.BlockSize);
+                if (FindFrameAfter(content.Span, damagedBlock) is not { } next) return default;
+                (start, sequence) = (next.Offset, next.Frame.Sequence);
+            }
+        }
+    }
+
+    private SegmentEnd ReadFrom(long start, ReadOnlyMemory<byte> content, ulong sequence, Action<LogRecord, long>? onRecord)
     {
         var bytes = content.Span;
         if (bytes.Length < SegmentHeader.SectorSize)
             throw CreateException(
                 bytes.Length, $"it has {bytes.Length} bytes; a segment has at least {SegmentHeader.SectorSize}");
 
-        var (offset, lastLength) = (header.FirstFrameOffset, 0);
+        var (offset, lastLength) = (start, 0);
         while (offset + LogFrame.BlockSize <= bytes.Length && !IsBlank(Slice(bytes, offset, LogFrame.BlockSize)))
         {
             var frame = ReadFrameHeader(bytes, offset, sequence);
@@ -41,7 +63,8 @@ internal sealed class SegmentReader(SegmentHeader header, string path, bool mayB
                     + (mayBeTorn ? ", and no part of it is blank" : ""));
             }
 
-            ReadRecords(content.Slice((int)offset + LogFrame.BlockSize, frame.BodyLength), offset, frame.RecordCount, onRecord);
+            if (onRecord is not null)
+                ReadRecords(content.Slice((int)offset + LogFrame.BlockSize, frame.BodyLength), offset, frame.RecordCount, onRecord);
             (offset, lastLength, sequence) = (offset + frame.Length, frame.Length, frame.Sequence + 1);
         }
 
@@ -79,13 +102,16 @@ internal sealed class SegmentReader(SegmentHeader header, string path, bool mayB
 
     /// <summary>Returns the distance from the last frame to the last byte that was written after it.</summary>
     /// <exception cref="StorageCorruptionException">A valid frame header follows, so the bytes before it are damaged, not torn.</exception>
-    private long MeasureTornTail(ReadOnlySpan<byte> bytes, long end)
-    {
-        for (var offset = end + LogFrame.BlockSize; offset + LogFrame.BlockSize <= bytes.Length; offset += LogFrame.BlockSize)
-            if (LogFrame.TryRead(Slice(bytes, offset, LogFrame.BlockSize), header, offset) is { } later)
-                throw CreateException(end, $"there is no frame here, but frame {later.Sequence} follows at byte {offset}");
+    private long MeasureTornTail(ReadOnlySpan<byte> bytes, long end) => FindFrameAfter(bytes, end) is { } later
+        ? throw CreateException(end, $"there is no frame here, but frame {later.Frame.Sequence} follows at byte {later.Offset}")
+        : bytes[(int)end..].LastIndexOfAnyExcept((byte)0) + 1;
 
-        return bytes[(int)end..].LastIndexOfAnyExcept((byte)0) + 1;
+    private (long Offset, LogFrame Frame)? FindFrameAfter(ReadOnlySpan<byte> bytes, long block)
+    {
+        for (var offset = block + LogFrame.BlockSize; offset + LogFrame.BlockSize <= bytes.Length; offset += LogFrame.BlockSize)
+            if (LogFrame.TryRead(Slice(bytes, offset, LogFrame.BlockSize), header, offset) is { } frame) return (offset, frame);
+
+        return null;
     }
 
     /// <summary>Returns whether a frame's part of some sector is blank (all zeros): this sector was never written.</summary>

@@ -9,4 +9,8 @@ namespace RxRaft.Storage;
 /// <param name="RecoveryReport">A report for operators.</param>
 internal sealed record StorageContents(
     PersistentState State, LogSummary Summary, LogSegments Segments, SegmentHeader ActiveHeader, SegmentEnd ActiveEnd,
-    StorageRecoveryReport RecoveryReport);
+    StorageRecoveryReport RecoveryReport)
+{
+    /// <summary>The <see cref="ToleratedDamage"/> that was found; null if all files are intact.</summary>
+    public StorageCorruptionException? Damage { get; init; }
+}

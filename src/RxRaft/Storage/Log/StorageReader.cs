@@ -11,6 +11,8 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 {
     private readonly Seq<string> names = files.GetFileNames();
 
+    public ToleratedDamage Tolerates { get; init; }
+
     /// <summary>
     /// Returns whether nothing was ever written here. Then the storage can be created, and replaces unfinished files.
     /// </summary>
@@ -58,21 +60,83 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
         var (activeHeader, end) = (default(SegmentHeader), default(SegmentEnd));
         foreach (var number in segments.Filter(number => number <= lastUsed))
         {
-            (activeHeader, end) = ReadSegment(number, log, end.NextSequence, isLast: number == lastUsed);
+            try
+            {
+                (activeHeader, end) = ReadSegment(number, log, end.NextSequence, isLast: number == lastUsed);
+            }
+            catch (StorageCorruptionException damage) when (Tolerates is ToleratedDamage.CoveredEntries)
+            {
+                log.SkipDamage(damage);         // in the header of the segment, so none of its frames can be read
+                end = default;
+            }
+
             log.EndSegment(number);
         }
 
+        log.CloseGaps();
         CheckLog(segments[0], log);
-        var summary       = log.Summary with { SnapshotFile = SnapshotReader.Verify(files, log.Summary.SnapshotFile) };
+        var state = log.BuildState();
+        var (snapshot, snapshotDamage) = VerifySnapshot(log.Summary.SnapshotFile, state.Log.Configuration);
+        var summary       = log.Summary with { SnapshotFile = snapshot };
         var obsoleteFiles = FindObsoleteFiles(segments, summary.SnapshotFile.Number);
         var tornTail      = end.TornLength == 0 ? None : Some(new TornTail(GetSegmentPath(lastUsed), end.Offset, end.TornLength));
         return new(
-            log.BuildState(), summary, log.Segments, activeHeader!, end,
-            new(IsNew: false, log.Segments.All.Count, log.ChangeCount, log.EntryCount, tornTail, obsoleteFiles.ToValueList()));
+            state, summary, log.Segments, activeHeader!, end,
+            new(IsNew: false, log.Segments.All.Count, log.ChangeCount, log.EntryCount, tornTail, obsoleteFiles.ToValueList()))
+        {
+            Damage = log.SkippedDamage ?? snapshotDamage,
+        };
+    }
+
+    /// <summary>Checks the identity and the checksums of a log that is in use. Its last segment may be written meanwhile.</summary>
+    /// <returns>The number of bytes in the segment files.</returns>
+    /// <inheritdoc cref="Read()" path="/exception"/>
+    public long Check(LogExtent extent)
+    {
+        DropCache(StorageFileNames.Identity, long.MaxValue);
+        CheckIdentity();
+
+        var (bytes, sequence) = (0L, 0UL);
+        for (var number = extent.FirstSegment; number <= extent.LastSegment; number++)
+        {
+            var isLast = number == extent.LastSegment;
+            DropCache(StorageFileNames.ForSegment(number), isLast ? extent.EndOffset : long.MaxValue);
+            var (header, content) = ReadSegmentFile(number);
+            var durable = content.AsMemory(0, isLast ? (int)extent.EndOffset : content.Length);
+            var end = new SegmentReader(header, GetSegmentPath(number), mayBeTorn: false).Read(durable, sequence, onRecord: null);
+            if (isLast && end.Offset != extent.EndOffset)
+                throw new StorageCorruptionException(GetSegmentPath(number), end.Offset, "a frame that was written here is gone");
+
+            bytes += content.Length;
+            sequence = end.NextSequence;
+        }
+
+        return bytes;
     }
 
     /// <summary>Returns the CRC-32C of the cluster's name, which identifies the cluster in segment headers.</summary>
     internal static uint GetClusterChecksum(ClusterId cluster) => Checksum.Compute(Encoding.ASCII.GetBytes(cluster.Name));
+
+    private void DropCache(string name, long length)
+    {
+        using var file = files.Open(name);
+        file.DropCache(Math.Min(length, file.Length));
+    }
+
+    /// <remarks>A missing file is never tolerated: it is a sign of a directory that was copied while its node ran.</remarks>
+    private (SnapshotFile File, StorageCorruptionException? Damage) VerifySnapshot(SnapshotFile file, ClusterConfiguration configuration)
+    {
+        var canBeRepaired = configuration.MemberSet.Exists(member => member != self)
+            && names.Contains(StorageFileNames.ForSnapshot(file.Number));
+        try
+        {
+            return (SnapshotReader.Verify(files, file), null);
+        }
+        catch (StorageCorruptionException damage) when (Tolerates is ToleratedDamage.Snapshot && canBeRepaired)
+        {
+            return (file, damage);
+        }
+    }
 
     private byte[] ReadFile(string name)
     {
@@ -158,7 +222,10 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 
         var path    = GetSegmentPath(number);
         var isFirst = true;
-        var end = new SegmentReader(header, path, isLast).Read(content, sequence, (record, frameOffset) =>
+        var onDamage = Tolerates is ToleratedDamage.CoveredEntries ? SkipDamage : (Action<StorageCorruptionException>?)null;
+        return (header, new SegmentReader(header, path, isLast).Read(content, sequence, AddRecord, onDamage));
+
+        void AddRecord(LogRecord record, long frameOffset)
         {
             var error = (isFirst, record) switch
             {
@@ -169,8 +236,13 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
             };
             isFirst = false;
             if (error is not null) throw new StorageCorruptionException(path, frameOffset, error);
-        });
-        return (header, end);
+        }
+
+        void SkipDamage(StorageCorruptionException damage)
+        {
+            isFirst = false;
+            log.SkipDamage(damage);
+        }
     }
 
     private void CheckLog(ulong firstSegment, LogBuilder log)

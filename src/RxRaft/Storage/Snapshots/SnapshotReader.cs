@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Threading;
 
 namespace RxRaft.Storage;
@@ -11,6 +12,9 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
     private int referenceCount = 1;
 
     public SnapshotFile SnapshotFile => snapshot;
+
+    /// <summary>Damage that was found in the file. Nothing is read after that.</summary>
+    public StorageCorruptionException? Damage { get; set; }
 
     /// <summary>
     /// Adds a reference, to be released with <see cref="ReleaseReference"/>. Not allowed after the last one was released.
@@ -33,13 +37,14 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
             throw new ArgumentOutOfRangeException(
                 nameof(offset), $"{length} bytes at offset {offset} are not inside a snapshot of {size} bytes");
 
+        if (Damage is { } damage) throw damage;
         if (length == 0) return default;
 
         const int BlockSize = SnapshotChecksums.BlockSize;          // only whole blocks can be checked
         var start = offset / BlockSize * BlockSize;
         var end   = Math.Min(size, (offset + length + BlockSize - 1) / BlockSize * BlockSize);
         var bytes = new byte[end - start];
-        var count = file!.Read(bytes, start);
+        var count = Read(file!, path, bytes, start);
         if (count < bytes.Length)
             throw new StorageCorruptionException(path, start + count, $"it has {start + count} bytes, not {size}");
         if (snapshot.BlockChecksums!.FindDamage(start, bytes) is { } damagedOffset)
@@ -49,9 +54,10 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
     }
 
     /// <summary>Reads a whole snapshot file and checks it.</summary>
+    /// <param name="readsDisk">Whether to bypass the page cache, which may still have the bytes as they were written.</param>
     /// <returns>The same snapshot with the checksums of its blocks.</returns>
     /// <exception cref="StorageCorruptionException">The file is missing or damaged.</exception>
-    public static SnapshotFile Verify(IFileSystem files, SnapshotFile snapshot)
+    public static SnapshotFile Verify(IFileSystem files, SnapshotFile snapshot, bool readsDisk = false)
     {
         if (snapshot.Number == 0) return snapshot;
 
@@ -64,14 +70,29 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
             throw new StorageCorruptionException(
                 files.GetPath(name), Math.Min(file.Length, size), $"it has {file.Length} bytes, not {size}");
 
+        if (readsDisk) file.DropCache(size);
         var buffer = ArrayPool<byte>.Shared.Rent(1 << 20);
         var (offset, checksums) = (0L, new SnapshotChecksums());
-        for (int count; (count = file.Read(buffer, offset)) > 0; offset += count) checksums.Append(buffer.AsSpan(0, count));
+        for (int count; (count = Read(file, files.GetPath(name), buffer, offset)) > 0; offset += count)
+            checksums.Append(buffer.AsSpan(0, count));
         ArrayPool<byte>.Shared.Return(buffer);
         if (checksums.FileChecksum != snapshot.Checksum)
             throw new StorageCorruptionException(
                 files.GetPath(name), 0, Checksum.DescribeMismatch($"its {size} bytes", checksums.FileChecksum, snapshot.Checksum));
 
         return snapshot with { BlockChecksums = checksums };
+    }
+
+    /// <summary>A sector that cannot be read is damage. Unlike a failed write, it leaves no doubt about other files.</summary>
+    private static int Read(IFile file, string path, Span<byte> destination, long offset)
+    {
+        try
+        {
+            return file.Read(destination, offset);
+        }
+        catch (IOException failure)
+        {
+            throw new StorageCorruptionException(path, offset, $"it cannot be read ({failure.Message})");
+        }
     }
 }

@@ -7,12 +7,14 @@ namespace RxRaft.Storage;
 /// The snapshot files: the current snapshot, the last one that the node took itself, and one that a leader sends.
 /// <see cref="InMemorySnapshots"/> is the same in memory.
 /// </summary>
+/// <param name="damage">What is wrong with the current file; null if it is intact.</param>
 /// <param name="runInBackground">Runs actions soon, one after the other.</param>
-internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile, Action<Action> runInBackground) : IDisposable
+internal sealed class SnapshotStore(
+    IFileSystem files, SnapshotFile currentFile, StorageCorruptionException? damage, Action<Action> runInBackground) : IDisposable
 {
     private readonly Lock gate = new();
     private ulong lastFileNumber = currentFile.Number;      // the highest number in use: no other snapshot file exists at the start
-    private SnapshotReader current = new(files, currentFile);
+    private SnapshotReader current = new(files, currentFile) { Damage = damage };
     private Option<SnapshotFile> savedFile;                 // the last complete one that the node took itself
     private Option<SnapshotFile> receivedFile;              // the last complete one from a leader
     private (Snapshot Snapshot, SnapshotWriter Writer)? incoming;
@@ -26,6 +28,37 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
         {
             lock (gate) return (current.SnapshotFile.Snapshot.Size, savedFile.IsSome || Volatile.Read(ref extraFileCount) > 0);
         }
+    }
+
+    /// <summary>See <see cref="DamagedFiles.Snapshot"/>.</summary>
+    public Option<(LogPosition LastIncluded, string Problem)> Damage
+    {
+        get
+        {
+            lock (gate) return Optional(current.Damage).Map(found => (current.SnapshotFile.Snapshot.LastIncluded, found.Message));
+        }
+    }
+
+    /// <summary>Called, on any thread, when <see cref="Damage"/> may have changed.</summary>
+    public Action OnDamageChanged { get; set; } = () => { };
+
+    /// <summary>Reads the current file from the disk, and records any damage.</summary>
+    /// <returns>Its size in bytes.</returns>
+    public long Check()
+    {
+        SnapshotReader reader;
+        lock (gate) reader = current;
+        try
+        {
+            SnapshotReader.Verify(files, reader.SnapshotFile, readsDisk: true);
+        }
+        catch (StorageCorruptionException found)
+        {
+            lock (gate)
+                if (current == reader) reader.Damage ??= found;         // otherwise the file may have been deleted meanwhile
+        }
+
+        return reader.SnapshotFile.Snapshot.Size;
     }
 
     /// <summary>Writes a snapshot that the node took itself, on the calling thread.</summary>
@@ -122,6 +155,7 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
             var previous = current;
             current = nextReader;
             previous.ReleaseReference();
+            if (previous.Damage is not null) OnDamageChanged();
             if (previous.SnapshotFile.Number != next.Number) DeleteFile(previous.SnapshotFile);
             savedFile    = KeepIfLater(savedFile, next);
             receivedFile = KeepIfLater(receivedFile, next);
@@ -130,24 +164,11 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
     }
 
     /// <summary>Reads a range of the current snapshot; none if another snapshot is current.</summary>
+    /// <exception cref="StorageCorruptionException">The file is damaged, here or elsewhere.</exception>
     public Option<ReadOnlyMemory<byte>> Read(Snapshot snapshot, long offset, int length)
     {
-        SnapshotReader reader;
-        lock (gate)
-        {
-            if (current.SnapshotFile.Snapshot != snapshot) return None;
-            reader = current;
-            reader.AddReference();
-        }
-
-        try
-        {
-            return reader.Read(offset, length);
-        }
-        finally
-        {
-            reader.ReleaseReference();
-        }
+        using var pinned = Pin();
+        return pinned.Snapshot == snapshot ? pinned.Read(offset, length) : None;
     }
 
     /// <summary>Keeps the file of the current snapshot open. It can then be read after it was deleted.</summary>
@@ -155,8 +176,9 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
     {
         lock (gate)
         {
-            current.AddReference();
-            return new(current);
+            var reader = current;
+            reader.AddReference();
+            return new(reader.SnapshotFile.Snapshot, (offset, length) => Read(reader, offset, length), reader.ReleaseReference);
         }
     }
 
@@ -164,6 +186,20 @@ internal sealed class SnapshotStore(IFileSystem files, SnapshotFile currentFile,
     {
         current.ReleaseReference();
         incoming?.Writer.Dispose();
+    }
+
+    private ReadOnlyMemory<byte> Read(SnapshotReader reader, long offset, int length)
+    {
+        try
+        {
+            return reader.Read(offset, length);
+        }
+        catch (StorageCorruptionException found)
+        {
+            reader.Damage = found;
+            OnDamageChanged();
+            throw;
+        }
     }
 
     private Snapshot KeepSaved(SnapshotFile file)

@@ -60,7 +60,7 @@ public sealed class SnapshotStoreTests
 
         Assert.Equal(text[..SnapshotChecksums.BlockSize], Read(engine, snapshot, 0, SnapshotChecksums.BlockSize));
         Assert.Equal(text[^1..], Read(engine, snapshot, text.Length - 1, 1));
-        var failure = Assert.Throws<StorageFailureException>(() => Read(engine, snapshot, 140_000, 1));
+        var failure = Assert.Throws<StorageCorruptionException>(() => Read(engine, snapshot, 140_000, 1));
         Assert.Contains(
             $"/disk/{StorageFileNames.ForSnapshot(1)} is damaged at byte {2 * SnapshotChecksums.BlockSize}: "
             + "its bytes have changed since they were written",
