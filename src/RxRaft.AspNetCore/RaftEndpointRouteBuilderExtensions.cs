@@ -45,10 +45,13 @@ public static class RaftEndpointRouteBuilderExtensions
 
         var status = all.MapGet("", endpoints.GetStatus)
             .Describe(prefix + "GetRaftStatus", "Describes this node, the leader and all members.");
+        var stopCheck = all.MapGet("can-stop", endpoints.CheckStop)
+            .Describe(prefix + "CheckRaftStop", "Checks that the cluster would keep working without a node.", 400, 404, 409);
         if (options.StatusPolicy is not null)
         {
             var filter = PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
             status.AddEndpointFilter(filter);
+            stopCheck.AddEndpointFilter(filter);
             StatusFilters.AddOrUpdate(operations, filter);
         }
 

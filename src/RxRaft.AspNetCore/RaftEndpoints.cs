@@ -18,6 +18,9 @@ internal sealed class RaftEndpoints(RaftOperations operations)
     public async Task<IResult> GetStatus(CancellationToken aborted) =>
         Results.Json(await operations.GetStatusAsync(aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
 
+    public Task<IResult> CheckStop(string? node, CancellationToken aborted) =>
+        GetStatusAfter(operations.EnsureCanStopAsync(node is null ? null : ParseId(node), aborted), aborted);
+
     public async Task<IResult> AddMember(string id, HttpRequest request, CancellationToken aborted)
     {
         var body = await ReadBodyAsync(request, example: new AddMemberRequest("host:7000")).ConfigureAwait(false) ?? new();

@@ -9,6 +9,6 @@ namespace RxRaft.AspNetCore;
 internal sealed record AddMemberRequest(string? Address = null, bool IsVoter = true);
 
 /// <summary>The optional body of <c>PUT /raft/leader</c>.</summary>
-/// <param name="Id">The new leader; null for the other voter whose log is most complete.</param>
+/// <param name="Id">The new leader; null for the best other voter: by its priority, and then by its log.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record TransferLeadershipRequest(ulong? Id = null);

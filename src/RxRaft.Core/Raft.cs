@@ -47,6 +47,7 @@ public static class Raft
             var now = input.At == state.Now ? state : state with { Now = input.At };
             var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
             if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
+            if (!transition.State.LeaderId.IsSameAs(state.LeaderId)) transition = transition.Then(LeaderPreference.OnLeaderChanged);
             if (Compaction.MayStartOverdueSnapshot(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
             if (SnapshotRepair.IsDamaged(transition.State) && !now.IsEarlyTick(input))
                 transition = transition.Then(SnapshotRepair.RepairFromMemory);
@@ -99,6 +100,8 @@ public static class Raft
         Input.EndPause(var request, var pause) => Membership.OnEndPause(state, request, pause),
         Input.TakeSnapshot(var request) => SnapshotRequests.OnTakeSnapshot(state, request),
         Input.ForeignPeerFound(var peer) => Identification.OnForeignPeerFound(state, peer),
+        Input.ReachabilityChanged(var unreachable) =>
+            (state with { Availability = state.Availability with { Unreachable = unreachable } }).ToTransition(),
         Input.BeginShutdown(var request) => LeadershipTransfer.OnBeginShutdown(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),

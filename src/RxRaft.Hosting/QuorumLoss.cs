@@ -3,9 +3,6 @@ namespace RxRaft.Hosting;
 /// <summary>Tells an operator which voters a node lacks for a quorum, and what to do.</summary>
 internal static class QuorumLoss
 {
-    /// <summary>A node that stays rejected is reported again after half of this time.</summary>
-    private static readonly TimeSpan RejectionLifetime = TimeSpan.FromMinutes(2);
-
     /// <summary>Describes the running pre-vote of a node.</summary>
     public static Option<string> Describe(NodeState state) =>
         state.Role is Role.PreCandidate campaign ? Describe(state, toSeq(campaign.Votes.Keys)) : None;
@@ -19,11 +16,10 @@ internal static class QuorumLoss
             return None;
 
         var missing = state.GetOtherVoters().Filter(voter => !answered.Contains(voter))
-            .Map(voter => IsRejected(state, voter) ? $"{voter} has answered with a wiped or replaced disk" : $"{voter} does not answer");
+            .Map(voter => Identification.WasRejectedRecently(state, voter)
+                ? $"{voter} has answered with a wiped or replaced disk"
+                : $"{voter} does not answer");
         return $"{state.Self} has no quorum: {string.Join(", ", missing)}. Start these nodes with their data, and check the network. "
             + "Only if their data is permanently lost, stop all nodes and run 'rxraft recover' on the directory of a survivor";
     }
-
-    private static bool IsRejected(NodeState state, NodeId voter) =>
-        state.Identity.ReportedRejections.Find(voter).Exists(at => state.Now < at + RejectionLifetime);
 }

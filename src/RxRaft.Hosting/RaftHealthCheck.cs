@@ -25,9 +25,11 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
             return new(failureStatus, $"{node.Id} cannot serve: {node.DescribeDelay()}{advice}", data: data);
         }
 
-        return FindProblem(state, running.Storage.CurrentWriteDuration, options.Value.Health).Match(
-            problem => HealthCheckResult.Degraded(problem, data: data),
-            () => HealthCheckResult.Healthy($"{new Leadership(state.LeaderId, state.CurrentTerm)}", data));
+        var problems = FindProblem(state, running.Storage.CurrentWriteDuration, options.Value.Health).ToSeq()
+            + FailureTolerance.Of(state).Filter(tolerance => tolerance.IsReduced).Map(tolerance => tolerance.Describe()).ToSeq();
+        return problems.IsEmpty
+            ? HealthCheckResult.Healthy($"{new Leadership(state.LeaderId, state.CurrentTerm)}", data)
+            : HealthCheckResult.Degraded(string.Join(". ", problems), data: data);
     }
 
     /// <summary>False if the state alone shows that the node does not take part.</summary>
@@ -69,7 +71,8 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
                 ? TextFormat.Invariant(
                     $"{state.Self} has {unappliedEntries} unapplied entries, more than {options.MaxUnappliedEntries}")
             : currentWrite > options.MaxWriteTime
-                ? $"The storage of {state.Self} has been writing for {currentWrite}, longer than {options.MaxWriteTime}"
+                ? TextFormat.Invariant($"The storage of {state.Self} has been writing for {currentWrite.TotalSeconds:0.0#} s, ")
+                    + TextFormat.Invariant($"longer than {options.MaxWriteTime.TotalSeconds:0.###} s")
             : None;
     }
 
@@ -87,6 +90,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
             ["currentWriteSeconds"] = currentWrite.TotalSeconds,
         };
         state.LeaderId.IfSome(leader => data["leader"] = leader.Value);
+        FailureTolerance.Of(state).IfSome(tolerance => data["failureTolerance"] = tolerance.Current);
         if (!state.Alarms.IsEmpty) data["alarms"] = string.Join(",", state.Alarms.Map(alarm => alarm.Kind));
         return data;
     }

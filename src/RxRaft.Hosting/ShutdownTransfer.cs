@@ -16,12 +16,15 @@ internal sealed class ShutdownTransfer(
     NodeId self, Func<NodeState> getState, Func<NodeId, CancellationToken, Task<RequestOutcome>> transferLeadership,
     ILogger logger, TimeProvider time)
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
     /// <summary>
     /// Tries one voter after the other, the best first, until a transfer succeeds, no voter is left or the time is over.
     /// </summary>
     public async Task TransferAsync(TimeSpan maxDuration, CancellationToken cancellationToken)
     {
         using var timeout = new LinkedTimeout(maxDuration, time, cancellationToken);
+        await WaitForPendingTransferAsync(timeout.Token).ConfigureAwait(false);
         for (var tried = Set<NodeId>(); SelectTarget(getState(), tried).Case is NodeId target; tried = tried.Add(target))
             if (await TryTransferToAsync(target, timeout.Token).ConfigureAwait(false)) return;
     }
@@ -41,8 +44,8 @@ internal sealed class ShutdownTransfer(
     }
 
     /// <summary>
-    /// Selects the voter whose log matches the leader's furthest; of equal ones, the voter that answered most recently.
-    /// Voters that are shutting down too, or have a blocked state machine, come last.
+    /// Selects the voter with the highest priority; of equal ones, the voter whose log matches the leader's furthest, and then the one
+    /// that answered most recently. Voters that are shutting down too, or are unavailable for another reason, come last.
     /// </summary>
     /// <returns>
     /// None if this node is not the leader, if all voters were tried, or if the leader has no contact to a quorum, which could
@@ -54,10 +57,27 @@ internal sealed class ShutdownTransfer(
                 .Where(follower => follower.Value is not FollowerProgress.Excluded
                     && state.Configuration.IsVoter(follower.Key) && !tried.Contains(follower.Key))
                 .OrderBy(follower => follower.Value.Applied.Load == StateMachineLoad.Blocked)
+                .ThenBy(follower => !IsKeepingUp(state, leader, follower.Key))
+                .ThenByDescending(follower => LeaderPreference.GetPriority(state, follower.Key))
                 .ThenByDescending(follower => follower.Value.MatchIndex)
                 .ThenByDescending(follower => follower.Value.LastAnsweredRound)
                 .Select(follower => follower.Key)).HeadOrNone()
             : None;
+
+    /// <summary>A voter that has just failed is not unavailable yet. Its priority must not make the shutdown wait for it.</summary>
+    private static bool IsKeepingUp(NodeState state, Role.Leader leader, NodeId voter) =>
+        !state.Availability.Unavailable.Exists(unavailable => unavailable.Node == voter)
+        && leader.Health.Find(voter).ForAll(health => state.Now - health.LastAnswer < 3 * state.Settings.HeartbeatInterval);
+
+    /// <summary>The leader may have begun a transfer by itself. It rejects others until that one has ended.</summary>
+    private async Task WaitForPendingTransferAsync(CancellationToken cancellationToken)
+    {
+        while (IsTransferring(getState()) && !cancellationToken.IsCancellationRequested)
+            await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        static bool IsTransferring(NodeState state) =>
+            state.Role is Role.Leader { Requests.Transfer.IsSome: true } || state.ForwardedRequests.UnresolvedTransfer.IsSome;
+    }
 
     private static string DescribeFailure(RequestOutcome outcome) => outcome switch
     {

@@ -17,6 +17,8 @@ internal static class Program
             StatusCommands.CreateMembers(),
             ChangeCommands.CreateAdd(),
             ChangeCommands.CreateRemove(),
+            ChangeCommands.CreateReplace(),
+            CanStopCommand.Create(),
             ChangeCommands.CreateTransfer(),
             ChangeCommands.CreateSnapshot(),
             BackupCommands.CreateBackup(),

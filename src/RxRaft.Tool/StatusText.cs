@@ -19,7 +19,9 @@ internal static class StatusText
             .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
         ]),
         .. FormatClients(status.Clients),
+        .. DescribePriorities(status),
         .. FindProblems(status),
+        .. DescribeTolerance(status),
         .. DescribeOldSnapshots(status),
         .. DescribeLostQuorum(status),
     ];
@@ -40,6 +42,23 @@ internal static class StatusText
             : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null)))
         .Append((status.Node.Id, status.Node.Problem))
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
+
+    private static string[] DescribeTolerance(RaftStatus status) => status.ToleranceDescription is { } text ? [text + "."] : [];
+
+    /// <summary>Returns nothing if all voters that answer have the same priority.</summary>
+    private static string[] DescribePriorities(RaftStatus status)
+    {
+        var voters = status.Members.Where(member => member.IsVoter).Select(member => member.Node).OfType<RaftNodeStatus>().ToList();
+        if (voters.DistinctBy(voter => voter.LeaderPriority).Count() < 2) return [];
+
+        var preferred = voters.MaxBy(voter => voter.LeaderPriority)!;
+        var chosen = voters.Find(voter => voter.IsChosenLeader && voter.LeaderPriority < preferred.LeaderPriority);
+        return
+        [
+            $"Leader priorities: {string.Join(", ", voters.Select(voter => $"S{voter.Id} has {voter.LeaderPriority}"))}."
+                + (chosen is null ? "" : $" An operator has chosen S{chosen.Id}; to end that, run 'rxraft transfer {preferred.Id}'."),
+        ];
+    }
 
     private static IEnumerable<string> DescribeOldSnapshots(RaftStatus status) => status.Members
         .Where(member => member.Node?.SnapshotFeatureLevel < status.FeatureLevel)

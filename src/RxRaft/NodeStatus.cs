@@ -30,6 +30,13 @@ public sealed record NodeStatus
     /// <summary>Whether the node counts in quorums: <see cref="Configuration"/> names it as a voter, with its present disk.</summary>
     public bool IsVoter { get; init; }
 
+    /// <summary>How many more voters may fail before the cluster stops working. None while the node has no leader.</summary>
+    /// <remarks>
+    /// Voters that are silent, wiped, behind, stalled, stopping or short of disk space count as failed, and so does this node if it cannot
+    /// reach another voter. A new failure shows after about the maximum election timeout.
+    /// </remarks>
+    public Option<int> FailureTolerance { get; init; }
+
     /// <summary>A random number that distinguishes clusters with the same name; 0 until the node has joined a cluster.</summary>
     public ulong ClusterIdentity { get; init; }
 
@@ -79,6 +86,7 @@ public sealed record NodeStatus
             ? leader.Followers.Map(follower => follower.MatchIndex).ToValueDictionary()
             : NoMatchIndexes,
         Alarms          = state.Alarms.ToValueList(),
+        FailureTolerance = Protocol.FailureTolerance.Of(state).Map(tolerance => tolerance.Current),
         SnapshotFeatureLevel = state.Snapshot.Configuration.Metadata.FeatureLevel,
     };
 

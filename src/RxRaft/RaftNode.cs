@@ -103,7 +103,8 @@ public class RaftNode : IAsyncDisposable
     /// §6.4.1. No two nodes hold the lease at the same time, as long as <see cref="ProtocolSettings.ClockDriftBound"/> holds. A term is
     /// checked again just before an observer gets it. A loss is never skipped, and waits neither for the thread pool nor for another
     /// observer. But the node does not wait for the observer either, so it may learn of the loss when another node already leads: use
-    /// <see cref="WhileLeader"/> for work that only one node may do.
+    /// <see cref="WhileLeader"/> for work that only one node may do. A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 never
+    /// holds the lease.
     /// </remarks>
     public IObservable<Option<Term>> Lease => Runtime.Observers.ObserveLease((state, isHeld) => isHeld ? Some(state.CurrentTerm) : None);
 
@@ -213,9 +214,20 @@ public class RaftNode : IAsyncDisposable
     /// </returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the transfer may still happen.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
-    /// <remarks>§3.10.</remarks>
+    /// <remarks>
+    /// §3.10. The target stays the leader although other voters have a higher <see cref="ProtocolSettings.LeaderPriority"/>, unless the
+    /// call follows <see cref="BeginShutdownAsync"/>.
+    /// </remarks>
     public Task<RequestOutcome> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
         Runtime.Operators.Submit(request => new Input.TransferLeadership(request, target), cancellationToken);
+
+    /// <summary>
+    /// Keeps the node from becoming the leader until it is restarted. A host calls this by itself. Without one, call it before the
+    /// <see cref="TransferLeadershipAsync"/> of a shutdown, so that the leadership can return to a preferred node later.
+    /// </summary>
+    /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
+    public Task BeginShutdownAsync(CancellationToken cancellationToken = default) =>
+        Runtime.Operators.Submit(request => new Input.BeginShutdown(request), cancellationToken);
 
     /// <summary>
     /// Runs work while this node is the leader: again in each term, and one run at a time. Work that fails is never started again.
@@ -299,10 +311,6 @@ public class RaftNode : IAsyncDisposable
     /// <summary>Ends a pause of a restored cluster. Call it at the leader; it ends like a change of the members.</summary>
     internal Task<RequestOutcome> EndPauseAsync(ClusterPauses pause, CancellationToken cancellationToken = default) =>
         Runtime.Operators.Submit(request => new Input.EndPause(request, pause), cancellationToken);
-
-    /// <summary>Keeps the node from becoming the leader, until it is restarted.</summary>
-    internal Task BeginShutdownAsync(CancellationToken cancellationToken) =>
-        Runtime.Operators.Submit(request => new Input.BeginShutdown(request), cancellationToken);
 
     /// <summary>Stops the node as <see cref="DisposeAsync"/> does, but leaves a host's transport and storage open.</summary>
     internal Task StopAsync() => Runtime.StopAsync();

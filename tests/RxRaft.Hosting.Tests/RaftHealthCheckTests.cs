@@ -94,7 +94,7 @@ public sealed class RaftHealthCheckTests
         Assert.Equal(
             "S1 has 5 unapplied entries, more than 4", RaftHealthCheck.FindProblem(AppendEntries(state, 5), TimeSpan.Zero, limits));
         Assert.Equal(
-            "The storage of S1 has been writing for 00:00:02, longer than 00:00:01",
+            "The storage of S1 has been writing for 2.0 s, longer than 1 s",
             RaftHealthCheck.FindProblem(state, TimeSpan.FromSeconds(2), limits));
     }
 
@@ -105,7 +105,8 @@ public sealed class RaftHealthCheckTests
             AppendEntries(CreateFollower() with { CurrentTerm = new Term(7) }, 1), TimeSpan.FromSeconds(2));
 
         Assert.Equal(
-            "appliedIndex 0, commitIndex 0, currentWriteSeconds 2, leader 2, node 1, role follower, term 7, unappliedEntries 1",
+            "appliedIndex 0, commitIndex 0, currentWriteSeconds 2, failureTolerance 0, leader 2, node 1, role follower, term 7, "
+            + "unappliedEntries 1",
             string.Join(", ", data.OrderBy(item => item.Key, StringComparer.Ordinal).Select(item => $"{item.Key} {item.Value}")));
     }
 

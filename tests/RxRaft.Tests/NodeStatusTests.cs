@@ -28,6 +28,7 @@ public sealed class NodeStatusTests
             Leader = leader.Id,
             Configuration = ClusterConfiguration.Of(1, 2, 3),
             IsVoter = true,
+            FailureTolerance = 1,
             ClusterIdentity = connected.Status.ClusterIdentity,
             FirstIndex = new(1),
             LastIndex = last,

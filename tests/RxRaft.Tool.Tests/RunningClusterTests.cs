@@ -29,6 +29,11 @@ public sealed class RunningClusterTests : IAsyncLifetime
         var run = await replicas.RunAt(asked, "status");
         Assert.Equal(ExitCode.Degraded, run.Code);
         Assert.Matches($"S{dead} +{replicas.GetRaftAddress(dead)} +unreachable", run.Output);
+        Assert.Contains($"The cluster can take no more failures, although its size allows 1: S{dead} does not answer", run.Output);
+        (await replicas.RunAt(asked, "can-stop", $"{asked}")).Fails(ExitCode.Refused, $"S{dead} does not answer");
+        (await replicas.RunAt(asked, "can-stop", $"{dead}")).Succeeds($"S{dead} may stop now");
+        await replicas.Start(dead);
+        (await replicas.RunAt(asked, "can-stop", $"{asked}", "--wait")).Succeeds();
     }
 
     [Fact]
@@ -63,6 +68,30 @@ public sealed class RunningClusterTests : IAsyncLifetime
         await replicas.SetFlag(target, "a");
         (await replicas.RunAt(asked, "transfer")).Succeeds();
         Assert.NotEqual(target, replicas.Leader);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Replacement_can_be_repeated_at_every_point()
+    {
+        var (asked, lost) = (replicas.Followers[0], replicas.Followers[1]);
+        await replicas.SetFlag(asked, "a");
+        await replicas.Wipe(lost);
+        (await Replace()).Fails(ExitCode.Refused, "start it with an empty directory first");
+
+        await replicas.Start(lost);
+        await Replicas.WaitUntil(async () => await Replace() is { Code: ExitCode.Success } run && run.Succeeds("is replaced") == run);
+        await replicas.WaitUntilHealthy(3);
+        (await Replace()).Succeeds("nothing was done");
+
+        (await replicas.RunAt(asked, "remove", $"{lost}")).Succeeds();      // as after an interruption
+        (await Replace()).Succeeds("is replaced");
+
+        await replicas.Start(4, "Join=true");
+        for (var i = 0; i < 2; i++) (await Replace(replicas.GetRaftAddress(4), "--with", "4")).Succeeds($"and S{lost} is removed");
+        Assert.Equal(["a"], await replicas.GetFlags(4));
+
+        Task<ToolRun> Replace(params string[] more) => replicas.RunAt(asked, ["replace", $"{lost}", .. more]);
     }
 
     [Fact]

@@ -26,6 +26,14 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: Start or replace it before another node fails.
 
+      - alert: RaftFailureToleranceReduced
+        expr: min by (job) (rxraft_cluster_failure_tolerance) < max by (job) (rxraft_cluster_max_failure_tolerance)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} can take only {{ $value }} more failures"
+          description: rxraft status names the voters that do not count. Repair, replace or remove them before you restart another.
+
       - alert: RaftNodeWithoutLeader
         expr: sum by (job, instance) (rxraft_role{rxraft_role=~"pre_candidate|candidate"}) > 0
         for: 1m

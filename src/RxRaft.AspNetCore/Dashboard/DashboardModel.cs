@@ -1,5 +1,7 @@
 using System.Collections.Generic;
+using System.Globalization;
 using System.Linq;
+using System.Text.RegularExpressions;
 using RxRaft.Components;
 using static System.FormattableString;
 
@@ -13,6 +15,8 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     /// <summary>The entries that a member may lack without being reported, as in <c>rxraft status</c>.</summary>
     private const int MaxLag = 10_000;
 
+    private static readonly Regex ExactTime = new(@"\b([0-9]+\.[0-9]+) ms\b");
+
     /// <summary><c>halted</c> or <c>stopped</c>; null while the node runs.</summary>
     public string? End { get; init; }
 
@@ -22,7 +26,8 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     public string Self => $"S{Status.Node.Id}";
 
     /// <summary>For style sheets and browser tests.</summary>
-    public string State => End ?? (Status.Leader is null ? "no-leader" : Problems.Count > 0 ? "degraded" : "healthy");
+    public string State => End
+        ?? (Status.Leader is null ? "no-leader" : Problems.Count > 0 || IsToleranceReduced ? "degraded" : "healthy");
 
     public string Headline => End is not null ? $"{Self} has {End}"
         : Status.Leader is { } leader ? $"S{leader} leads in term {Status.Term}"
@@ -32,6 +37,11 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
         : Status.Members.Count == 0 ? $"{Self} has not joined a cluster yet."
         : $"{Voters.Count(voter => voter.Node is { CanVote: true } node && !HasStopped(node))} of {Voters.Count()} voters can vote; "
             + $"a quorum needs {Voters.Count() / 2 + 1}.";
+
+    /// <summary>Null without a leader.</summary>
+    public string? Tolerance => End is null && Status.ToleranceDescription is { } text ? text + "." : null;
+
+    public bool IsToleranceReduced => Status.FailureTolerance < Status.MaxFailureTolerance;
 
     public IReadOnlyList<(string Node, string Text)> Problems =>
     [
@@ -49,7 +59,8 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     public IReadOnlyList<EventView> Events =>
     [
         .. History.Events.Select((item, index) => new EventView(
-            index, FormatTime(item.At), $"S{item.Node}", item.Count == 1 ? item.Text : Invariant($"{item.Text} ({item.Count:N0} times)"))
+            index, FormatTime(item.At), $"S{item.Node}",
+            RoundTimes(item.Text) + (item.Count == 1 ? "" : Invariant($" ({item.Count:N0} times)")))
         {
             IsImportant = item.NamesWinner,
         }),
@@ -95,6 +106,10 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
         < 7200 => Invariant($"{seconds / 60:0} min"),
         _ => Invariant($"{seconds / 3600:0} h"),
     };
+
+    /// <summary>The texts of reasons are made for transcripts, so their times have microseconds.</summary>
+    private static string RoundTimes(string text) =>
+        ExactTime.Replace(text, time => FormatSeconds(double.Parse(time.Groups[1].Value, CultureInfo.InvariantCulture) / 1000));
 
     /// <summary>Splits a problem into the node's name and the rest. Most problems begin with that name anyway.</summary>
     private static (string, string) Introduce(string node, string problem) =>

@@ -136,6 +136,9 @@ public abstract record RaftMessage
         /// <summary>Whether the leader rejects commands for lack of disk space. Followers then do not forward them.</summary>
         public bool RejectsCommands { get; init; }
 
+        /// <summary>The voters on which the cluster cannot rely, according to the leader. Ordered by id.</summary>
+        public Seq<UnavailableVoter> UnavailableVoters { get; init; }
+
         /// <summary>The index of the last entry that this message covers.</summary>
         public LogIndex LastIndex => PrevLog.Index + Entries.Count;
     }
@@ -192,6 +195,9 @@ public abstract record RaftMessage
     {
         /// <summary>The leases of earlier leaders for which the sender still waits.</summary>
         public LeaseReport Leases { get; init; }
+
+        /// <summary>False if an operator has chosen the receiver. It then stays the leader, whatever its priority is.</summary>
+        public bool IsAutomatic { get; init; }
     }
 
     /// <summary>Requests the leader's commit index, so that a follower can serve linearizable reads.</summary>

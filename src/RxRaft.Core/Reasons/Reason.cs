@@ -229,6 +229,13 @@ public abstract record Reason
     public sealed record StateMachineBehind(NodeId Leader, LogIndex LastApplied, NodeId Target, LogIndex TargetApplied, string Problem)
         : Reason;
 
+    /// <summary>A leader transfers its leadership to a voter with a higher <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
+    /// <param name="Leader">This node.</param>
+    /// <param name="Priority">Its priority.</param>
+    /// <param name="Target">The voter that is to become leader.</param>
+    /// <param name="TargetPriority">The priority of the target.</param>
+    public sealed record PreferredLeaderFound(NodeId Leader, int Priority, NodeId Target, int TargetPriority) : Reason;
+
     /// <summary>An observer of the node threw an exception, and was unsubscribed. See <see cref="Input.ObserverFailed"/>.</summary>
     public sealed record ObserverFailed(string Observable, string Exception) : Reason;
 

@@ -76,6 +76,8 @@ internal static class ReasonText
         Reason.ConfigurationAppended r => $"Configuration appended at {r.Index}: {r.Configuration}",
         Reason.StateMachineBehind r => $"{r.Leader} transfers leadership to {r.Target}, because its own state machine {r.Problem}: "
             + $"it has applied {r.LastApplied}, and {r.Target} {r.TargetApplied}",
+        Reason.PreferredLeaderFound r => TextFormat.Invariant(
+            $"{r.Leader} transfers leadership to {r.Target}, because it has priority {r.Priority}, and {r.Target} has {r.TargetPriority}"),
         Reason.ObserverFailed r => $"An observer of {r.Observable} threw an exception and was unsubscribed: {r.Exception}",
         Reason.TransferStarted r => $"Leadership transfer from {r.Leader} to {r.Target} started",
         Reason.TransferTargetNotified r => $"Leadership transfer from {r.Leader} to {r.Target}: TimeoutNow sent",

@@ -57,6 +57,12 @@ public enum AlarmKind
     /// </summary>
     RestoreUnconfirmed = 16,
 
+    /// <summary>The node has had no connection to another member for a minute, or has no address for it.</summary>
+    MemberUnreachable = 24,
+
+    /// <summary>A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 remains the leader, so no node runs leader work.</summary>
+    NoLeaderWork = 25,
+
     /// <summary>Writes, or the answers of other nodes, usually take too long for the election timeout. The message has the times.</summary>
     TimeoutsTooShort = 29,
 

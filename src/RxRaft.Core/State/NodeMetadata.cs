@@ -24,6 +24,9 @@ public sealed record NodeInfo(
     /// <summary>The node's <see cref="ProtocolSettings.LeaseReads"/>.</summary>
     public bool ServesLeaseReads { get; init; }
 
+    /// <summary>The node's <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
+    public int LeaderPriority { get; init; } = 1;
+
     /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
     public string? Address { get; init; }
 

@@ -70,6 +70,21 @@ public sealed record ProtocolSettings(
     /// </remarks>
     public ulong? MinTerm { get; init; }
 
+    /// <summary>
+    /// How suitable this node is as the leader, from 0. A leader transfers its leadership to a voter with a higher priority, after
+    /// <see cref="PreferredLeaderDelay"/>. With 0 it does that as soon as another voter can take over, and never holds the lease that
+    /// leader work needs; the timers of its state machine still run. Default: 1.
+    /// </summary>
+    /// <remarks>§3.10. Elections ignore it, so any voter may become the leader. A leader that an operator has chosen stays.</remarks>
+    public int LeaderPriority { get; init; } = 1;
+
+    /// <summary>
+    /// How long a voter with a higher <see cref="LeaderPriority"/> must have been healthy and caught up before it gets the leadership;
+    /// the leader's setting counts. The time doubles whenever that voter does not take over, or loses its leadership soon, up to 64 times
+    /// this value. Above 0, at most one day. Default: 10 s.
+    /// </summary>
+    public TimeSpan PreferredLeaderDelay { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Whether a follower forwards its clients' proposals to the leader. Default: true.</summary>
     public bool ForwardProposals { get; init; } = true;
 
@@ -160,6 +175,9 @@ public sealed record ProtocolSettings(
             (ClockDriftBound is not (>= 0 and < 1),
                 TextFormat.Invariant($"{nameof(ClockDriftBound)} is {ClockDriftBound}: it must be at least 0 and below 1")),
             (FeatureLevelLimit < 1, TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {FeatureLevelLimit}: it must be at least 1")),
+            (LeaderPriority < 0, TextFormat.Invariant($"{nameof(LeaderPriority)} is {LeaderPriority}: it must be at least 0")),
+            (PreferredLeaderDelay <= TimeSpan.Zero || PreferredLeaderDelay > MaxAllowedTimeout,
+                $"{Describe(nameof(PreferredLeaderDelay), PreferredLeaderDelay)}: it must be above 0 ms and at most one day"),
             (MinTerm >= 1ul << 62, TextFormat.Invariant($"{nameof(MinTerm)} is {MinTerm}: it must be below 2^62")),
             (IdempotencyKeyLifetime <= TimeSpan.Zero || IdempotencyKeyLifetime > MaxAllowedTimeout,
                 $"{Describe(nameof(IdempotencyKeyLifetime), IdempotencyKeyLifetime)}: it must be above 0 ms and at most one day"),

@@ -101,6 +101,9 @@ public abstract record Role
         /// <summary>The followers whose last reply said that their free disk space is below the reserve.</summary>
         public Set<NodeId> FollowersShortOfSpace { get; init; } = [];
 
+        /// <summary>The health of the followers at the last heartbeat. Empty before the first one after the election.</summary>
+        public Map<NodeId, FollowerHealth> Health { get; init; } = [];
+
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
         public Map<NodeId, CatchUpProgress> CatchUps { get; init; } = [];
 

@@ -33,12 +33,15 @@ public enum StateMachineLoad
     /// <summary>It had work for less than a quarter of the last 2 s.</summary>
     Low = 0,
 
-    /// <summary>It had more work than that, or was saturated within the last minute.</summary>
+    /// <summary>It had more work than that.</summary>
     Busy = 1,
+
+    /// <summary>It was saturated within the last minute: see <see cref="StateMachineStatus.IsSaturated"/>.</summary>
+    Saturated = 2,
 
     /// <summary>
     /// The node should not become leader: it is shutting down, or its state machine has stopped or has made no progress for 1 s. After
     /// such a pause, this value stays for as long as the pause took, at most 10 s.
     /// </summary>
-    Blocked = 2,
+    Blocked = 3,
 }

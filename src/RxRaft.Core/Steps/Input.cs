@@ -66,6 +66,10 @@ public abstract record Input
     /// <param name="Peer">That peer.</param>
     public sealed record ForeignPeerFound(NodeId Peer) : Input;
 
+    /// <summary>The members that the transport cannot reach have changed.</summary>
+    /// <param name="Unreachable">All members to which it has had no connection for some seconds.</param>
+    public sealed record ReachabilityChanged(Set<NodeId> Unreachable) : Input;
+
     /// <summary>The node's process is about to stop, so the node must not become the leader any more.</summary>
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record BeginShutdown(RequestId Request) : Input;

@@ -80,6 +80,12 @@ public sealed record NodeState(
     /// <summary>How slow the storage is.</summary>
     public StorageStatus Storage { get; init; } = StorageStatus.Fast;
 
+    /// <summary>The voters on which the cluster cannot rely, as far as this node knows.</summary>
+    public AvailabilityState Availability { get; init; } = AvailabilityState.Initial;
+
+    /// <summary>The state for transfers to preferred leaders.</summary>
+    public PreferenceState Preference { get; init; } = PreferenceState.Initial;
+
     /// <summary>The snapshot that replaces the beginning of the log.</summary>
     public Snapshot Snapshot => Log.Snapshot;
 

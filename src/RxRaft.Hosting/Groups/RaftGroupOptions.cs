@@ -39,4 +39,7 @@ public sealed class VoterOptions
 
     /// <summary>Where all processes reach its node, as host:port.</summary>
     public string Address { get; set; } = "";
+
+    /// <summary>The <see cref="ProtocolSettings.LeaderPriority"/> of its node. By default that of the group's own options.</summary>
+    public int? LeaderPriority { get; set; }
 }

@@ -45,6 +45,7 @@ internal sealed record ResolvedGroupOptions(RemoteClientOptions Client, RaftOpti
             if (OptionParsing.ParseId(id).Match(parsed => parsed == default, _ => true))
                 yield return $"Voters has the key '{id}': use the voter's node id, a number from 1";
             if (string.IsNullOrWhiteSpace(voter.Name)) yield return $"Voters:{id}:Name is empty: set it to the name of that process";
+            if (voter.LeaderPriority < 0) yield return $"Voters:{id}:LeaderPriority is negative: it must be at least 0";
             if (PeerAddress.FindProblem(voter.Address ?? "", options.Tls is not null || options.AllowPlaintext) is { } problem)
                 yield return $"Voters:{id}:Address is '{voter.Address}': {problem}";
         }
@@ -65,9 +66,13 @@ internal sealed record ResolvedGroupOptions(RemoteClientOptions Client, RaftOpti
     private static RaftOptions? CreateNodeOptions(RaftGroupOptions options)
     {
         var (id, own) = options.Voters.FirstOrDefault(voter => voter.Value.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase));
-        return own is null ? null : options.CopyFor(
+        if (own is null) return null;
+
+        var node = options.CopyFor(
             OptionParsing.ParseId(id).SuccessToSeq().Head.Value, options.Listen is { Length: > 0 } listen ? listen : GetListenAddress(own),
             options.Voters.ToDictionary(voter => voter.Key, voter => voter.Value.Address));
+        if (own.LeaderPriority is { } priority) node.Settings = node.Settings with { LeaderPriority = priority };
+        return node;
     }
 
     private static string GetListenAddress(VoterOptions voter) => PeerAddress.Parse(voter.Address) is DnsEndPoint name

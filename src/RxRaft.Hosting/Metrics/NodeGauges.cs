@@ -31,6 +31,12 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "rxraft.follower.lag", () => Measure(MeasureFollowerLag), "{entry}",
             "On the leader: entries that a follower is not known to have");
+        meter.CreateObservableGauge(
+            "rxraft.cluster.failure_tolerance", () => Measure(state => MeasureTolerance(state, tolerance => tolerance.Current)), "{node}",
+            "With a leader: voters that may still fail before the cluster stops working");
+        meter.CreateObservableGauge(
+            "rxraft.cluster.max_failure_tolerance", () => Measure(state => MeasureTolerance(state, tolerance => tolerance.Max)), "{node}",
+            "With a leader: the failure tolerance if all voters are available");
 
         void AddGauge(string name, string unit, string description, Func<NodeState, long> getValue) =>
             meter.CreateObservableGauge(name, () => Measure(state => [new(getValue(state))]), unit, description);
@@ -63,6 +69,9 @@ internal static class NodeGauges
 
     private static IEnumerable<Measurement<long>> MeasureAlarms(NodeState state) => Enum.GetValues<AlarmKind>().Select(kind =>
         new Measurement<long>(state.HasAlarm(kind) ? 1 : 0, RaftMetrics.Tag("rxraft.alarm.kind", MetricTagValues.ToSnakeCase($"{kind}"))));
+
+    private static Seq<Measurement<long>> MeasureTolerance(NodeState state, Func<FailureTolerance, long> getValue) =>
+        FailureTolerance.Of(state).Map(tolerance => new Measurement<long>(getValue(tolerance))).ToSeq();
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {

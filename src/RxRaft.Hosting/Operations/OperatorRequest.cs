@@ -40,6 +40,9 @@ internal sealed record OperatorReply(
     RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null, HistoryReport? History = null,
     RejectionCause? Cause = null)
 {
+    /// <summary>Comes with the status, if the sender has a leader.</summary>
+    public AvailabilityReport? Availability { get; init; }
+
     public static OperatorReply From(RequestOutcome outcome) => outcome switch
     {
         RequestOutcome.Done => new(),

@@ -81,14 +81,14 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
     private async Task<OperatorReply> ChangeAsync(MembershipChange change) =>
         ToReply(await node.ChangeMembershipAsync(change).ConfigureAwait(false));
 
-    /// <remarks>The leader may start a change of its own at any moment, so only its answer shows that one is in the way.</remarks>
+    /// <remarks>The leader may start a change or transfer of its own at any time, so only its answer shows that one runs.</remarks>
     private static OperatorReply ToReply(RequestOutcome change) =>
         change is RequestOutcome.Rejected(RejectionCause.ChangeInProgress, var reason)
             ? new(RaftOperationFailure.Unavailable, $"The leader is busy, so try again: {reason}")
             : OperatorReply.From(change);
 
     private async Task<OperatorReply> TransferAsync(NodeId target) =>
-        OperatorReply.From(await node.TransferLeadershipAsync(target).ConfigureAwait(false));
+        ToReply(await node.TransferLeadershipAsync(target).ConfigureAwait(false));
 
     /// <remarks>Adding a voter again would succeed without an effect, and hide that a wiped node counts in no quorum.</remarks>
     private async Task<string?> FindVoterProblemAsync(NodeState state, NodeId voter, string? address)

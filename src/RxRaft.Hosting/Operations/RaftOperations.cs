@@ -28,6 +28,28 @@ public sealed class RaftOperations
     public async Task<RaftStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         await Handler.Status.CollectAsync(cancellationToken).ConfigureAwait(false);
 
+    /// <summary>Checks that the cluster would keep working if a node stopped now. Asks all members, and changes nothing.</summary>
+    /// <param name="id">The node; null for this one.</param>
+    /// <param name="cancellationToken">Ends the wait, which takes at most a second.</param>
+    /// <exception cref="RaftOperationException">
+    /// <see cref="RaftOperationFailure.Rejected"/> if the other voters would be no quorum of available ones; the message names those
+    /// that are missing. <see cref="RaftOperationFailure.Unavailable"/> without a leader. <see cref="RaftOperationFailure.NotMember"/>
+    /// if another node is named that has never been a member.
+    /// </exception>
+    /// <remarks>It reserves nothing: two nodes that ask at the same time may both succeed, so stop one at a time.</remarks>
+    public async Task EnsureCanStopAsync(NodeId? id = null, CancellationToken cancellationToken = default)
+    {
+        var node = id ?? Node.Id;
+        var tolerance = await Handler.Status.CollectToleranceAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, $"There is no leader: {Node.DescribeDelay()}");
+        if (tolerance.FindObstacleToStop(node) is { } obstacle) throw new RaftOperationException(RaftOperationFailure.Rejected, obstacle);
+
+        // A wrong id in a script must not count as permission.
+        var members = Node.State.Configuration;
+        if (node != Node.Id && !members.MemberSet.Contains(node) && !members.Metadata.Removed.Contains(node))
+            throw new RaftOperationException(RaftOperationFailure.NotMember, $"{node} is not a member: the members are {members}");
+    }
+
     /// <summary>Adds a running node as a voter. It first catches up as a learner, for up to ten election timeouts (§4.2.1).</summary>
     /// <param name="id">The node.</param>
     /// <param name="address">Its Raft address as host:port; null if the leader knows it. For a member, it replaces the old one.</param>
@@ -46,8 +68,8 @@ public sealed class RaftOperations
     public Task RemoveMemberAsync(NodeId id, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Remove, id.Value), cancellationToken);
 
-    /// <summary>Makes a voter the leader (§3.10).</summary>
-    /// <param name="target">Null for the other voter whose log is most complete.</param>
+    /// <summary>Makes a voter the leader (§3.10). It stays the leader although other voters have a higher priority.</summary>
+    /// <param name="target">Null for the best other voter: by its priority, and then by its log.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftOperationException">The request has failed.</exception>
     public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>

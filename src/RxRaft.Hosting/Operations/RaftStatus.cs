@@ -14,6 +14,15 @@ public sealed record RaftStatus(
     string Cluster, ulong? Leader, ulong Term, int FeatureLevel, int LibraryLevel, RaftNodeStatus Node,
     IReadOnlyList<RaftMemberStatus> Members)
 {
+    /// <summary>How many more voters may fail before the cluster stops working; null without a leader.</summary>
+    public int? FailureTolerance { get; init; }
+
+    /// <summary>The <see cref="FailureTolerance"/> if all voters are available: 1 for three voters, 2 for five.</summary>
+    public int? MaxFailureTolerance { get; init; }
+
+    /// <summary>The tolerance in one line of English. Below its maximum, also why, and what to do. Null without a leader.</summary>
+    public string? ToleranceDescription { get; init; }
+
     /// <summary>The versions of the remote clients that are connected to the members that answer. Lowest feature level first.</summary>
     /// <remarks>At most 32 items. If there are more versions, the last item combines the rest, and its texts are <c>*</c>.</remarks>
     public IReadOnlyList<RaftClientStatus> Clients { get; init; } = [];
@@ -43,7 +52,11 @@ public sealed record RaftClientStatus(
 /// </param>
 /// <param name="Node">Its own report; null if it did not answer within a second, or runs a version without reports.</param>
 public sealed record RaftMemberStatus(
-    ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, RaftNodeStatus? Node);
+    ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, RaftNodeStatus? Node)
+{
+    /// <summary>Whether it is a voter that counts for <see cref="RaftStatus.FailureTolerance"/>. False without a leader.</summary>
+    public bool IsAvailable { get; init; }
+}
 
 /// <summary>What one node reports about itself. All indexes are inclusive.</summary>
 public sealed record RaftNodeStatus
@@ -56,6 +69,12 @@ public sealed record RaftNodeStatus
 
     /// <summary>Whether the node's own log names it as a voter, with the disk that it has now.</summary>
     public required bool CanVote { get; init; }
+
+    /// <summary>Its <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
+    public int LeaderPriority { get; init; } = ProtocolSettings.Default.LeaderPriority;
+
+    /// <summary>Whether it leads because an operator has chosen it, so that higher priorities have no effect.</summary>
+    public bool IsChosenLeader { get; init; }
 
     /// <summary>Distinguishes clusters with the same name: 16 hexadecimal digits, or <c>none</c>.</summary>
     public required string ClusterIdentity { get; init; }

@@ -15,12 +15,22 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
 
     private IPeerRequests Peers => running.Resources.Peers;
 
+    private NodeState ShownState => running.Node.Runtime.Observers.ShowToUsers(running.Node.State);
+
     /// <summary>The problem of a node that has stopped or halted. The rest of its status is its last state.</summary>
     public static string DescribeStopped(NodeId node) => $"{node} has stopped: see its log";
 
     /// <summary>Asks all peers for their status.</summary>
     public async Task<RaftStatus> CollectAsync(CancellationToken cancellationToken) =>
         Combine(await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Asks all peers whether they are available.</summary>
+    /// <returns>Null if there is no leader.</returns>
+    public async Task<FailureTolerance?> CollectToleranceAsync(CancellationToken cancellationToken)
+    {
+        var replies = await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false);
+        return AvailabilityReport.Combine(SelectBest(replies), replies);
+    }
 
     /// <summary>Asks all peers for their status and their history.</summary>
     public async Task<(RaftStatus Status, ClusterHistory History)> CollectWithHistoryAsync(CancellationToken cancellationToken)
@@ -35,7 +45,10 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
 
     /// <summary>Answers a request for the status.</summary>
     public OperatorReply CreateReply(OperatorRequest request) =>
-        new(Status: GetOwnReport(), History: request.WithHistory ? history.CreateReport() : null);
+        new(Status: GetOwnReport(), History: request.WithHistory ? history.CreateReport() : null)
+        {
+            Availability = AvailabilityReport.Of(ShownState),
+        };
 
     /// <returns>The reply of this node, then those of its cluster. Each has a status.</returns>
     private async Task<OperatorReply[]> AskAllAsync(OperatorRequest request, CancellationToken cancellationToken)
@@ -51,16 +64,26 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     private static RaftStatus Combine(OperatorReply[] replies)
     {
         var reports = replies.Select(reply => reply.Status!).ToList();
-        var own = reports[0];
-        var best = reports.Where(report => report.Leader is not null).MaxBy(report => (report.Term, report.Leader == report.Node.Id))
-            ?? reports.Find(report => report.Members.Count > 0) ?? own;
-        return best with
+        var best = SelectBest(replies);
+        var tolerance = AvailabilityReport.Combine(best, replies);
+        return best.Status! with
         {
-            Node = own.Node,
-            Members = [.. best.Members.Select(member => member with { Node = reports.Find(report => report.Node.Id == member.Id)?.Node })],
+            Node = reports[0].Node,
+            Members = [.. best.Status.Members.Select(member => member with
+            {
+                Node = reports.Find(report => report.Node.Id == member.Id)?.Node,
+                IsAvailable = tolerance?.IsAvailable(new(member.Id)) == true,
+            })],
+            FailureTolerance = tolerance?.Current,
+            MaxFailureTolerance = tolerance?.Max,
+            ToleranceDescription = tolerance?.Describe(),
             Clients = ClientStatuses.Combine(reports.SelectMany(report => report.Clients)),
         };
     }
+
+    private static OperatorReply SelectBest(OperatorReply[] replies) => replies.Where(reply => reply.Status!.Leader is not null)
+        .MaxBy(reply => (reply.Status!.Term, reply.Status.Leader == reply.Status.Node.Id))
+        ?? replies.FirstOrDefault(reply => reply.Status!.Members.Count > 0) ?? replies[0];
 
     private async Task<OperatorReply?> AskAsync(NodeId peer, OperatorRequest request, CancellationToken cancellationToken)
     {
@@ -78,7 +101,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     /// <summary>Returns what this node knows without asking.</summary>
     public RaftStatus GetOwnReport()
     {
-        var state = running.Node.Runtime.Observers.ShowToUsers(running.Node.State);
+        var state = ShownState;
         var metadata = state.Configuration.Metadata;
         var leader = state.LeaderId.Case is NodeId id ? id.Value : (ulong?)null;
         return new(
@@ -110,6 +133,8 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         Id = state.Self.Value,
         Role = state.Role.Name,
         CanVote = state.IsVoter,
+        LeaderPriority = state.Settings.LeaderPriority,
+        IsChosenLeader = state.Role is Role.Leader && state.Preference.IsChosen,
         ClusterIdentity = $"{state.Identity.Info.Cluster}",
         DiskId = $"{state.Identity.Info.Disk}",
         LastTerm = state.LastLog.Term.Value,

@@ -54,6 +54,7 @@ internal static class ReplayTranscript
         Input.ObserverFailed(var observable, _) => $"{self}  an observer of {observable} failed",
         Input.ConnectionRefused(var peer) => $"{self}  {peer} refused a connection",
         Input.ForeignPeerFound(var peer) => $"{self}  {peer} belongs to another cluster",
+        Input.ReachabilityChanged(var unreachable) => $"{self}  unreachable members: {TextFormat.Nodes(unreachable)}",
         Input.DiskSpaceChanged(var space) => $"{self}  disk space: {space}",
         Input.SnapshotChunkEnded result => $"{self}  the leader's snapshot {(result.IsStored ? "is stored" : "does not fit")}",
         Input.Applied(var index) => $"{self}  applied through {index}",

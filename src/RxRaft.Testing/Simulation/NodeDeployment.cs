@@ -51,6 +51,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
             MaxFeatureLevel = options.MaxFeatureLevel,
             FeatureLevelLimit = Settings.FeatureLevelLimit,
             ServesLeaseReads = Settings.LeaseReads,
+            LeaderPriority = Settings.LeaderPriority,
         };
     }
 }

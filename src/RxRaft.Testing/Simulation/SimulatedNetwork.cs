@@ -149,6 +149,9 @@ public sealed class SimulatedNetwork
 
         public bool IsKnownNode(NodeId node) => network.inboxes.ContainsKey(node);
 
+        public bool IsReachable(NodeId node) =>
+            network.IsLinkUp(self, node) && network.IsLinkUp(node, self) && network.inboxes[node].HasObservers;
+
         public void Send(NodeId to, RaftMessage message) => network.Send(self, to, message);
 
         private IObservable<T> UntilEnd<T>(IObservable<T> source) => processEnded is null ? source : source.TakeUntil(processEnded);

@@ -29,6 +29,9 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// <summary>The shortest lifetime of idempotency keys at any node; null if the clients use no keys.</summary>
     public TimeSpan? KeyLifetime { get; init; }
 
+    /// <summary>The wait for a preferred leader at all nodes; null if they have the same priority.</summary>
+    public TimeSpan? PreferredLeaderDelay { get; init; }
+
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
         + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
@@ -69,7 +72,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             .ChooseDamage(seed)
             .ChooseRequestTimeout(seed)
             .ChooseSubscribers(seed)
-            .ChooseKeys(seed);
+            .ChooseKeys(seed)
+            .ChoosePriorities(seed);
     }
 
     /// <summary>
@@ -99,6 +103,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + (SubscriberCount > 0 ? ", subscribers of the feed" : "")
             + (RequestTimeout is { } timeout ? TextFormat.Invariant($", request timeout {timeout.TotalMilliseconds:0} ms") : "")
             + (KeyLifetime is { } lifetime ? TextFormat.Invariant($", keys for {lifetime.TotalMilliseconds:0} ms") : "")
+            + (PreferredLeaderDelay is { } delay ? TextFormat.Invariant($", preferred leaders after {delay.TotalMilliseconds:0} ms") : "")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(
@@ -295,6 +300,24 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             Settings = node.Settings with { Limits = node.Settings.Limits with { MaxFeedCommands = size + (int)node.Id.Value - 1 } },
         });
         return plan with { SubscriberCount = 1 + random.NextInt(3) };
+    }
+
+    /// <summary>Chooses priorities from 0 to 3, and a wait that ends during the faults. Uses its own random numbers.</summary>
+    private SwarmPlan ChoosePriorities(ulong seed)
+    {
+        var random = new SeededRandom(seed ^ 0x9210217);
+        if (!random.NextBool(0.25)) return this;
+
+        var delay = random.NextBetween(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400));
+        var plan = Customize(node => node with
+        {
+            Settings = node.Settings with
+            {
+                LeaderPriority = new SeededRandom(Randomness.Combine(seed, node.Id.Value, 0x9210217)).NextInt(4),
+                PreferredLeaderDelay = delay,
+            },
+        });
+        return plan with { PreferredLeaderDelay = delay };
     }
 
     private SwarmPlan Customize(Func<RaftNodeOptions, RaftNodeOptions> change) =>

@@ -53,6 +53,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
+        var preferenceCheck = new PreferenceCheck(cluster.Cluster);
         var feedCheck = new FeedCheck<TState, TCommand, TResult>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
         onCreated?.Invoke(cluster.Cluster);
         var random = new SeededRandom(seed).Fork();
@@ -66,9 +67,10 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             KeyLifetime = plan.KeyLifetime,
             HasSingleAttempts = plan.RequestTimeout is not null,
         };
-        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck);
+        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck, preferenceCheck);
         return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(),
-            failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure);
+            failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
+            | preferenceCheck.Failure);
     }
 
     /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
@@ -144,7 +146,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     private static Option<SimulationFailure> RunPlan(
         SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, FaultInjector faultInjector,
         Workload<TState, TCommand, TResult> workload, AppliedCommandCheck<TState, TCommand, TResult> commandCheck,
-        FeedCheck<TState, TCommand, TResult> feedCheck)
+        FeedCheck<TState, TCommand, TResult> feedCheck, PreferenceCheck preferenceCheck)
     {
         try
         {
@@ -159,6 +161,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
+            if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
             if (plan.Faults.SlowDisks) faultInjector.SlowDisks.RequireProgress();
             return commandCheck.FindDisorder() || CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
         }

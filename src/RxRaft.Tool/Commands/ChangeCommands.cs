@@ -15,11 +15,7 @@ internal static class ChangeCommands
     public static Command CreateAdd()
     {
         var node = CreateNodeArgument();
-        var address = new Argument<string?>("address")
-        {
-            Description = "Its Raft address as host:port, unless the cluster knows it.",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var address = CreateAddressArgument();
         var learner = new Option<bool>("--learner") { Description = "The node receives the log, but counts in no quorum." };
         return new Command("add", "Add a running node, and wait until it has caught up.") { node, address, learner }
             .WithChange(async (input, client, output, cancellationToken) =>
@@ -38,9 +34,23 @@ internal static class ChangeCommands
             .WithChange(async (input, client, output, cancellationToken) =>
             {
                 var id = ParseId(input.GetRequiredValue(node));
-                var change = client.ChangeAsync(HttpMethod.Delete, $"members/{id.Value}", body: null, cancellationToken);
-                var status = await ShowWaitAsync(change, $"Removing {id}", output);
+                var status = await RemoveAsync(client, id, output, cancellationToken);
                 output.Print(status, [$"{id} is removed.", .. StatusText.FormatMembers(status)]);
+            });
+    }
+
+    public static Command CreateReplace()
+    {
+        var node = CreateNodeArgument();
+        var address = CreateAddressArgument();
+        var with = new Option<string>("--with") { HelpName = "node", Description = "The id of the new node, if it has another one." };
+        return new Command("replace", "Replace a voter by a running node with an empty directory. Can be repeated.") { node, address, with }
+            .WithChange(async (input, client, output, cancellationToken) =>
+            {
+                var old = ParseId(input.GetRequiredValue(node));
+                var id = input.GetValue(with) is { } other ? ParseId(other) : old;
+                var (status, result) = await ReplaceAsync(client, old, id, input.GetValue(address), output, cancellationToken);
+                output.Print(status, [result, .. StatusText.FormatMembers(status)]);
             });
     }
 
@@ -95,6 +105,12 @@ internal static class ChangeCommands
 
     private static Argument<string> CreateNodeArgument() => new("node") { Description = "The id of the node, such as 4." };
 
+    private static Argument<string?> CreateAddressArgument() => new("address")
+    {
+        Description = "The Raft address of the new node as host:port, unless the cluster knows it.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     private static Command WithChange(this Command command, Func<ParseResult, ClusterClient, Output, CancellationToken, Task> change) =>
         command.WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
         {
@@ -102,6 +118,38 @@ internal static class ChangeCommands
             await change(input, client, output, cancellationToken);
             return ExitCode.Success;
         });
+
+    /// <summary>Decides by the status alone which steps are left, so that it continues after an interruption at any point.</summary>
+    private static async Task<(RaftStatus Status, string Result)> ReplaceAsync(
+        ClusterClient client, NodeId old, NodeId id, string? address, Output output, CancellationToken cancellationToken)
+    {
+        var status = (await client.AskAllAsync(cancellationToken)).Best;
+        var member = status.Members.FirstOrDefault(candidate => candidate.Id == old.Value);
+        var body = new { Address = address };
+        if (id != old)
+        {
+            // A voter that works stays until the new one has caught up. Any other would only raise the quorum.
+            if (member is not { IsAvailable: true }) await RemoveAsync(client, old, output, cancellationToken);
+            await AddAsync(client, id, body, output, cancellationToken);
+            return (await RemoveAsync(client, old, output, cancellationToken), $"{id} is a voter, and {old} is removed.");
+        }
+
+        if (member is { IsVoter: true, Node.CanVote: true })
+            return (status, $"{id} is a voter with its data, so nothing was done. To replace its data, start it with an empty directory.");
+        if (member is { IsVoter: true, Node: null } && (address ?? member.Address) == member.Address)
+            throw new ToolException(ExitCode.Refused,
+                $"{id} does not answer at {member.Address}: start it with an empty directory first, or give its new address");
+
+        // Repeating a removal does no harm, and an id that has never been a member is refused. A learner keeps what it has received.
+        if (member is not { IsVoter: false }) await RemoveAsync(client, id, output, cancellationToken);
+        return (await AddAsync(client, id, body, output, cancellationToken), $"{id} is replaced, and is a voter again.");
+    }
+
+    private static Task<RaftStatus> RemoveAsync(ClusterClient client, NodeId id, Output output, CancellationToken cancellationToken)
+    {
+        var change = client.ChangeAsync(HttpMethod.Delete, $"members/{id.Value}", body: null, cancellationToken);
+        return ShowWaitAsync(change, $"Removing {id}", output);
+    }
 
     /// <summary>Repeats the request while the node catches up. The leader limits each attempt, so that other changes can start.</summary>
     private static async Task<RaftStatus> AddAsync(

@@ -11,7 +11,9 @@ internal static class StatusCommands
             var status = answers.Best;
             output.Print(answers.ToJson(), [.. StatusText.Format(status), .. answers.DescribeDisagreement()]);
             return status.Leader is null ? ExitCode.Unavailable
-                : answers.AreOfSeveralClusters || StatusText.FindProblems(status).Any() ? ExitCode.Degraded : ExitCode.Success;
+                : answers.AreOfSeveralClusters || StatusText.FindProblems(status).Any() ? ExitCode.Degraded
+                : status.FailureTolerance < status.MaxFailureTolerance ? ExitCode.Degraded
+                : ExitCode.Success;
         },
         (report, output) => output.Print(report, DirectoryText.Format(report)));
 
@@ -31,7 +33,7 @@ internal static class StatusCommands
         print(contents);
         return contents.Report.Damage is { } damage
             ? throw new ToolException(ExitCode.Damaged,
-                $"{damage.Message.TrimEnd('.')}. Replace this node (rxraft remove, rxraft add), or restore a backup")
+                $"{damage.Message.TrimEnd('.')}. Replace this node (rxraft replace), or restore a backup")
             : ExitCode.Success;
     }
 

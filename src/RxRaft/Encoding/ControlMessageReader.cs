@@ -113,7 +113,7 @@ internal static class ControlMessageReader
     }
 
     private static RaftMessage.TimeoutNow FromProto(Proto.TimeoutNow proto) =>
-        new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases) };
+        new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases), IsAutomatic = proto.IsAutomatic };
 
     private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
         new(new(proto.Term), new(new(proto.Index), proto.Schema, proto.Value));

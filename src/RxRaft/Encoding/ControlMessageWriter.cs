@@ -48,8 +48,8 @@ internal static class ControlMessageWriter
             new Proto.RequestVoteReply { Term = term.Value, VoteGranted = granted, Leases = ToProto(reply.Leases) },
         RaftMessage.InstallSnapshot chunk => ToProto(chunk),
         RaftMessage.InstallSnapshotReply reply => ToProto(reply),
-        RaftMessage.TimeoutNow(var term, var round) { Leases: var leases } =>
-            new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = ToProto(leases) },
+        RaftMessage.TimeoutNow(var term, var round) { Leases: var leases, IsAutomatic: var isAutomatic } =>
+            new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = ToProto(leases), IsAutomatic = isAutomatic },
         RaftMessage.ReportDigest(var term, var digest) =>
             new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
         RaftMessage.ReadClock(var term, var sentAt) => new Proto.ReadClock { Term = term.Value, SentAt = sentAt.SinceStart.Ticks },

@@ -21,6 +21,7 @@ internal sealed class MessageReader
     private readonly MessageParser<Proto.AppendEntriesReply> appendReplyParser;
     private readonly Proto.AppendEntriesReply appendReply = new();
     private Proto.AppendEntries append = new() { Entries = new() };
+    private Seq<UnavailableVoter> unavailableVoters = [];
 
     /// <summary>Creates a reader for one connection. Not thread-safe.</summary>
     /// <param name="maxFrameBytes">Maximum size of a frame. Also limits the number of payloads in a message.</param>
@@ -77,7 +78,28 @@ internal sealed class MessageReader
         {
             Sender = sender,
             RejectsCommands = proto.RejectsCommands,
+            UnavailableVoters = ReadUnavailableVoters(proto),
         };
+    }
+
+    /// <summary>Returns the list of the previous message, unless it has changed.</summary>
+    private Seq<UnavailableVoter> ReadUnavailableVoters(Proto.AppendEntries proto)
+    {
+        var count = proto.UnavailableVoters.Count;
+        var isSame = count == unavailableVoters.Count;
+        for (var i = 0; isSame && i < count; i++) isSame = ReadVoter(i) == unavailableVoters[i];
+        if (isSame) return unavailableVoters;
+
+        var voters = new UnavailableVoter[count];
+        for (var i = 0; i < count; i++) voters[i] = ReadVoter(i);
+        unavailableVoters = voters.AsSeq();
+        return unavailableVoters;
+
+        UnavailableVoter ReadVoter(int i)
+        {
+            var problem = i < proto.VoterProblems.Count ? proto.VoterProblems[i] : 0;
+            return new(new(proto.UnavailableVoters[i]), problem < (uint)VoterProblem.CutOff ? (VoterProblem)problem : VoterProblem.Silent);
+        }
     }
 
     private RaftMessage.AppendEntriesReply? ReadAppendEntriesReply(
@@ -137,6 +159,8 @@ internal sealed class MessageReader
     {
         append.Term = append.Round = append.PrevLogTerm = append.PrevLogIndex = append.LeaderCommit = 0;
         append.RejectsCommands = false;
+        append.UnavailableVoters.Clear();
+        append.VoterProblems.Clear();
         PayloadWriter.Clear(append.Entries);
         return append;
     }

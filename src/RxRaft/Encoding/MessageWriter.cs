@@ -91,6 +91,14 @@ internal sealed class MessageWriter(int maximum)
         append.Entries      = columns;
         attachmentLength    = PayloadWriter.WritePayloads(columns, message.Entries);
         append.RejectsCommands = message.RejectsCommands;
+        append.UnavailableVoters.Clear();
+        append.VoterProblems.Clear();
+        for (var i = 0; i < message.UnavailableVoters.Count; i++)
+        {
+            append.UnavailableVoters.Add(message.UnavailableVoters[i].Node.Value);
+            append.VoterProblems.Add((uint)message.UnavailableVoters[i].Problem);
+        }
+
         return append;
     }
 

@@ -19,6 +19,7 @@ internal static class MetadataEncoding
         FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
+        LeaderPriority     = info.LeaderPriority - 1,
     };
 
     public static NodeInfo FromProto(Proto.NodeInfo? proto) => proto is null
@@ -30,6 +31,7 @@ internal static class MetadataEncoding
             MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.ServesLeaseReads,
+            LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
             Address           = proto.Address is "" ? null : proto.Address,
         };
 

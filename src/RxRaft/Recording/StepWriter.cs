@@ -60,6 +60,7 @@ internal sealed class StepWriter
         Input.AlarmChanged(var kind, var message) => SetValue(new() { Kind = Kind.AlarmChanged }, TreeCodec.Write((kind, message))),
         Input.ConnectionRefused(var peer) => new() { Kind = Kind.ConnectionRefused, NodeId = peer.Value },
         Input.ForeignPeerFound(var peer) => new() { Kind = Kind.ForeignPeerFound, NodeId = peer.Value },
+        Input.ReachabilityChanged(var unreachable) => SetValue(new() { Kind = Kind.ReachabilityChanged }, TreeCodec.Write(unreachable)),
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),
         Input.SnapshotChunkEnded(var isStored, var isAwaited) =>
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),

@@ -122,8 +122,10 @@ internal sealed class NodeRuntime : IDisposable
         var refusals = transport.RefusedConnections.Select(Input (peer) => new Input.ConnectionRefused(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
         var measurements = monitor?.Run(Threads.Node, wallClock) ?? Observable.Never<Input>();
+        var reachability = new ReachabilityMonitor(transport, () => View.State).Run(Threads.Node);
         return new InputSources(
-            Local: Seq(stateMachineResults, diskSpace, damage, refusals, foreignPeers, measurements, reports, Clients.Queue.Inputs),
+            Local: Seq(
+                stateMachineResults, diskSpace, damage, refusals, foreignPeers, measurements, reachability, reports, Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
     }

@@ -39,7 +39,7 @@ internal sealed class StateMachineMonitor(
     private long lastWork;
     private int skippedSamples;
     private long blockedUntil;
-    private long busyUntil;
+    private long saturatedUntil;
 
     /// <summary>Emits an input for each change of the status. Subscribe only once.</summary>
     /// <param name="scheduler">Takes the samples. It must never run the state machine.</param>
@@ -76,9 +76,10 @@ internal sealed class StateMachineMonitor(
         var busyCount = BitOperations.PopCount(busySamples);
         var isSaturated = isBusy && pause < BlockedSamples
             && busyCount >= WindowSamples * 7 / 8 && BitOperations.PopCount(lateSamples) >= WindowSamples / 4;
-        if (isSaturated) busyUntil = now + SaturationMemorySamples;
+        if (isSaturated) saturatedUntil = now + SaturationMemorySamples;
         var load = now < blockedUntil ? StateMachineLoad.Blocked
-            : busyCount >= WindowSamples / 4 || now < busyUntil ? StateMachineLoad.Busy
+            : now < saturatedUntil ? StateMachineLoad.Saturated
+            : busyCount >= WindowSamples / 4 ? StateMachineLoad.Busy
             : StateMachineLoad.Low;
         return new(load, isSaturated, pause >= StalledSamples && Volatile.Read(ref stalledWork.Value) is { } work ? Some(work) : None);
     }

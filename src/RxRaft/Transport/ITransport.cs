@@ -57,6 +57,13 @@ public interface ITransport
     /// <summary>Whether the transport can send to a node. Does not say whether that node is running.</summary>
     bool IsKnownNode(NodeId node);
 
+    /// <summary>Whether the transport has a working connection to a known node. By default true. Called from any thread.</summary>
+    /// <remarks>
+    /// Only for monitoring: followers send each other nothing, so nothing else shows that they could not elect a leader. See
+    /// <see cref="AlarmKind.MemberUnreachable"/>.
+    /// </remarks>
+    bool IsReachable(NodeId node) => true;
+
     /// <summary>Sends a message, or buffers it until <see cref="Flush"/>. Returns at once.</summary>
     /// <param name="to">The receiver. Messages to nodes that the transport has never known are lost.</param>
     /// <param name="message">The message. Immutable.</param>

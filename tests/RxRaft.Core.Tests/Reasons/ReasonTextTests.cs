@@ -107,6 +107,10 @@ public class ReasonTextTests
         { new MembershipChangeRolledBack(Set(S3)), "Membership change rolled back: S3 did not store it" },
         { new ConfigurationAppended(WithLearners(2, S3), Index(8)), "Configuration appended at #8: voters S1 S2, learners S3" },
         {
+            new PreferredLeaderFound(S1, 1, S2, 5),
+            "S1 transfers leadership to S2, because it has priority 1, and S2 has 5"
+        },
+        {
             new StateMachineBehind(S1, new(7), S2, new(9), "is far slower"),
             "S1 transfers leadership to S2, because its own state machine is far slower: it has applied #7, and S2 #9"
         },

@@ -70,6 +70,7 @@ internal static class Samples
         new Input.AlarmChanged(AlarmKind.TimerStuck, "a problem") { At = node.Now },
         new Input.ConnectionRefused(S2) { At = node.Now },
         new Input.ForeignPeerFound(S2) { At = node.Now },
+        new Input.ReachabilityChanged(Set(S2)) { At = node.Now },
         new Input.DiskSpaceChanged(DiskSpace.Low) { At = node.Now },
         new Input.SnapshotChunkEnded(IsStored: true, IsAwaited: true) { At = node.Now },
         new Input.Applied(node.CommitIndex) { At = node.Now },

@@ -36,6 +36,20 @@ public sealed class RaftGroupTests : IDisposable
         Assert.Equal(Prelude.Array("started", "stopped"), await GetClient(other).ReadStateAsync());
     }
 
+    [Theory]
+    [InlineData("a", 0)]
+    [InlineData("b", 5)]
+    public void Voter_has_its_own_priority_or_that_of_the_group(string name, int expected)
+    {
+        var options = new RaftGroupOptions { Cluster = "test", Name = name, DataDirectory = directory.FullName };
+        options.Settings = options.Settings with { LeaderPriority = 5 };
+        options.AddVoter(1, "a", "127.0.0.1:7001");
+        options.AddVoter(2, "b", "127.0.0.1:7002");
+        options.Voters["1"].LeaderPriority = 0;
+
+        Assert.Equal(expected, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head.Node!.Settings.LeaderPriority);
+    }
+
     [Fact]
     public async Task Second_process_with_the_name_of_a_voter_does_not_start()
     {

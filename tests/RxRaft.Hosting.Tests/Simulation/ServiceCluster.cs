@@ -63,7 +63,7 @@ internal sealed class ServiceCluster : IDisposable
 
     public void Dispose() => Cluster.Dispose();
 
-    private sealed class Counter : JsonStateMachine<int, int, int>
+    public sealed class Counter : JsonStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 

@@ -69,7 +69,8 @@ internal static class LeaderLifecycle
             ? StepDown(state, leader, new StepDownCause.StorageStalled(stallDuration))
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
                 .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)
-                .Then(RestoredCluster.ConfirmIfJoined).Then(FeatureLevels.RaiseIfPossible).Then(MemberAddresses.RecordIfIdle);
+                .Then(RestoredCluster.ConfirmIfJoined).Then(FeatureLevels.RaiseIfPossible).Then(MemberAddresses.RecordIfIdle)
+                .Then(Availability.Assess).Then(LeaderPreference.TransferIfBetter);
     }
 
     /// <summary>Steps down because no quorum has answered for the maximum election timeout.</summary>

@@ -24,11 +24,12 @@ internal static class LeadershipTransfer
     /// </summary>
     private const ulong RoundsAhead = 1_000;
 
-    /// <summary>Starts a transfer at the request of an operator, or of <see cref="StateMachineStalls"/>.</summary>
+    /// <summary>Starts a transfer at the request of an operator or of a host that shuts down, or without a request.</summary>
     public static Transition OnTransferLeadership(NodeState state, RequestId request, NodeId target)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
-        if (target == state.Self && leader.Requests.Transfer.IsNone) return state.Answer(request, new RequestOutcome.Done());
+        if (target == state.Self && leader.Requests.Transfer.IsNone)
+            return LeaderPreference.SetChosen(state, isChosen: true).Answer(request, new RequestOutcome.Done());
         if (!state.Configuration.IsVoter(target))
             return state.Reject(request, RejectionCause.NotAVoter, $"{target} is not a voter ({state.Configuration})");
         if (leader.Requests.Transfer.Case is PendingTransfer pending)
@@ -41,6 +42,20 @@ internal static class LeadershipTransfer
             .WithReason(new Reason.TransferStarted(state.Self, target))
             .Then(NotifyTargetIfCaughtUp);
     }
+
+    /// <summary>Starts a transfer for which no client waits.</summary>
+    /// <param name="state">A leader without a pending transfer.</param>
+    /// <remarks>An attempt holds all proposals for up to an election timeout. Then other voters and the proposals get twice that.</remarks>
+    public static Transition StartAutomaticTransfer(NodeState state, NodeId target)
+    {
+        var leader = (Leader)state.Role;
+        var retryTimes = leader.Requests.TransferRetryTimes.AddOrUpdate(target, state.Now + 3 * state.WriteRoundTimeout);
+        return OnTransferLeadership(WithRequests(state, leader, leader.Requests with { TransferRetryTimes = retryTimes }), default, target);
+    }
+
+    /// <summary>Whether it is too early for another <see cref="StartAutomaticTransfer"/> to this target.</summary>
+    public static bool HasTriedRecently(NodeState state, Leader leader, NodeId target) =>
+        leader.Requests.TransferRetryTimes.Find(target).Exists(retryAt => state.Now < retryAt);
 
     /// <summary>Sends TimeoutNow to the target as soon as it has the whole log.</summary>
     public static Transition NotifyTargetIfCaughtUp(NodeState state) =>
@@ -72,7 +87,7 @@ internal static class LeadershipTransfer
         state.IsShuttingDown ? state.WithReason(new Reason.MessageIgnored(leader, request, IgnoreCause.ShuttingDown))
         : state.Role is Follower && state.LeaderId.Exists(current => current == leader)
         && state.IsVoter && request.Round >= state.LastLeaderRound && !state.HasJustStarted
-            ? Election.StartTransferElection(state, leader, request)
+            ? Election.StartTransferElection(LeaderPreference.SetChosen(state, !request.IsAutomatic), leader, request)
             : state.WithReason(new Reason.MessageIgnored(leader, request, IgnoreCause.EarlierRound));
 
     /// <summary>Ends a campaign, and prevents later ones. A leader continues until it is told to transfer its leadership.</summary>
@@ -132,8 +147,13 @@ internal static class LeadershipTransfer
             Transfer = transfer with { IsTargetNotified = true },
             LastTransferRound = round,
         };
+        var request = new TimeoutNow(state.CurrentTerm, round)
+        {
+            Leases = LeaseHandover.CreateTransferReport(state),
+            IsAutomatic = transfer.Request == default || state.IsShuttingDown,
+        };
         return WithRequests(state, leader, leaderRequests)
-            .Send(transfer.Target, new TimeoutNow(state.CurrentTerm, round) { Leases = LeaseHandover.CreateTransferReport(state) })
+            .Send(transfer.Target, request)
             .WithReason(new Reason.TransferTargetNotified(state.Self, transfer.Target));
     }
 

@@ -36,23 +36,24 @@ internal static class StateMachineStalls
 
         var canLead = state.Configuration.IsVoter(follower) && reply is { Result: AppendResult.Success, IsShortOfSpace: false };
         var isAhead = reply.Applied.LastApplied > state.LastApplied && reply.Applied.Load != StateMachineLoad.Blocked;
-        var hasFailedRecently = leader.Requests.TransferRetryTimes.Find(follower).Exists(retryAt => state.Now < retryAt);
-        if (!canLead || !isAhead || hasFailedRecently || FindProblem(state, reply.Applied) is not { } problem) return state.ToTransition();
+        if (!canLead || !isAhead || LeadershipTransfer.HasTriedRecently(state, leader, follower)) return state.ToTransition();
+        if (FindProblem(state, follower, reply.Applied) is not { } problem) return state.ToTransition();
 
-        // An attempt holds all proposals for up to an election timeout. After it, other voters and the proposals get twice that time.
-        var retryTimes = leader.Requests.TransferRetryTimes.AddOrUpdate(follower, state.Now + 3 * state.Settings.MaxElectionTimeout);
-        return (state with { Role = leader with { Requests = leader.Requests with { TransferRetryTimes = retryTimes } } })
+        return state
             .WithReason(new Reason.StateMachineBehind(state.Self, state.LastApplied, follower, reply.Applied.LastApplied, problem))
-            .Then(LeadershipTransfer.OnTransferLeadership, default(RequestId), follower);       // no client waits for the answer
+            .Then(LeadershipTransfer.StartAutomaticTransfer, follower);
     }
 
-    private static string? FindProblem(NodeState state, ApplyProgress follower)
+    private static string? FindProblem(NodeState state, NodeId node, ApplyProgress follower)
     {
         if (HasStopped(state)) return "has stopped applying";
 
         // Nodes apply different batches, so their applied indexes differ even if the same command hangs on all of them.
         if (state.StateMachine.Stall.Case is StalledWork stall)
             return follower.LastApplied >= stall.Index ? $"is stalled by {stall.Description}" : null;
+
+        // It would hand the leadership back at once.
+        if (LeaderPreference.GetPriority(state, node) == 0) return null;
 
         // Indexes cannot show this: under full load, a follower that is only a little faster gets just as far ahead.
         return state.StateMachine.IsSaturated && follower.Load == StateMachineLoad.Low ? "is far slower" : null;

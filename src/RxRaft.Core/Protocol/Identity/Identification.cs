@@ -28,6 +28,7 @@ internal static class Identification
             MaxFeatureLevel = maxFeatureLevel,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
             ServesLeaseReads = state.Settings.LeaseReads,
+            LeaderPriority = state.Settings.LeaderPriority,
             Address = address,
         };
 
@@ -68,6 +69,10 @@ internal static class Identification
     /// <param name="subject">See <see cref="SenderRejected.Subject"/>.</param>
     public static Transition Reject(NodeState state, NodeId node, NodeInfo subject, SenderRejectionCause cause) =>
         ReportRejection(state, node, cause).Send(node, new SenderRejected(state.CurrentTerm, cause, subject));
+
+    /// <summary>Whether this node has rejected another one lately. One that stays rejected is reported again in half that time.</summary>
+    public static bool WasRejectedRecently(NodeState state, NodeId node) =>
+        state.Identity.ReportedRejections.Find(node).Exists(at => state.Now < at + 2 * ReportInterval);
 
     /// <summary>Raises the alarm for a peer of another cluster, with which the transport exchanges no messages.</summary>
     public static Transition OnForeignPeerFound(NodeState state, NodeId peer) =>

@@ -14,6 +14,7 @@ internal static class FollowerReplication
     {
         Require(request.Term == state.CurrentTerm);
 
+        state = Availability.RecordAppend(state, request);
         var follower = FollowLeader(SpaceShortage.RecordAppend(state, request), leader, request.Round);
         if (state.Storage.IsSlow) follower = follower.Then(SlowStorage.SendReceipt);
 

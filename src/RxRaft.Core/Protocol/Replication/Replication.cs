@@ -242,5 +242,6 @@ internal static class Replication
         {
             Sender = state.Identity.Info,
             RejectsCommands = state.Role is Leader leader && SpaceShortage.RejectsCommands(state, leader),
+            UnavailableVoters = state.Availability.Unavailable,
         };
 }

@@ -35,7 +35,12 @@ internal sealed class BackgroundWorkRun
         var full = SwarmPlan.FromSeed(seed);
         plan = full with
         {
-            Options = full.Options with { CustomizeSettings = (_, settings) => settings, ChecksDeterminism = false },
+            Options = full.Options with
+            {
+                CustomizeSettings = (_, settings) => settings,
+                CustomizeNode = node => AllowLeaderWork(full.Options.CustomizeNode(node)),
+                ChecksDeterminism = false,
+            },
             Faults = full.Faults with { FeatureUpgrades = false, Shutdowns = false },
         };
         outbox = new(random.Fork(), detail => Fail(OutboxCheck.Property, detail));
@@ -202,4 +207,8 @@ internal sealed class BackgroundWorkRun
 
     private void Fail(string property, string detail) =>
         failure |= new SimulationFailure(property, $"{detail}, at {Transcript.FormatTime(scheduler.Now - start)} of the run with timers");
+
+    /// <summary>A node with priority 0 may remain the leader, and the outbox would then never be done.</summary>
+    private static RaftNodeOptions AllowLeaderWork(RaftNodeOptions node) =>
+        node with { Settings = node.Settings with { LeaderPriority = Math.Max(1, node.Settings.LeaderPriority) } };
 }

@@ -47,6 +47,15 @@ internal sealed class RemotePeer(
         }
     }
 
+    /// <summary>Whether there is a connection on which the peer's answers are not overdue.</summary>
+    public bool IsAnswering
+    {
+        get
+        {
+            lock (gate) return sendQueue is not null && connection?.IsOverdue(recentReplacements) == false;
+        }
+    }
+
     /// <summary>Starts to connect.</summary>
     public void Start() => connectLoop = thread.Run(KeepConnectedAsync);
 

@@ -129,6 +129,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public bool IsKnownNode(NodeId node) => node == NodeId || peers.Find(node) is not null || peers.Book.Configured.ContainsKey(node);
 
     /// <inheritdoc/>
+    public bool IsReachable(NodeId node) => peers.Find(node) is { IsAnswering: true };
+
+    /// <inheritdoc/>
     public string NormalizeAddress(string address)
     {
         ArgumentNullException.ThrowIfNull(address);

@@ -91,6 +91,20 @@ public sealed class StateMachineStallsTests
         Assert.InRange((step.State.Now - first.State.Now) / Given.Settings.MaxElectionTimeout, 3, 3.5);
     }
 
+    [Fact]
+    public void Voter_with_priority_0_replaces_a_stalled_leader_but_not_a_saturated_one()
+    {
+        var saturated = new Input.StateMachineMeasured(new(StateMachineLoad.Saturated, IsSaturated: true, None));
+        var stored = Leader.Identity.Stored;
+        var leader = Leader.WithStored(stored with { Peers = stored.Peers.Map(peer => peer with { LeaderPriority = 0 }) });
+
+        Assert.True(StartsTransfer(Transfer(leader.Process(Stalled).State)));
+        Assert.False(StartsTransfer(Transfer(leader.Process(saturated).State)));
+
+        static Transition Transfer(NodeState state) => StateMachineStalls.TransferIfAhead(
+            state, S2, new(state.CurrentTerm, state.Round, new AppendResult.Success(Index(5))) { Applied = new(Index(5), default) });
+    }
+
     private static bool StartsTransfer(Transition step) => step.Reasons.Exists(reason => reason is Reason.StateMachineBehind);
 
     /// <summary>A follower answers the next heartbeat.</summary>

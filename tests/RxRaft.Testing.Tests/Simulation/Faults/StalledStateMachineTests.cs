@@ -133,6 +133,7 @@ public sealed class StalledStateMachineTests : IDisposable
 
         Assert.NotEqual(leader, store.Leader);
         Assert.Equal("is far slower", Assert.Single(Transfers).Problem);
+        if (milliseconds < 1_000) Assert.Equal(StateMachineLoad.Saturated, Cluster.GetState(leader).StateMachine.Load);
     }
 
     [Theory]

@@ -44,6 +44,19 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
+    public void Leader_with_priority_0_fires_timers()
+    {
+        var options = cluster.Options with { Settings = ProtocolSettings.Paper with { LeaderPriority = 0 } };
+        using var other = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
+        var node = other.GetNode<Book, Command, int>(new(1));
+        _ = node.ProposeAsync(new(Add: 1, After: Second));
+
+        other.RunFor(3 * Second);
+
+        Assert.Single(node.ReadStale().State.Fired);
+    }
+
+    [Fact]
     public void Cluster_without_timers_writes_nothing_while_it_is_idle()
     {
         Propose(new(Add: 1, After: Second));

@@ -35,6 +35,7 @@ internal static class GeneratedMessages
                 MaxFeatureLevel = level - 1,
                 FeatureLevelLimit = usesOther ? level : null,
                 ServesLeaseReads = level % 2 == 0,
+                LeaderPriority = level - 2,
                 Address = usesOther ? $"node:{level}" : null,
             });
 
@@ -106,6 +107,8 @@ internal static class GeneratedMessages
                 return (RaftMessage)new AppendEntries(term, round, previous, toSeq(entries).Strict(), commitIndex)
                 {
                     RejectsCommands = round.Value % 2 == 1,
+                    UnavailableVoters = toSeq(Enumerable.Range(1, (int)(round.Value % 3)))
+                        .Map(id => new UnavailableVoter(new((ulong)id), (VoterProblem)(term.Value % 6))).Strict(),
                 };
             });
 
@@ -142,7 +145,8 @@ internal static class GeneratedMessages
             (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort, Applied = new(applied.Index, load) }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
-        Gen.Select(Term, Round, Leases, (term, round, leases) => (RaftMessage)new TimeoutNow(term, round) { Leases = leases }),
+        Gen.Select(Term, Round, Leases, (term, round, leases) =>
+            (RaftMessage)new TimeoutNow(term, round) { Leases = leases, IsAutomatic = round.Value % 2 == 1 }),
         Gen.Select(Term, Index, Number, Number, (term, index, schema, value) =>
             (RaftMessage)new ReportDigest(term, new(index, schema, value))),
         Gen.Select(Term, Gen.Long[0, long.MaxValue], (term, ticks) => (RaftMessage)new ReadClock(term, new(new(ticks)))),

@@ -1,0 +1,20 @@
+namespace RxRaft.Protocol;
+
+/// <summary>What a node remembers across terms, so that leadership does not bounce. It is not persistent.</summary>
+/// <param name="LastLeader">The latest leader that the node has known.</param>
+/// <param name="LeaderSince">When the node first knew that leader.</param>
+/// <param name="Failures">
+/// How often each node has not taken over, or has soon lost its leadership to a node with a lower priority. Each doubles the wait for it.
+/// </param>
+[Experimental("RXRAFT001")]
+public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime LeaderSince, Map<NodeId, int> Failures)
+{
+    /// <summary>The state after a start.</summary>
+    public static readonly PreferenceState Initial = new(None, MonotonicTime.Zero, []);
+
+    /// <summary>The preferred voter to which this node has begun a transfer whose result is still open.</summary>
+    public Option<NodeId> Target { get; init; }
+
+    /// <summary>Whether an operator has chosen this node as the leader, and no other node has led since.</summary>
+    public bool IsChosen { get; init; }
+}

@@ -1,0 +1,43 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Net.Http;
+
+namespace RxRaft.Tool;
+
+/// <summary>The check before each step of a rollout. Its JSON is the status of the cluster.</summary>
+internal static class CanStopCommand
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
+
+    public static Command Create()
+    {
+        var node = new Argument<string>("node") { Description = "The id of the node, such as 2." };
+        var wait = new Option<bool>("--wait") { Description = "Repeat the check until it succeeds, or --timeout is over." };
+        return new Command("can-stop", "Check that the cluster would keep working if a node stopped now.") { node, wait }
+            .WithConnectionOptions()
+            .WithAction(async (input, output, cancellationToken) =>
+            {
+                var id = CommandExtensions.ParseId(input.GetRequiredValue(node));
+                using var client = input.Connect();
+                var status = await CheckAsync(client, id, input.GetValue(wait) ? client.MaxWait : TimeSpan.Zero, output, cancellationToken);
+                output.Print(status, $"{id} may stop now.");
+                return ExitCode.Success;
+            });
+    }
+
+    private static async Task<RaftStatus> CheckAsync(
+        ClusterClient client, NodeId id, TimeSpan maxWait, Output output, CancellationToken cancellationToken)
+    {
+        var elapsed = Stopwatch.StartNew();
+        while (true)
+            try
+            {
+                return await client.ChangeAsync(HttpMethod.Get, $"can-stop?node={id.Value}", body: null, cancellationToken);
+            }
+            catch (ToolException failure) when (failure.Code is ExitCode.Refused or ExitCode.Unavailable && elapsed.Elapsed < maxWait)
+            {
+                output.ShowProgress($"Waiting for {elapsed.Elapsed.TotalSeconds:0} s: {failure.Message}");
+                await Task.Delay(RetryInterval, cancellationToken);
+            }
+    }
+}

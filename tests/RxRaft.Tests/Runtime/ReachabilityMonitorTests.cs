@@ -1,0 +1,24 @@
+using System.Collections.Generic;
+using System.Linq;
+using Microsoft.Reactive.Testing;
+
+namespace RxRaft.Tests;
+
+public sealed class ReachabilityMonitorTests
+{
+    [Fact]
+    public void Member_without_an_address_is_reported_after_two_seconds_and_is_an_alarm_after_a_minute()
+    {
+        var state = ThreeNodeCluster.StartWithLeader()[1].State;
+        var transport = new InMemoryNetwork(ClusterConfiguration.Of(1, 2)).Connect(state.Self);
+        var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
+        using var monitor = new ReachabilityMonitor(transport, () => state).Run(scheduler).Subscribe(inputs.Add);
+
+        scheduler.AdvanceTo(TimeSpan.FromSeconds(2).Ticks);
+        Assert.Empty(inputs);
+        scheduler.AdvanceTo(TimeSpan.FromSeconds(59).Ticks);
+        Assert.Equal(new Input.ReachabilityChanged(Set(new NodeId(3))), Assert.Single(inputs));
+        scheduler.AdvanceTo(TimeSpan.FromSeconds(100).Ticks);
+        Assert.StartsWith("S1 has no usable address for S3", Assert.Single(inputs.OfType<Input.AlarmChanged>()).Message.IfNone(""));
+    }
+}
