@@ -1,5 +1,3 @@
-using System.IO;
-using System.Security.Cryptography;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -15,6 +13,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private readonly RemoteClientOptions options;
     private readonly ClientVersion version;
     private readonly TlsAuthenticator? tls;
+    private readonly IDisposable? certificateChecks;
     private readonly Lock gate = new();
     private readonly Dictionary<string, Link> links = [];
     private CancellationTokenSource replaced = new();
@@ -29,6 +28,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
         tls = options.CreateAuthenticator();
         route = new(Connection: null, Term: 0, Leader: 0, replaced.Token);
         Thread = new($"raft client of {options.Cluster}");
+        if (tls is not null)
+            certificateChecks = new CertificateMonitor(options.Platform, tls, options.FindTlsProblems, OnCertificateEvent).Start("client");
         lock (gate)
             foreach (var address in options.Addresses.Distinct()) AddLink(address, isConfigured: true);
     }
@@ -61,6 +62,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         await Task.WhenAll(open.Select(link => link.Stop.CancelAsync())).ConfigureAwait(false);
         await Task.WhenAll(open.Select(link => link.Completion)).ConfigureAwait(false);
         Thread.Dispose();
+        certificateChecks?.Dispose();
     }
 
     private void AddLink(string address, bool isConfigured)
@@ -78,7 +80,6 @@ internal sealed class ConnectionPool : IAsyncDisposable
         {
             try
             {
-                RenewCertificates();
                 using var connection = await dialer.ConnectAsync(address, handshake, stop).ConfigureAwait(false);
                 await connection.RunAsync(options.SilenceTimeout, status =>
                 {
@@ -96,20 +97,9 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
     }
 
-    private void RenewCertificates()
+    private void OnCertificateEvent(TransportEvent raised)
     {
-        if (tls?.Credentials.Options is not { WatchedFiles: { } loaded } current) return;
-
-        try
-        {
-            if (loaded.ReadAgain() is var files && files != loaded)
-                tls.Credentials = new(
-                    files.Parse() with { WatchedFiles = files, RevocationMode = current.RevocationMode }, DateTimeOffset.UtcNow);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            // The files may be half written. The next connection reads them again.
-        }
+        if (raised is TransportEvent.CertificateProblem problem) Report(options.OnCertificateProblem, problem.Detail);
     }
 
     private void UpdateLink(Link link, NodeConnection? connection, Status? status, string? problem)
@@ -125,9 +115,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
             if (best?.Status is { Members.Count: > 0 } known && !isDisposed) UpdateLearnedLinks(known);
         }
 
-        // A logger may block.
-        if (hasChanged && options.OnConnectionChanged is not null)
-            reports = reports.ContinueWith(_ => ReportChange(new(link.Address, problem)), TaskScheduler.Default);
+        if (hasChanged) Report(options.OnConnectionChanged, new(link.Address, problem));
     }
 
     /// <summary>Of equal nodes, the current one stays.</summary>
@@ -160,15 +148,23 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
     }
 
-    private void ReportChange(ConnectionChange change)
+    /// <summary>Calls a function of the options on the thread pool, in order, because a logger may block.</summary>
+    private void Report<T>(Action<T>? observer, T value)
     {
-        try
+        if (observer is null) return;
+
+        lock (gate) reports = reports.ContinueWith(_ => Call(), TaskScheduler.Default);
+
+        void Call()
         {
-            options.OnConnectionChanged?.Invoke(change);
-        }
-        catch (Exception)
-        {
-            // A logger that fails must not end the attempts to connect.
+            try
+            {
+                observer(value);
+            }
+            catch (Exception)
+            {
+                // A logger that fails must not end the attempts to connect.
+            }
         }
     }
 

@@ -1,3 +1,5 @@
+using LanguageExt;
+
 namespace RxRaft.Client;
 
 /// <summary>Where a <see cref="RemoteClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
@@ -15,7 +17,7 @@ public sealed record RemoteClientOptions
     /// <summary>
     /// The client's certificate and the cluster's authorities, if the nodes use TLS. The certificate has the URI
     /// <c>rxraft://cluster/client</c> or the DNS name <c>client.cluster.rxraft</c>, or is that of a node. With
-    /// <see cref="TlsOptions.WatchPemFiles"/>, each new connection reads the files again.
+    /// <see cref="TlsOptions.WatchPemFiles"/>, new connections use changed files after about 2 s, unless a handshake would fail with them.
     /// </summary>
     public TlsOptions? Tls { get; init; }
 
@@ -34,6 +36,12 @@ public sealed record RemoteClientOptions
     /// <summary>Called on the thread pool when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
     public Action<ConnectionChange>? OnConnectionChanged { get; init; }
 
+    /// <summary>
+    /// Called on the thread pool when changed certificate files cannot be used (once), and when the certificate or one of its authorities
+    /// expires soon or is not valid (daily). The text says what to do. Exceptions are ignored.
+    /// </summary>
+    public Action<string>? OnCertificateProblem { get; init; }
+
     /// <summary>The operating system functions to use.</summary>
     internal TransportPlatform Platform { get; init; } = TransportPlatform.Default;
 
@@ -47,11 +55,14 @@ public sealed record RemoteClientOptions
         if (RequestTimeouts.FindProblem(RequestTimeout).Case is string timeoutProblem) yield return timeoutProblem;
         if (SilenceTimeout.TotalSeconds is < 0.1 or > 60)
             yield return $"{nameof(SilenceTimeout)} is {SilenceTimeout}: it must be 100 ms to 1 min";
-        if (Tls is { Certificate.HasPrivateKey: false } or { CertificateAuthorities.Count: 0 })
-            yield return $"{nameof(Tls)} needs a certificate with its private key, and at least one authority";
-        else if (Tls is not null && Cluster != default && NodeCertificate.FindClientProblem(Tls.Certificate, Cluster) is { } problem)
-            yield return problem;
+        foreach (var problem in Tls is null ? [] : FindTlsProblems(Tls)) yield return problem;
     }
+
+    internal Seq<string> FindTlsProblems(TlsOptions tls) =>
+        tls is { Certificate.HasPrivateKey: false } or { CertificateAuthorities.Count: 0 }
+            ? Prelude.Seq1($"{nameof(Tls)} needs a certificate with its private key, and at least one authority")
+        : Cluster != default && NodeCertificate.FindClientProblem(tls.Certificate, Cluster) is { } problem ? Prelude.Seq1(problem)
+        : CertificateUsage.FindProblem(tls, CertificateUsage.Client).ToSeq();
 
     internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, Cluster, Platform.Clock);
 

@@ -10,8 +10,6 @@ internal sealed class CertificateDirectory(string directory, ClusterId cluster)
     /// <summary>The lifetime of a new authority.</summary>
     public const int AuthorityDays = 3650;
 
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1", ClientAuthentication = "1.3.6.1.5.5.7.3.2";
-
     /// <summary>Certificates begin this much earlier, for nodes whose clocks are behind.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromHours(1);
 
@@ -78,7 +76,8 @@ internal sealed class CertificateDirectory(string directory, ClusterId cluster)
         var request = CreateRequest(name, key, X509KeyUsageFlags.DigitalSignature);
         request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeName(uri));
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new(ServerAuthentication), new(ClientAuthentication)], false));
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension([new(CertificateUsage.Server.Oid), new(CertificateUsage.Client.Oid)], critical: false));
         if (authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } issuerKey)
             request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(issuerKey));
 

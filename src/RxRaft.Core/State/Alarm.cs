@@ -57,6 +57,12 @@ public enum AlarmKind
     /// </summary>
     RestoreUnconfirmed = 16,
 
+    /// <summary>New certificates cannot be used, so the node keeps the previous ones. A restart would lose those.</summary>
+    CertificateRefused = 20,
+
+    /// <summary>The node's certificate or one of its authorities expires soon, or is not valid now.</summary>
+    CertificateExpiring = 21,
+
     /// <summary>The node has had no connection to another member for a minute, or has no address for it.</summary>
     MemberUnreachable = 24,
 

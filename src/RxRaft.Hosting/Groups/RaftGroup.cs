@@ -39,7 +39,10 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         (Key, this.options, resolved) = (key, options, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head);
         var loggerFactory = application.GetRequiredService<ILoggerFactory>();
         logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
-        sender = new(() => new(resolved.Client with { OnConnectionChanged = LogChange }, version));
+
+        // A voter's node has the same files, and raises an alarm.
+        Action<string>? onProblem = resolved.Node is null ? problem => logger.ClientCertificateProblem(options.Cluster, problem) : null;
+        sender = new(() => new(resolved.Client with { OnConnectionChanged = LogChange, OnCertificateProblem = onProblem }, version));
         if (resolved.Node is not { } node) return;
 
         var services = new ServiceCollection()

@@ -105,4 +105,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(42, LogLevel.Warning, "The client of {Cluster} has no connection to {Address}: {Problem}")]
     public static partial void ClientDisconnected(this ILogger logger, string cluster, string address, string problem);
+
+    [LoggerMessage(43, LogLevel.Error, "The client of {Cluster} has a problem with its certificate: {Problem}")]
+    public static partial void ClientCertificateProblem(this ILogger logger, string cluster, string problem);
 }

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -121,14 +123,20 @@ internal sealed class NodeRuntime : IDisposable
         var damage = Options.Storage.Damage.SkipWhile(DamagedFiles.Intact.Equals).Select(Input (found) => new Input.DamageChanged(found));
         var refusals = transport.RefusedConnections.Select(Input (peer) => new Input.ConnectionRefused(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
+        var alarms = transport.Alarms.Prepend([]).Buffer(2, 1).SelectMany(pair => FindAlarmChanges(pair[0], pair[^1]));
         var measurements = monitor?.Run(Threads.Node, wallClock) ?? Observable.Never<Input>();
         var reachability = new ReachabilityMonitor(transport, () => View.State).Run(Threads.Node);
         return new InputSources(
             Local: Seq(
-                stateMachineResults, diskSpace, damage, refusals, foreignPeers, measurements, reachability, reports, Clients.Queue.Inputs),
+                stateMachineResults, diskSpace, damage, refusals, foreignPeers, alarms, measurements, reachability, reports,
+                Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
     }
+
+    private static IEnumerable<Input> FindAlarmChanges(IReadOnlyList<Alarm> before, IReadOnlyList<Alarm> after) =>
+        before.ExceptBy(after.Select(alarm => alarm.Kind), alarm => alarm.Kind).Select(ended => new Input.AlarmChanged(ended.Kind, None))
+            .Concat(after.Except(before).Select(raised => new Input.AlarmChanged(raised.Kind, raised.Message)));
 
     /// <summary>Returns a step function that also writes to the journal, if the node has one.</summary>
     /// <remarks>A stop can keep the last step from being published. The node's last state must still be that of its journal.</remarks>

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Reactive.Linq;
 
 namespace RxRaft.Transport;
@@ -42,6 +43,10 @@ public interface ITransport
     /// <summary>The peers that reject connections because they belong to another cluster. By default it emits nothing.</summary>
     /// <remarks>Emits at each attempt, on any thread. The node has the alarm <see cref="AlarmKind.IdentityRejected"/> for 5 s.</remarks>
     IObservable<NodeId> ForeignPeers => Observable.Never<NodeId>();
+
+    /// <summary>Problems that need an operator. They become alarms of the node. By default it emits nothing.</summary>
+    /// <remarks>Emits all that are active, one of each kind: on subscription and after each change, on any thread, one at a time.</remarks>
+    IObservable<IReadOnlyList<Alarm>> Alarms => Observable.Never<IReadOnlyList<Alarm>>();
 
     /// <summary>
     /// The maximum size of a message in bytes, in the format of raft.proto and including the frame header. Longer

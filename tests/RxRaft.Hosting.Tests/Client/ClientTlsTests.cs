@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.IO;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -95,6 +96,41 @@ public sealed class ClientTlsTests
     }
 
     [Fact]
+    public async Task Client_needs_only_the_usage_clientAuth_and_keeps_its_certificate_if_a_renewal_lacks_it()
+    {
+        await using var cluster = StartCluster();
+        var (directory, problem) = (Directory.CreateTempSubdirectory("rxraft-"), new TaskCompletionSource<string>());
+        var (certificate, key, authority) = (GetPath("crt"), GetPath("key"), GetPath("ca"));
+        await File.WriteAllTextAsync(authority, Ours.ExportCertificatePem());
+        Save(CertificateUsage.Client);
+        var client = cluster.Connect(options => options with
+        {
+            Tls = TlsOptions.WatchPemFiles(certificate, key, authority),
+            OnCertificateProblem = text => _ = text.Contains("clientAuth", StringComparison.Ordinal) && problem.TrySetResult(text),
+            Platform = new() { CertificateCheckInterval = TimeSpan.FromMilliseconds(20) },
+        });
+
+        Save(CertificateUsage.Server);
+        await problem.Task.WaitAsync(ServingCluster.MaxWait);
+        await cluster.Stop(new(1));
+        cluster.Start(new(1));
+
+        await client.ProposeAsync(new KeyValueCommand.Put("x", "1"));
+        Assert.Throws<ArgumentException>(
+            () => cluster.Connect(options => options with { Tls = TlsOptions.FromPemFiles(certificate, key, authority) }));
+        directory.Delete(recursive: true);
+
+        string GetPath(string name) => Path.Combine(directory.FullName, name);
+
+        void Save(CertificateUsage usage)
+        {
+            var issued = Issue("rxraft://test/client", Ours, usage).Certificate;
+            File.WriteAllText(certificate, issued.ExportCertificatePem());
+            File.WriteAllText(key, issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
+        }
+    }
+
+    [Fact]
     public void Certificate_for_clients_names_no_node() =>
         Assert.NotEmpty(Issue("rxraft://test/client", Ours).FindProblems(ServingCluster.Name, new(1)));
 
@@ -102,15 +138,16 @@ public sealed class ClientTlsTests
         new ServingCluster(1) { ConfigureTransport = options => options with { Tls = Issue("rxraft://test/1", Ours) } }.StartAll();
 
     /// <summary>Returns options that trust <see cref="Ours"/>, whatever the issuer is.</summary>
-    private static TlsOptions Issue(string name, X509Certificate2 issuer)
+    private static TlsOptions Issue(string name, X509Certificate2 issuer, CertificateUsage? onlyFor = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var (request, names) = (new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
         if (Uri.TryCreate(name, UriKind.Absolute, out var uri)) names.AddUri(uri); else names.AddDnsName(name);
         request.CertificateExtensions.Add(names.Build());
+        if (onlyFor is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new(onlyFor.Oid)], false));
         using var issued = request.Create(issuer, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(50), [1]);
         using var withKey = issued.CopyWithPrivateKey(key);
-        return new(X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null), [Ours]);
+        return new(X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable), [Ours]);
     }
 
     private static X509Certificate2 CreateAuthority(string name)

@@ -42,7 +42,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
             GetOwnAddresses    = () => peers.Book.OwnAddresses,
         };
         tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster, options.Platform.Clock) : null;
-        certificates = tls is null ? null : new(options, tls, monitor.Publish);
+        certificates = tls is null ? null : new(options.Platform, tls, FindTlsProblems, monitor.Publish) { SetAlarm = monitor.SetAlarm };
         listener     = new ConnectionListener(this.options, tls, monitor, gate, peers, PublishReceived, stopping.Token);
         checkThread  = new($"raft {options.NodeId} connection checks");
         keepAliveThread = new($"raft {options.NodeId} keep-alive");
@@ -88,6 +88,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <inheritdoc/>
     public IObservable<NodeId> ForeignPeers => monitor.ForeignPeers.AsObservable();
+
+    /// <inheritdoc/>
+    IObservable<IReadOnlyList<Alarm>> ITransport.Alarms => monitor.Alarms;
 
     /// <summary>
     /// Changes in the connections, for logging; at most 100 per second. Observers run on a thread of RxRaft, and delay neither the
@@ -190,8 +193,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// </remarks>
     /// <param name="tlsOptions">The new certificates. Do not dispose of these or the previous ones while the transport runs.</param>
     /// <exception cref="ArgumentException">
-    /// The certificate has no private key, does not name this node, is not valid now, or is not trusted by the given authorities
-    /// although the previous one was. Nothing has changed.
+    /// The certificate has no private key, does not name this node, is not valid now, would fail in a handshake as a server or a client, or
+    /// is not trusted by the given authorities although the previous one was. The previous certificates stay in use, and the node has the
+    /// alarm <see cref="AlarmKind.CertificateRefused"/> until a call succeeds.
     /// </exception>
     /// <exception cref="InvalidOperationException">The transport runs without TLS.</exception>
     public void UpdateTls(TlsOptions tlsOptions)
@@ -229,6 +233,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         monitor.Complete();
     }
 
+    private Seq<string> FindTlsProblems(TlsOptions next) => next.FindProblems(options.Cluster, NodeId);
+
     private RemotePeer CreatePeer(NodeId node, EndPoint address)
     {
         var refusals = new RefusalDetector(() => PublishRefusal(node));
@@ -246,7 +252,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
         checkThread.Repeat(period, CheckConnections);
         keepAliveThread.Repeat(options.KeepAliveInterval, KeepConnectionsAlive);
-        certificateThread = certificates?.Start(CheckCertificates);
+        certificateThread = certificates?.Start($"{NodeId}", CheckCertificates);
         listener.StartAccepting();
     }
 

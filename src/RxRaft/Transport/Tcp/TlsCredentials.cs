@@ -23,14 +23,8 @@ internal sealed class TlsCredentials
 
     public X509ChainPolicy CreateChainPolicy(DateTimeOffset now)
     {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode        = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode   = Options.RevocationMode,
-            VerificationTime = now.LocalDateTime,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(Options.CertificateAuthorities);
+        var policy = Options.CreateOfflineChainPolicy();
+        (policy.RevocationMode, policy.VerificationTime) = (Options.RevocationMode, now.LocalDateTime);
         return policy;
     }
 
@@ -54,17 +48,22 @@ internal sealed record VerifiedChain(X509Certificate2Collection Certificates, Op
     public X509Certificate2 FirstToExpire { get; } = Certificates.MinBy(certificate => certificate.NotAfter)!;
 
     /// <summary>Copies the certificates, because <see cref="SslStream"/> disposes of those in its chain.</summary>
-    public static VerifiedChain Create(X509Certificate certificate, X509Chain? chain, bool isTrusted)
+    /// <param name="usage">The role for which the chain was checked, if any.</param>
+    public static VerifiedChain Create(X509Certificate certificate, X509Chain? chain, bool isTrusted, CertificateUsage? usage = null)
     {
         var issuers = chain?.ChainElements.Skip(1).ToList() ?? [];
         X509Certificate2Collection copies = [Copy(certificate), .. issuers.Select(issuer => Copy(issuer.Certificate))];
         if (isTrusted) return new(copies, None);
 
-        var problems = (chain?.ChainStatus ?? []).Select(status => $"{status.Status}, {status.StatusInformation.Trim()}").Concat(issuers
-            .Where(issuer => issuer.ChainElementStatus.Length > 0)
-            .Select(issuer => $"the cause is its authority {NodeCertificate.DescribeCertificate(issuer.Certificate)}"));
+        var problems = (chain?.ChainStatus ?? []).Where(IsOtherThanUsage)
+            .Select(status => $"{status.Status}, {status.StatusInformation.Trim()}")
+            .Concat(issuers.Where(issuer => issuer.ChainElementStatus.Any(IsOtherThanUsage))
+                .Select(issuer => $"the cause is its authority {NodeCertificate.DescribeCertificate(issuer.Certificate)}"));
+        if (chain is not null && usage?.DescribeMissing(chain) is { } missing) problems = problems.Append(missing);
         return new(
             copies, $"The certificate {NodeCertificate.DescribeCertificate(copies[0])} is not accepted: {string.Join("; ", problems)}");
+
+        bool IsOtherThanUsage(X509ChainStatus status) => usage is null || status.Status != X509ChainStatusFlags.NotValidForUsage;
 
         static X509Certificate2 Copy(X509Certificate original) => X509CertificateLoader.LoadCertificate(original.GetRawCertData());
     }

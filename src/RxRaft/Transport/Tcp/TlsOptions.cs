@@ -6,7 +6,8 @@ namespace RxRaft.Transport;
 /// <summary>The certificates with which nodes authenticate each other. Both sides present one, over TLS 1.3.</summary>
 /// <param name="Certificate">
 /// The certificate of this node, with its private key. One of its subject alternative names identifies the node: the URI
-/// <c>rxraft://cluster/7</c> or the DNS name <c>node-7.cluster.rxraft</c>, where 7 is the id of the node.
+/// <c>rxraft://cluster/7</c> or the DNS name <c>node-7.cluster.rxraft</c>, where 7 is the id of the node. If it
+/// lists extended key usages, they must include serverAuth and clientAuth.
 /// </param>
 /// <param name="CertificateAuthorities">
 /// The root certificates that may have issued the certificates of other nodes. At least one. The root certificates of the
@@ -35,7 +36,8 @@ public sealed record TlsOptions(X509Certificate2 Certificate, X509Certificate2Co
     /// <summary>Reads the certificates and the private key from PEM files, which a transport then reads again every second.</summary>
     /// <remarks>
     /// Changed files take effect as by <see cref="TcpTransport.UpdateTls"/>, when they have stayed the same for a second. If they cannot
-    /// be used, the transport keeps its certificates and raises <see cref="TransportEvent.CertificateProblem"/> once.
+    /// be used, the transport keeps its certificates and raises <see cref="TransportEvent.CertificateProblem"/> once. The node then has
+    /// the alarm <see cref="AlarmKind.CertificateRefused"/> until the files are corrected.
     /// </remarks>
     /// <inheritdoc cref="FromPemFiles"/>
     public static TlsOptions WatchPemFiles(string certificatePath, string privateKeyPath, string certificateAuthorityPath)
@@ -54,5 +56,20 @@ public sealed record TlsOptions(X509Certificate2 Certificate, X509Certificate2Co
             (!NodeCertificate.IsForNode(Certificate, cluster, self),
                 $"{nameof(TcpTransportOptions.Tls)}.{nameof(Certificate)} ({Certificate.Subject}) does not name {self}: "
                 + $"it must contain {NodeCertificate.GetUriName(cluster, self)} or {NodeCertificate.GetDnsName(cluster, self)}"))
-        .Filter(problem => problem.IsInvalid).Map(problem => problem.Message).Strict();
+        .Filter(problem => problem.IsInvalid).Map(problem => problem.Message)
+        .Concat(Certificate.HasPrivateKey ? CertificateUsage.FindProblem(this, CertificateUsage.Server, CertificateUsage.Client) : None)
+        .Strict();
+
+    /// <summary>Returns the rules for a check against these authorities that does not use the network.</summary>
+    internal X509ChainPolicy CreateOfflineChainPolicy()
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode      = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        policy.CustomTrustStore.AddRange(CertificateAuthorities);
+        return policy;
+    }
 }

@@ -27,7 +27,7 @@ internal sealed class TlsStream(Stream networkStream, TlsCredentials credentials
         if (certificate is null) return false;
 
         var isTrusted = (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
-        PeerChain = VerifiedChain.Create(certificate, chain, isTrusted);
+        PeerChain = VerifiedChain.Create(certificate, chain, isTrusted, IsServer ? CertificateUsage.Client : CertificateUsage.Server);
         return isTrusted;
     }
 

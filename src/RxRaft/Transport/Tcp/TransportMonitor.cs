@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
@@ -10,7 +11,10 @@ internal sealed class TransportMonitor
     private const int MaxEventsPerSecond = 100;
 
     private readonly ISubject<TransportEvent> events = Subject.Synchronize(new Subject<TransportEvent>());
+    private readonly ISubject<Seq<Alarm>> alarms = Subject.Synchronize(new BehaviorSubject<Seq<Alarm>>([]));
+    private readonly Lock alarmGate = new();
     private readonly long[] rejections = new long[Enum.GetValues<ConnectionRejectionReason>().Length];
+    private Seq<Alarm> activeAlarms;
     private long framesSent, bytesSent, framesReceived, bytesReceived, dropped, skipped, connections, failedAttempts;
     private long currentSecond, eventsThisSecond, suppressedEvents;
 
@@ -19,6 +23,9 @@ internal sealed class TransportMonitor
 
     /// <inheritdoc cref="ITransport.ForeignPeers"/>
     public ISubject<NodeId> ForeignPeers { get; } = Subject.Synchronize(new Subject<NodeId>());
+
+    /// <inheritdoc cref="ITransport.Alarms"/>
+    public IObservable<IReadOnlyList<Alarm>> Alarms => alarms.Select(IReadOnlyList<Alarm> (active) => [.. active]);
 
     /// <summary>The current totals.</summary>
     public TransportCounters Counters => new(
@@ -55,6 +62,19 @@ internal sealed class TransportMonitor
     {
         Interlocked.Increment(ref connections);
         Report(connected);
+    }
+
+    /// <summary>Raises an alarm, in place of another one of its kind, or ends it.</summary>
+    public void SetAlarm(AlarmKind kind, Option<string> message)
+    {
+        lock (alarmGate)
+        {
+            var next = message.Map(text => new Alarm(kind, text));
+            if (activeAlarms.Find(alarm => alarm.Kind == kind) == next) return;
+
+            activeAlarms = activeAlarms.Filter(alarm => alarm.Kind != kind).Concat(next).Strict();
+            alarms.OnNext(activeAlarms);
+        }
     }
 
     /// <summary>Raises an event, or only counts it if there were too many in this second.</summary>

@@ -15,13 +15,17 @@ public sealed class CertificateMonitorTests : IDisposable
     private readonly ShiftedClock clock = new();
     private readonly TlsAuthenticator tls;
     private readonly CertificateMonitor monitor;
+    private Map<AlarmKind, string> alarms;
 
     public CertificateMonitorTests()
     {
         Save(first);
         var watched = TlsOptions.WatchPemFiles(GetPath("crt"), GetPath("key"), GetPath("ca"));
         tls     = new(watched with { RevocationMode = X509RevocationMode.Offline }, TestClusterId, clock);
-        monitor = new(CreateOptions(S1) with { Platform = new() { Clock = clock } }, tls, events.Add);
+        monitor = new(new() { Clock = clock }, tls, next => next.FindProblems(TestClusterId, S1), events.Add)
+        {
+            SetAlarm = (kind, message) => alarms = message.Case is string text ? alarms.AddOrUpdate(kind, text) : alarms.Remove(kind),
+        };
     }
 
     public void Dispose() => Directory.Delete(directory, recursive: true);
@@ -73,6 +77,8 @@ public sealed class CertificateMonitorTests : IDisposable
     [InlineData("other node", "does not name S1.* CN=S2 .issuer CN=ours")]
     [InlineData("expired", "CN=S1 .* has expired")]
     [InlineData("foreign", "issuer CN=theirs.* must include its issuer")]
+    [InlineData("only server", "CN=S1 .* is unusable: it lacks the extended key usage clientAuth")]
+    [InlineData("only client", "CN=S1 .* is unusable: it lacks the extended key usage serverAuth")]
     [Trait(Category.Name, Category.Slow)]
     public void Unusable_files_are_reported_once_and_ignored_until_they_are_corrected(string defect, string message)
     {
@@ -81,6 +87,8 @@ public sealed class CertificateMonitorTests : IDisposable
             "other node" => CreateTlsOptions(S2),
             "expired" => CreateTlsOptions(S1, TrustedAuthority, validDays: -1),
             "foreign" => CreateTlsOptions(S1, OtherAuthority) with { CertificateAuthorities = [TrustedAuthority] },
+            "only server" => CreateTlsOptions(S1, TrustedAuthority, onlyFor: CertificateUsage.Server),
+            "only client" => CreateTlsOptions(S1, TrustedAuthority, onlyFor: CertificateUsage.Client),
             "empty bundle" => second with { CertificateAuthorities = [] },
             _ => second with { CertificateAuthorities = [TrustedAuthority, OtherAuthority] },
         });
@@ -93,12 +101,40 @@ public sealed class CertificateMonitorTests : IDisposable
         Check();
         AssertUses(first);
         Assert.Matches(message, Assert.IsType<TransportEvent.CertificateProblem>(Assert.Single(events)).Detail);
+        Assert.Matches(message, alarms[AlarmKind.CertificateRefused]);
 
         Save(second);
         Check();
         AssertUses(second);
+        Assert.Empty(alarms);
 
         void Truncate(string name) => File.WriteAllText(GetPath(name), File.ReadAllText(GetPath(name))[..^100]);
+    }
+
+    [Fact]
+    public void Alarm_about_refused_files_ends_when_the_previous_ones_are_back()
+    {
+        Save(CreateTlsOptions(S1, TrustedAuthority, onlyFor: CertificateUsage.Server));
+        Check();
+        Assert.Equal([AlarmKind.CertificateRefused], alarms.Keys);
+
+        Save(first);
+        Check();
+
+        Assert.Empty(alarms);
+    }
+
+    [Fact]
+    public void Approaching_expiry_is_an_alarm_until_the_renewal()
+    {
+        clock.Days = 3;
+        Check();
+        Assert.Matches("CN=S1 .* expires soon", alarms[AlarmKind.CertificateExpiring]);
+
+        Save(second);
+        Check();
+
+        Assert.Empty(alarms);
     }
 
     [Fact]

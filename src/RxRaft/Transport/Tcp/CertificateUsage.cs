@@ -1,0 +1,105 @@
+using System.IO;
+using System.IO.Pipelines;
+using System.Linq;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Transport;
+
+/// <summary>A role in a TLS handshake, and the extended key usage that a certificate needs for it (RFC 5280, 4.2.1.12).</summary>
+/// <param name="Name">The name of the usage.</param>
+/// <param name="Oid">Its number.</param>
+/// <param name="Purpose">What the owner of the certificate does in this role.</param>
+internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
+{
+    public static readonly CertificateUsage Server = new("serverAuth", "1.3.6.1.5.5.7.3.1", "accept connections");
+    public static readonly CertificateUsage Client = new("clientAuth", "1.3.6.1.5.5.7.3.2", "connect to nodes");
+
+    /// <summary>Says why a certificate with a private key would fail in the handshakes of these roles, apart from trust and dates.</summary>
+    public static Option<string> FindProblem(TlsOptions tls, params CertificateUsage[] usages)
+    {
+        var missing = usages.Select(usage => usage.FindMissing(tls)).OfType<string>().ToList();
+        var problem = missing.Count > 0
+            ? $"{string.Join(", and ", missing)}. Issue one with {string.Join(" and ", usages.Select(usage => usage.Name))}"
+            : FindHandshakeProblem(tls);
+        return Optional(problem).Map(text => $"The certificate {NodeCertificate.DescribeCertificate(tls.Certificate)} is unusable: {text}");
+    }
+
+    /// <summary>Names the certificate that does not allow this usage; null if the chain was not rejected for its usage.</summary>
+    /// <remarks>.NET marks all certificates of such a chain, also the authorities.</remarks>
+    public string? DescribeMissing(X509Chain chain)
+    {
+        if (!chain.ChainStatus.Any(status => status.Status == X509ChainStatusFlags.NotValidForUsage)) return null;
+
+        var certificates = chain.ChainElements.Select(element => element.Certificate).ToList();
+        var index = certificates.FindIndex(certificate => certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+            .Any(extension => extension.EnhancedKeyUsages[Oid] is null));
+        var subject = index > 0 ? $"its authority {NodeCertificate.DescribeCertificate(certificates[index])}" : "it";
+        return $"{subject} lacks the extended key usage {Name}, which is needed to {Purpose}";
+    }
+
+    /// <summary>Lets the certificate shake hands with itself, because only the TLS library knows which keys it accepts.</summary>
+    private static string? FindHandshakeProblem(TlsOptions tls)
+    {
+        var inline = new PipeOptions(
+            readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, useSynchronizationContext: false);
+        var (up, down) = (new Pipe(inline), new Pipe(inline));
+        using SslStream client = new(new PipeEnd(down.Reader, up.Writer)), server = new(new PipeEnd(up.Reader, down.Writer));
+        try
+        {
+            var context = SslStreamCertificateContext.Create(tls.Certificate, tls.IntermediateCertificates, offline: true);
+            var sides = new[]
+            {
+                server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
+                {
+                    ServerCertificateContext  = context,
+                    ClientCertificateRequired = true,
+                    EnabledSslProtocols       = SslProtocols.Tls13,
+                    CertificateChainPolicy    = tls.CreateOfflineChainPolicy(),
+                    AllowTlsResume            = false,
+                    RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+                }),
+                client.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+                {
+                    TargetHost               = "",
+                    ClientCertificateContext = context,
+                    EnabledSslProtocols      = SslProtocols.Tls13,
+                    CertificateChainPolicy   = tls.CreateOfflineChainPolicy(),
+                    AllowTlsResume           = false,
+                    RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+                }),
+            };
+
+            // After one side has failed, the other may wait forever.
+            sides[Task.WaitAny(sides)].GetAwaiter().GetResult();
+            foreach (var side in sides) side.GetAwaiter().GetResult();
+            return null;
+        }
+        catch (Exception failure) when (failure is AuthenticationException or CryptographicException or NotSupportedException or IOException)
+        {
+            return $"a TLS 1.3 handshake with it fails ({failure.GetBaseException().Message}). Issue one with a P-256 or RSA 2048 key";
+        }
+    }
+
+    private string? FindMissing(TlsOptions tls)
+    {
+        using var chain = new X509Chain { ChainPolicy = tls.CreateOfflineChainPolicy() };
+        chain.ChainPolicy.ExtraStore.AddRange(tls.IntermediateCertificates);
+        chain.ChainPolicy.ApplicationPolicy.Add(new(Oid));
+        return chain.Build(tls.Certificate) ? null : DescribeMissing(chain);
+    }
+
+    /// <summary>One end of a connection in memory. It has only asynchronous operations.</summary>
+    private sealed class PipeEnd(PipeReader reader, PipeWriter writer) : MemoryStream
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            reader.AsStream().ReadAsync(buffer, cancellationToken);
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            writer.AsStream().WriteAsync(buffer, cancellationToken);
+    }
+}
