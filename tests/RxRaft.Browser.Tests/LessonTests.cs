@@ -34,6 +34,25 @@ public sealed class LessonTests(PublishedSite site) : PageTest(site)
     }
 
     [Fact]
+    public async Task Lesson_that_was_opened_directly_leads_to_the_playground_without_an_error()
+    {
+        await OpenAsync("lessons/figure-8-commitment");
+
+        await Page.GetByRole(AriaRole.Link, new() { Name = "Playground" }).ClickAsync();
+
+        await Expect(Button("Propose")).ToBeEnabledAsync();
+    }
+
+    [Fact]
+    public async Task Figure_8_explains_its_colours_and_has_faint_cut_links()
+    {
+        await OpenAsync("lessons/figure-8-commitment");
+
+        await Expect(Page.Locator(".cluster .raft-legend")).ToContainTextAsync("the colour of a node or an entry is its term");
+        await Expect(Page.Locator("g.raft-cut-link").First).ToHaveCSSAsync("stroke-opacity", "0.28");
+    }
+
+    [Fact]
     public async Task Lessons_are_accessible()
     {
         await OpenAsync("lessons");

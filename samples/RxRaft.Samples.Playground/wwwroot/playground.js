@@ -3,6 +3,10 @@
     let files = [], focused = null;
     const contents = new Map();
 
+    // Without a base, Blazor takes the first address up to its last '/', even within the fragment, and rejects all others.
+    // A fixed <base href="./"> would make the links reload a page that was opened as index.html or with a query.
+    document.head.append(Object.assign(document.createElement('base'), { href: location.href.split('#')[0] }));
+
     function startFrames(onFrame) {
         let last = performance.now();
         requestAnimationFrame(function drawFrame(now) {
