@@ -88,6 +88,7 @@ public static class Raft
         Input.Tick => OnTick(state),
         Input.Receive(var from, var message) => Identification.CheckSender(state, from, message, OnMessage),
         Input.ConnectionRefused(var peer) => EarlyElection.OnConnectionRefused(state, peer),
+        Input.LinkBusy(var peer) => BusyLinks.OnLinkBusy(state, peer),
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
         Input.Propose(var proposals) when state.HasAlarm(AlarmKind.ApplyStopped) =>

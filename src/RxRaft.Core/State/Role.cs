@@ -98,6 +98,14 @@ public abstract record Role
         /// <remarks>See <see cref="ProtocolSettings.DeferredReplicationThreshold"/>.</remarks>
         public MonotonicTime DeferralDeadline { get; init; } = MonotonicTime.Never;
 
+        /// <summary>The time of the latest <see cref="Input.LinkBusy"/> for each follower that has had one.</summary>
+        public Map<NodeId, MonotonicTime> LinksBusyAt { get; init; } = [];
+
+        /// <summary>
+        /// The latest time since which each voter of a quorum has answered or had a busy link. It delays the step-down, but is no lease.
+        /// </summary>
+        public MonotonicTime LastQuorumProgress { get; init; }
+
         /// <summary>The followers whose last reply said that their free disk space is below the reserve.</summary>
         public Set<NodeId> FollowersShortOfSpace { get; init; } = [];
 

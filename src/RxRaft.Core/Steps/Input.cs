@@ -27,6 +27,11 @@ public abstract record Input
     /// </remarks>
     public sealed record ConnectionRefused(NodeId Peer) : Input;
 
+    /// <summary>Bytes of a long message to or from a peer are arriving, and the later messages wait behind it.</summary>
+    /// <param name="Peer">The peer. The input has no effect unless it is the node's leader, or one of its followers.</param>
+    /// <remarks>A hint that delays elections. Repeat it while the bytes keep arriving, several times in an election timeout.</remarks>
+    public sealed record LinkBusy(NodeId Peer) : Input;
+
     /// <summary>An <see cref="Effect.Persist"/> is complete, and its data durable.</summary>
     /// <param name="CurrentTerm">The durable term.</param>
     /// <param name="VotedFor">The durable vote in that term.</param>

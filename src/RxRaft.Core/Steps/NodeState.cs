@@ -189,7 +189,8 @@ public sealed record NodeState(
     /// The maximum election timeout after the last quorum contact. About then, every follower without a leader has started a
     /// campaign. The lease ends earlier, before any follower may vote in an ordinary election.
     /// </remarks>
-    internal MonotonicTime GetQuorumDeadline(Role.Leader leader) => leader.LastQuorumContact + Settings.MaxElectionTimeout;
+    internal MonotonicTime GetQuorumDeadline(Role.Leader leader) =>
+        MonotonicTime.Max(leader.LastQuorumContact, leader.LastQuorumProgress) + Settings.MaxElectionTimeout;
 
     /// <summary>
     /// Whether <see cref="GetQuorumDeadline"/> has passed. Always false for a leader that alone is a quorum, even if its timer

@@ -53,6 +53,7 @@ internal static class ReplayTranscript
         Input.AlarmChanged(var kind, var message) => $"{self}  the problem {kind} {(message.IsSome ? "exists" : "has ended")}",
         Input.ObserverFailed(var observable, _) => $"{self}  an observer of {observable} failed",
         Input.ConnectionRefused(var peer) => $"{self}  {peer} refused a connection",
+        Input.LinkBusy(var peer) => $"{self}  a long message is on the link with {peer}",
         Input.ForeignPeerFound(var peer) => $"{self}  {peer} belongs to another cluster",
         Input.ReachabilityChanged(var unreachable) => $"{self}  unreachable members: {TextFormat.Nodes(unreachable)}",
         Input.DiskSpaceChanged(var space) => $"{self}  disk space: {space}",

@@ -11,7 +11,7 @@ public sealed class SimulatedNetwork
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random;
     private readonly Map<NodeId, Subject<Input.Receive>> inboxes;
-    private readonly Map<NodeId, Subject<NodeId>> refusals;
+    private readonly Map<NodeId, Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
     private Set<(NodeId From, NodeId To)> cutLinks = [];
     private Set<NodeId> isolatedNodes = [];
@@ -25,6 +25,7 @@ public sealed class SimulatedNetwork
         Faults = faults;
         inboxes = toMap(nodes.Map(node => (node, new Subject<Input.Receive>())).Strict());
         refusals = toMap(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
+        busyLinks = toMap(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
     }
 
     /// <summary>Latency and random faults. A change applies to messages that are sent after it.</summary>
@@ -65,6 +66,13 @@ public sealed class SimulatedNetwork
         var latency = random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
         var untilLastMessage = lastArrivals.Find((to, from)).IfNone(TimeSpan.Zero) - stopwatch.Elapsed;
         scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals[from].OnNext(to));
+    }
+
+    /// <summary>Gives <see cref="Input.LinkBusy"/> to both ends of a link, whether or not messages pass.</summary>
+    internal void ReportBusyLink(NodeId first, NodeId second)
+    {
+        scheduler.Schedule(TimeSpan.Zero, () => busyLinks[first].OnNext(second));
+        scheduler.Schedule(TimeSpan.Zero, () => busyLinks[second].OnNext(first));
     }
 
     /// <param name="processEnded">Disconnects a node that dies without unsubscribing.</param>
@@ -146,6 +154,8 @@ public sealed class SimulatedNetwork
         public IObservable<Seq<Input.Receive>> Received => UntilEnd(network.inboxes[self]).Select(Seq1);
 
         public IObservable<NodeId> RefusedConnections => UntilEnd(network.refusals[self]);
+
+        public IObservable<NodeId> BusyLinks => UntilEnd(network.busyLinks[self]);
 
         public bool IsKnownNode(NodeId node) => network.inboxes.ContainsKey(node);
 

@@ -168,6 +168,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             FullDisks           = random.NextBool(0.25),
             FrozenStateMachines = random.NextBool(0.15),
             RefusedConnections  = random.NextBool(0.35),
+            BusyLinks           = new SeededRandom(seed ^ 0xB5711).NextBool(0.15),
             SlowDisks           = random.NextBool(0.15),
         };
     }

@@ -47,6 +47,7 @@ internal sealed class StepReader(int maxItems)
             Kind.TimersDue => new Input.TimersDue(new(step.Term), new(step.Index), ReadProposals(step.Proposals ?? new(), attachment)),
             Kind.AlarmChanged => ReadAlarmChange(step),
             Kind.ConnectionRefused => new Input.ConnectionRefused(new(step.NodeId)),
+            Kind.LinkBusy => new Input.LinkBusy(new(step.NodeId)),
             Kind.ForeignPeerFound => new Input.ForeignPeerFound(new(step.NodeId)),
             Kind.DamageChanged => new Input.DamageChanged(TreeCodec.Read<DamagedFiles>(step.Value ?? new())),
             Kind.ReachabilityChanged => new Input.ReachabilityChanged(TreeCodec.Read<Set<NodeId>>(step.Value ?? new())),

@@ -59,6 +59,7 @@ internal sealed class StepWriter
             new() { Kind = Kind.TimersDue, Term = term.Value, Index = index.Value, Proposals = EncodeProposals(commands) },
         Input.AlarmChanged(var kind, var message) => SetValue(new() { Kind = Kind.AlarmChanged }, TreeCodec.Write((kind, message))),
         Input.ConnectionRefused(var peer) => new() { Kind = Kind.ConnectionRefused, NodeId = peer.Value },
+        Input.LinkBusy(var peer) => new() { Kind = Kind.LinkBusy, NodeId = peer.Value },
         Input.ForeignPeerFound(var peer) => new() { Kind = Kind.ForeignPeerFound, NodeId = peer.Value },
         Input.ReachabilityChanged(var unreachable) => SetValue(new() { Kind = Kind.ReachabilityChanged }, TreeCodec.Write(unreachable)),
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),

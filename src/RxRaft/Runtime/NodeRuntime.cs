@@ -122,13 +122,14 @@ internal sealed class NodeRuntime : IDisposable
         var diskSpace = Options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
         var damage = Options.Storage.Damage.SkipWhile(DamagedFiles.Intact.Equals).Select(Input (found) => new Input.DamageChanged(found));
         var refusals = transport.RefusedConnections.Select(Input (peer) => new Input.ConnectionRefused(peer));
+        var busyLinks = transport.BusyLinks.Select(Input (peer) => new Input.LinkBusy(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
         var alarms = transport.Alarms.Prepend([]).Buffer(2, 1).SelectMany(pair => FindAlarmChanges(pair[0], pair[^1]));
         var measurements = monitor?.Run(Threads.Node, wallClock) ?? Observable.Never<Input>();
         var reachability = new ReachabilityMonitor(transport, () => View.State).Run(Threads.Node);
         return new InputSources(
             Local: Seq(
-                stateMachineResults, diskSpace, damage, refusals, foreignPeers, alarms, measurements, reachability, reports,
+                stateMachineResults, diskSpace, damage, refusals, busyLinks, foreignPeers, alarms, measurements, reachability, reports,
                 Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);

@@ -40,6 +40,13 @@ public interface ITransport
     /// </remarks>
     IObservable<NodeId> RefusedConnections => Observable.Never<NodeId>();
 
+    /// <summary>Peers to or from which a long message is making progress, so that heartbeats wait. By default it never emits.</summary>
+    /// <remarks>
+    /// Only a hint, which delays elections: a wrong one does not affect safety. Emit it at both nodes, several times in an election
+    /// timeout, and only while the receiver gets bytes. Threads and errors: as for <see cref="Received"/>.
+    /// </remarks>
+    IObservable<NodeId> BusyLinks => Observable.Never<NodeId>();
+
     /// <summary>The peers that reject connections because they belong to another cluster. By default it emits nothing.</summary>
     /// <remarks>Emits at each attempt, on any thread. The node has the alarm <see cref="AlarmKind.IdentityRejected"/> for 5 s.</remarks>
     IObservable<NodeId> ForeignPeers => Observable.Never<NodeId>();

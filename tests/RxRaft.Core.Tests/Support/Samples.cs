@@ -69,6 +69,7 @@ internal static class Samples
         new Input.TimersDue(node.CurrentTerm, node.CommitIndex, []) { At = node.Now },
         new Input.AlarmChanged(AlarmKind.TimerStuck, "a problem") { At = node.Now },
         new Input.ConnectionRefused(S2) { At = node.Now },
+        new Input.LinkBusy(S2) { At = node.Now },
         new Input.ForeignPeerFound(S2) { At = node.Now },
         new Input.ReachabilityChanged(Set(S2)) { At = node.Now },
         new Input.DiskSpaceChanged(DiskSpace.Low) { At = node.Now },

@@ -44,6 +44,7 @@ internal static class GeneratedInputs
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ConnectionRefused(new(peer))),
+        Gen.ULong[1, 9].Select(peer => (Input)new Input.LinkBusy(new(peer))),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
         Gen.ULong[1, 9].Array[0, 3].Select(ids => (Input)new Input.ReachabilityChanged(toSet(ids.Distinct().Select(id => new NodeId(id))))),
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),

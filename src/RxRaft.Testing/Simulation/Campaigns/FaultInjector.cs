@@ -95,6 +95,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         if (faultKinds.RefusedConnections)
             actions += Seq<Action<NodeId>>(
                 _ => cluster.Leader.IfSome(KillAndRestart), _ => RefuseConnections(share: 0.6), _ => RefuseConnections(share: 1));
+        if (faultKinds.BusyLinks)
+            actions += Seq<Action<NodeId>>(OccupyLinks, _ => cluster.Leader.IfSome(OccupyLinks));
         if (faultKinds.Pauses)
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
         if (faultKinds.StorageLosses)
@@ -155,6 +157,22 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
             cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
             foreach (var (from, to) in links) network.HealLink(from, to);
         }
+    }
+
+    /// <summary>Worse than a slow link, which delivers its messages in the end. So the reports must not count for any lease.</summary>
+    private void OccupyLinks(NodeId sender)
+    {
+        var network = cluster.Network;
+        var receivers = cluster.Nodes.Where(node => node != sender && network.IsLinkUp(sender, node) && random.NextBool(0.8)).ToList();
+        var reported = receivers.Where(_ => random.NextBool(0.8)).ToList();
+        foreach (var receiver in receivers) network.CutLink(sender, receiver);
+        for (var remaining = random.NextInt(30); remaining > 0; remaining--)
+        {
+            foreach (var receiver in reported) network.ReportBusyLink(sender, receiver);
+            cluster.RunFor(TimeSpan.FromMilliseconds(50));
+        }
+
+        foreach (var receiver in receivers) network.HealLink(sender, receiver);
     }
 
     private void ScheduleCrash() => cluster.CrashAt(new CrashPoint(

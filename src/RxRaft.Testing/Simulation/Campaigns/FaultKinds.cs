@@ -22,6 +22,9 @@ internal sealed record FaultKinds
     /// <summary>Leaders refuse connections: because they are killed, or behind a faulty proxy for some or all nodes, repeatedly.</summary>
     public bool RefusedConnections { get; init; }
 
+    /// <summary>The links of a node, often the leader, deliver nothing for up to 1.5 s, but are reported as busy.</summary>
+    public bool BusyLinks { get; init; }
+
     /// <summary>The processes of nodes are paused.</summary>
     public bool Pauses { get; init; }
 
@@ -86,6 +89,7 @@ internal sealed record FaultKinds
             (NodeIsolations, "isolated nodes"), (OneWayLinkCuts, "one-way link cuts"), (Crashes, "crashes"),
             (Suspends, "suspends"), (FullDisks, "full disks"), (FrozenStateMachines, "frozen state machines"),
                 (RefusedConnections, "refused connections"), (SlowDisks, "slow disks"), (DamagedSnapshots, "damaged snapshots"),
+                (BusyLinks, "busy links"),
             (MidStepCrashes, "crashes within a step"), (Pauses, "pauses"), (MembershipChanges, "membership changes"),
             (LeadershipTransfers, "leadership transfers"), (StorageLosses, "lost storage"))
             .Filter(kind => kind.IsEnabled).Map(kind => kind.Name).Strict();

@@ -70,9 +70,10 @@ internal sealed class ConnectionListener(
     /// <summary>Answers on all admitted connections on which bytes have arrived. Called periodically.</summary>
     public void SendPongs()
     {
-        InboundConnection[] current;
-        lock (gate) current = [.. connectionsByPeer.Values];
-        foreach (var connection in current) connection.Pongs.SendIfDue();
+        KeyValuePair<NodeId, InboundConnection>[] current;
+        lock (gate) current = [.. connectionsByPeer];
+        foreach (var (peer, connection) in current)
+            if (connection.Pongs.SendIfDue()) monitor.BusyLinks.OnNext(peer);
     }
 
     /// <summary>Closes the connections from peers and clients that are no longer trusted. Called periodically.</summary>

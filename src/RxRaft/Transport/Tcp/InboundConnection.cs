@@ -250,6 +250,7 @@ internal sealed class InboundConnection(
     private void RecordRead(FrameReader reader)
     {
         monitor.CountReceived(reader.FramesRead, reader.BytesRead);
+        pongs.OnRead(endsWithinFrame: reader.IncompleteFrameBytes > 0);
         UpdateDeadline(reader);
         for (var i = reader.MessagesSkipped; i > 0; i--) monitor.CountSkipped();
         if (reader.MessagesSkipped == 0 || hasReportedUnknownKind) return;

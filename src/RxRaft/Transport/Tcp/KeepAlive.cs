@@ -13,6 +13,9 @@ internal static class KeepAlive
     /// <summary>Sent by the node that accepted a connection, as long as bytes arrive.</summary>
     public static readonly ReadOnlyMemory<byte> Pong = Encode(Proto.Kind.Pong);
 
+    /// <summary>Sent instead of a Pong while a long frame arrives.</summary>
+    public static readonly ReadOnlyMemory<byte> BusyPong = Encode(Proto.Kind.BusyPong);
+
     // A single lost packet must not end a connection. Linux sends it again after 200 ms and a round trip.
     private static readonly TimeSpan RetransmissionTime = TimeSpan.FromMilliseconds(250);
 

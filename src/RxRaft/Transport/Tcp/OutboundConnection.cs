@@ -73,8 +73,9 @@ internal sealed class OutboundConnection(
     private TimeSpan PongInterval => TimeSpan.FromMilliseconds(welcome.PongIntervalMs);
 
     /// <summary>Reads Pongs until the connection ends.</summary>
+    /// <param name="onBusy">Called for each <see cref="KeepAlive.BusyPong"/>.</param>
     /// <returns>The reason for the end.</returns>
-    public async Task<string> WaitForCloseAsync(CancellationToken cancellationToken)
+    public async Task<string> WaitForCloseAsync(Action onBusy, CancellationToken cancellationToken)
     {
         try
         {
@@ -82,7 +83,8 @@ internal sealed class OutboundConnection(
             while (await Stream.ReadAtLeastAsync(frame, frame.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
                 == frame.Length)
             {
-                if (!KeepAlive.Pong.Span.SequenceEqual(frame))
+                if (KeepAlive.BusyPong.Span.SequenceEqual(frame)) onBusy();
+                else if (!KeepAlive.Pong.Span.SequenceEqual(frame))
                     return "The peer sent data after the handshake, which the protocol does not allow";
 
                 Volatile.Write(ref silentIntervals, 0);

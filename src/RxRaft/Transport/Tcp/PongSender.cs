@@ -12,6 +12,8 @@ internal sealed class PongSender(Socket socket)
     private volatile Stream? output;
     private volatile bool isWaitingForBytes;
     private volatile bool hasReceivedBytes;
+    private volatile bool isWithinFrame;
+    private volatile bool hasBeenBetweenFrames;         // since the last Pong
     private long lastDueAt = Environment.TickCount64;
 
     /// <summary>The time since a Pong was last due, in milliseconds.</summary>
@@ -23,26 +25,37 @@ internal sealed class PongSender(Socket socket)
     /// <summary>Enables the answers, after the handshake. From now on nothing else may write to the stream.</summary>
     public void Start(Stream stream) => output = stream;
 
-    /// <summary>Sends a Pong, unless the reading thread has waited for bytes ever since the last one. Does not block.</summary>
-    public void SendIfDue()
+    /// <summary>Records where a read has ended. On a link that keeps up, that is often between two frames.</summary>
+    public void OnRead(bool endsWithinFrame)
     {
-        if (output is not { } stream) return;
+        isWithinFrame = endsWithinFrame;
+        if (!endsWithinFrame) hasBeenBetweenFrames = true;
+    }
+
+    /// <summary>Sends a Pong, unless the reading thread has waited for bytes ever since the last one. Does not block.</summary>
+    /// <returns>Whether it has sent a <see cref="KeepAlive.BusyPong"/>.</returns>
+    public bool SendIfDue()
+    {
+        if (output is not { } stream) return false;
 
         try
         {
             lock (gate)
             {
                 var isDue = socket.Available > 0 || !isWaitingForBytes || hasReceivedBytes;
-                if (!isDue || !socket.Poll(0, SelectMode.SelectWrite)) return;
+                if (!isDue || !socket.Poll(0, SelectMode.SelectWrite)) return false;
 
-                hasReceivedBytes = false;
+                var isBusy = hasReceivedBytes && isWithinFrame && !hasBeenBetweenFrames;
+                (hasReceivedBytes, hasBeenBetweenFrames) = (false, false);
                 Volatile.Write(ref lastDueAt, Environment.TickCount64);
-                stream.Write(KeepAlive.Pong.Span);
+                stream.Write((isBusy ? KeepAlive.BusyPong : KeepAlive.Pong).Span);
+                return isBusy;
             }
         }
         catch (Exception)
         {
             output = null;                  // the connection has ended, which the reading thread reports
+            return false;
         }
     }
 

@@ -238,7 +238,7 @@ internal sealed class RemotePeer(
             OnConnected(current);
             refusals.OnOutboundOpened();
             monitor.ReportConnected(new(id, ConnectionDirection.Outbound, current.RemoteEndPoint, current.Version));
-            detail = await current.WaitForCloseAsync(stopping.Token).ConfigureAwait(false);
+            detail = await current.WaitForCloseAsync(() => monitor.BusyLinks.OnNext(id), stopping.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

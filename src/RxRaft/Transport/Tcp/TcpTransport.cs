@@ -90,6 +90,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public IObservable<NodeId> ForeignPeers => monitor.ForeignPeers.AsObservable();
 
     /// <inheritdoc/>
+    IObservable<NodeId> ITransport.BusyLinks => monitor.BusyLinks.AsObservable();
+
+    /// <inheritdoc/>
     IObservable<IReadOnlyList<Alarm>> ITransport.Alarms => monitor.Alarms;
 
     /// <summary>

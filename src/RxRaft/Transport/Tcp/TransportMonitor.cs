@@ -24,6 +24,9 @@ internal sealed class TransportMonitor
     /// <inheritdoc cref="ITransport.ForeignPeers"/>
     public ISubject<NodeId> ForeignPeers { get; } = Subject.Synchronize(new Subject<NodeId>());
 
+    /// <inheritdoc cref="ITransport.BusyLinks"/>
+    public ISubject<NodeId> BusyLinks { get; } = Subject.Synchronize(new Subject<NodeId>());
+
     /// <inheritdoc cref="ITransport.Alarms"/>
     public IObservable<IReadOnlyList<Alarm>> Alarms => alarms.Select(IReadOnlyList<Alarm> (active) => [.. active]);
 

@@ -42,7 +42,7 @@ public class ElectionTimerTests
     [Fact]
     public void Client_storage_and_state_machine_inputs_do_not_reset_the_election_timer() =>
         Assert.All(new[] { Given.Follower(), Given.FollowerOf(S2), Given.PreCandidate() }, before =>
-            Assert.All(Samples.Inputs(before).Where(input => input is not Input.Tick), input =>
+            Assert.All(Samples.Inputs(before).Where(input => input is not (Input.Tick or Input.LinkBusy)), input =>
                 Assert.Equal(before.ElectionDeadline, Raft.Step(before, input).State.ElectionDeadline)));
 
     [Fact]
