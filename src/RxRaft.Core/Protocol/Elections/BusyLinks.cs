@@ -7,12 +7,12 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class BusyLinks
 {
-    public static Transition OnLinkBusy(NodeState state, NodeId peer) => (state.Role switch
+    public static Transition OnLinkBusy(NodeState state, NodeId peer)
     {
-        Role.Leader leader when leader.Followers.ContainsKey(peer) => state with { Role = RecordProgress(state, leader, peer) },
-        Role.Follower when state.LeaderId.Is(peer) => WaitForLeader(state),
-        _ => state,
-    }).ToTransition();
+        if (state.Role is Role.Leader leader) return (state with { Role = RecordProgress(state, leader, peer) }).ToTransition();
+
+        return (state.LeaderId.Is(peer) ? WaitForLeader(state) : state).ToTransition();
+    }
 
     /// <summary>A forwarded proposal that expired would be repeated, and put the same bytes on the link once more.</summary>
     private static NodeState WaitForLeader(NodeState state)
@@ -28,7 +28,7 @@ internal static class BusyLinks
     /// <summary>One busy link is not enough: a leader that reaches only a minority must still step down (§6.2).</summary>
     private static Role.Leader RecordProgress(NodeState state, Role.Leader leader, NodeId peer)
     {
-        var busyAt = leader.LinksBusyAt.Filter((follower, _) => leader.Followers.ContainsKey(follower)).AddOrUpdate(peer, state.Now);
+        var busyAt = leader.LinksBusyAt.AddOrUpdate(peer, state.Now).Filter((follower, _) => leader.Followers.ContainsKey(follower));
         return leader with { LinksBusyAt = busyAt, LastQuorumProgress = state.Configuration.GetQuorumValue(GetLastProgress) };
 
         MonotonicTime GetLastProgress(NodeId voter) =>

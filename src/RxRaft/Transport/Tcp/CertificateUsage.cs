@@ -19,7 +19,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
     public static readonly CertificateUsage Server = new("serverAuth", "1.3.6.1.5.5.7.3.1", "accept connections");
     public static readonly CertificateUsage Client = new("clientAuth", "1.3.6.1.5.5.7.3.2", "connect to nodes");
 
-    /// <summary>Says why a certificate with a private key would fail in the handshakes of these roles, apart from trust and dates.</summary>
+    /// <summary>Says why a certificate with a private key would fail in handshakes in these roles, apart from trust and dates.</summary>
     public static Option<string> FindProblem(TlsOptions tls, params CertificateUsage[] usages)
     {
         var missing = usages.Select(usage => usage.FindMissing(tls)).OfType<string>().ToList();
@@ -79,7 +79,8 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
             foreach (var side in sides) side.GetAwaiter().GetResult();
             return null;
         }
-        catch (Exception failure) when (failure is AuthenticationException or CryptographicException or NotSupportedException or IOException)
+        catch (Exception failure) when (failure is AuthenticationException or CryptographicException or NotSupportedException
+            or IOException)
         {
             return $"a TLS 1.3 handshake with it fails ({failure.GetBaseException().Message}). Issue one with a P-256 or RSA 2048 key";
         }

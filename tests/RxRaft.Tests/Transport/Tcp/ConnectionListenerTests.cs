@@ -49,12 +49,12 @@ public sealed class ConnectionListenerTests
     [Fact]
     public async Task New_connections_wait_for_running_handshakes_and_do_not_close_them()
     {
-        var threads = 0;
+        var (threads, allPlacesTaken) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         await using var node = StartNode(platform: new()
         {
             StartThread = thread =>
             {
-                threads++;
+                if (++threads == 4) allPlacesTaken.SetResult();
                 thread.Start();
             },
         });
@@ -62,8 +62,9 @@ public sealed class ConnectionListenerTests
         var hello = RawClient.EncodeHello(message => message.IsClient = true);
         var clients = await ConnectClients(node, 20);
         foreach (var client in clients) await client.GetStream().WriteAsync(hello.AsMemory(..1));
+        await allPlacesTaken.Task.WaitAsync(MaxWait);
 
-        // The node closes this one without a thread, after it has seen all earlier ones.
+        // The node closes this one without a thread. Meanwhile it has had the time to start too many.
         using var last = await RawClient.Connect(node);
         var stream = last.GetStream();
         last.Client.Shutdown(SocketShutdown.Send);
