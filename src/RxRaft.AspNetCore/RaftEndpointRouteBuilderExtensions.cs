@@ -29,7 +29,8 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <exception cref="InvalidOperationException">There is no node, or a named policy does not exist.</exception>
     /// <remarks>
     /// Every member serves every request: it authorizes the caller itself, and passes changes to the leader over the Raft connection.
-    /// Failures are problem details (RFC 9457). The endpoints appear in the application's OpenAPI document.
+    /// Failures are problem details (RFC 9457). The endpoints appear in the application's OpenAPI document. In a
+    /// <c>WebApplication</c> on Kestrel they also answer while a hosted service delays the start, for example because it needs a quorum.
     /// </remarks>
     public static IEndpointConventionBuilder MapRaft(this IEndpointRouteBuilder app, RaftEndpointOptions? options = null)
     {
@@ -38,6 +39,7 @@ public static class RaftEndpointRouteBuilderExtensions
         if (FindNodeServices(app, options, nameof(MapRaft)) is not { } node) return app.MapGroup(options.Path);
 
         var operations = node.GetRequiredService<RaftOperations>();
+        app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path);
         var endpoints = new RaftEndpoints(operations);
         var prefix = options.Group is null ? "" : options.Group + ".";      // the names of endpoints must be unique in an application
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
@@ -99,6 +101,7 @@ public static class RaftEndpointRouteBuilderExtensions
         if (FindNodeServices(app, options, nameof(MapRaftDashboard)) is not { } node) return app.MapGroup(options.Path);
 
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
+        app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path);
         var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
         var operations = node.GetRequiredService<RaftOperations>();
         all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method

@@ -46,6 +46,16 @@ internal sealed class ConnectionPool : IAsyncDisposable
             return [.. links.Values.Where(link => link.Status is null).Select(link => $"{link.Address}: {link.Problem ?? "connecting"}")];
     }
 
+    /// <summary>Ends a subscription that would otherwise wait without end, because no node has called <c>ServeClients</c>.</summary>
+    /// <exception cref="RaftRequestException">Every address has answered that it serves no clients.</exception>
+    public void ThrowIfNeverServed()
+    {
+        lock (gate)
+            if (links.Values.All(link => link.ServesNoClients))
+                throw new RaftRequestException(
+                    new RequestOutcome.Rejected(RejectionCause.InvalidRequest, string.Join("; ", DescribeProblems())));
+    }
+
     /// <summary>Returns the route, the open connections from the best to the worst, and whether a first attempt has not ended.</summary>
     public (Route Route, List<NodeConnection> Connections, bool IsConnecting) GetConnections()
     {
@@ -84,12 +94,12 @@ internal sealed class ConnectionPool : IAsyncDisposable
                 await connection.RunAsync(options.SilenceTimeout, status =>
                 {
                     failures = 1;
-                    UpdateLink(link, connection, status, problem: null);
+                    UpdateLink(link, connection, status, failure: null);
                 }, stop).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
-                UpdateLink(link, connection: null, status: null, failure.Message);
+                UpdateLink(link, connection: null, status: null, failure);
             }
 
             var delay = ReconnectDelay.Calculate(failures, MinReconnectDelay, MaxReconnectDelay, Random.Shared.NextDouble());
@@ -102,13 +112,16 @@ internal sealed class ConnectionPool : IAsyncDisposable
         if (raised is TransportEvent.CertificateProblem problem) Report(options.OnCertificateProblem, problem.Detail);
     }
 
-    private void UpdateLink(Link link, NodeConnection? connection, Status? status, string? problem)
+    private void UpdateLink(Link link, NodeConnection? connection, Status? status, Exception? failure)
     {
+        var problem = failure?.Message;
         bool hasChanged;
         lock (gate)
         {
             hasChanged = !link.Stop.IsCancellationRequested && (problem != link.Problem || connection != link.Connection);
             (link.Connection, link.Status, link.Problem) = (connection, status, problem);
+            link.ServesNoClients = (failure as ConnectFailedException)?.Failures[0].Cause
+                is ConnectionRejectedException { Reason: ConnectionRejectionReason.ClientNotServed };
 
             var best = links.Values.Where(other => other.Status is not null).MaxBy(Rank);
             SetRoute(best?.Connection, best?.Status?.Term ?? 0, best?.Status?.Leader ?? 0);
@@ -186,5 +199,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
         public Status? Status { get; set; }
 
         public string? Problem { get; set; }
+
+        /// <summary>Whether that is what the node has answered to the last attempt.</summary>
+        public bool ServesNoClients { get; set; }
     }
 }

@@ -88,16 +88,18 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     }
 
     /// <summary>Passes the values of an observation to a function, across connections, until the client is disposed.</summary>
-    /// <exception cref="RaftRequestException">A node has rejected the query, or a value cannot be decoded.</exception>
+    /// <exception cref="RaftRequestException">The query is rejected, no node serves clients, or a value cannot be decoded.</exception>
     public async Task ObserveAsync<T>(Request request, Func<Reply, T> decode, Action<T> onValue, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, disposed.Token);
         for (var (failures, last) = (1, (Value?)null); !stop.IsCancellationRequested; failures++)
         {
             var route = pool.Route;
+            if (route.Connection is null) pool.ThrowIfNeverServed();
 
             // Only the latest value waits, so a slow observer neither delays the connection nor fills the memory.
             var replies = Channel.CreateBounded<Reply>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+            if (route.Connection is null) replies.Writer.TryComplete();
             using (route.Replaced.Register(() => replies.Writer.TryComplete()))
             using (stop.Token.Register(() => replies.Writer.TryComplete()))
             using (route.Connection?.Send(request, reply => replies.Writer.TryWrite(reply)))

@@ -35,8 +35,7 @@ public class RaftBuilder
             throw new InvalidOperationException("ServeClients needs a state machine: pass one to AddRaft");
 
         foreach (var query in queries) Services.AddSingleton(query);
-        Services.AddHostedService(provider => new ClientServingHost(
-            () => startServing(provider.GetRequiredService<RaftHost>(), provider.GetServices<RemoteQuery>())));
+        Services.TryAddSingleton<ClientServingStarter>(provider => host => startServing(host, provider.GetServices<RemoteQuery>()));
         return this;
     }
 

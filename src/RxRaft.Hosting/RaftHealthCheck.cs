@@ -36,7 +36,8 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
     /// <remarks>The alarm <see cref="AlarmKind.IdentityRejected"/> does not show that: a foreign node can raise it everywhere.</remarks>
     internal static bool MayServe(NodeState state) =>
         state.LeaderId.IsSome && DelayCauses.IsAcceptedMember(state) && !state.IsServicePaused
-        && !state.HasAlarm(AlarmKind.ApplyStopped) && !state.HasAlarm(AlarmKind.StateMachineStalled);
+        && !state.HasAlarm(AlarmKind.ApplyStopped) && !state.HasAlarm(AlarmKind.StateMachineStalled)
+        && state.StateMachine.Stall.IsNone;
 
     /// <summary>
     /// Tries a linearizable read. Heartbeats are not enough: a leader also sends them to a node from which it receives nothing. A

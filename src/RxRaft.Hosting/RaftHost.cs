@@ -15,9 +15,11 @@ namespace RxRaft.Hosting;
 /// <param name="startNode">Starts the node on its storage and transport.</param>
 /// <param name="nodeFactory">Opens the storage and the transport.</param>
 /// <param name="options">Already validated.</param>
+/// <param name="serveClients">Null unless the application has called <see cref="RaftBuilder.ServeClients"/>.</param>
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
-    ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment) : IHostedLifecycleService, IAsyncDisposable
+    ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, ClientServingStarter? serveClients = null)
+    : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
@@ -82,6 +84,7 @@ internal sealed class RaftHost(
         Operators = new(running.Node, new(running, options.Value, history, Time), logger);
         running.Resources.Peers.Serve(Operators.ReplyAsync);
         Monitoring = MonitorNodeAsync(running.Node);
+        serveClients?.Invoke(this);
         nodeStarted.OnNext(running.Node);
         _ = Monitoring.ContinueWith(
             _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -110,7 +113,7 @@ internal sealed class RaftHost(
     {
         await StopOnceAsync(async running =>
         {
-            var isShortWait = cancellationToken.IsCancellationRequested || running.Node.State.HasAlarm(AlarmKind.StateMachineStalled);
+            var isShortWait = cancellationToken.IsCancellationRequested || running.Node.State.StateMachine.Stall.IsSome;
             using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime, Time) : null;
             if (await running.StopAsync(shortWait?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
             else logger.NodeStopTimedOut(running.Node.Id);

@@ -17,8 +17,7 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
     public RaftStatus Best => statuses.MaxBy(Rank) ?? throw CreateFailure();
 
     /// <summary>Whether the nodes have the logs of different clusters. A blank node belongs to none.</summary>
-    public bool AreOfSeveralClusters =>
-        statuses.Where(status => status.Members.Count > 0).DistinctBy(status => status.Node.ClusterIdentity).Count() > 1;
+    public bool AreOfSeveralClusters => statuses.Where(HasLog).DistinctBy(status => status.Node.ClusterIdentity).Count() > 1;
 
     /// <summary>Returns the addresses to which a request may be sent.</summary>
     /// <remarks>A frozen process would accept a change now, and execute it at any later time. So each must have answered.</remarks>
@@ -61,13 +60,18 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
         return json;
     }
 
-    private static bool IsUnconfirmed(RaftStatus status) => status.Node.Alarms.Contains(nameof(AlarmKind.RestoreUnconfirmed));
+    /// <remarks>The members show nothing: a blank node reports those of the cluster that its peers belong to.</remarks>
+    private static bool HasLog(RaftStatus status) => status.Node.LastIndex > 0;
+
+    /// <remarks>Only voters have the alarm.</remarks>
+    private static bool IsUnconfirmed(RaftStatus status) => status.Members.Select(member => member.Node).Append(status.Node)
+        .Any(node => node?.Alarms.Contains(nameof(AlarmKind.RestoreUnconfirmed)) == true);
 
     /// <remarks>Of equal views the first counts, so that the same address answers each time while there is a leader.</remarks>
-    private static (bool, bool, bool, ulong, ulong) Rank(RaftStatus status)
+    private static (bool, bool, bool, bool, ulong, ulong) Rank(RaftStatus status)
     {
         var (term, index) = status.Leader is null ? (status.Node.LastTerm, status.Node.LastIndex) : (status.Term, 0);
-        return (status.Members.Count > 0, !IsUnconfirmed(status), status.Leader is not null, term, index);
+        return (HasLog(status), status.Members.Count > 0, !IsUnconfirmed(status), status.Leader is not null, term, index);
     }
 
     private static string[] Format(NodeAnswer answer) => answer.Status is not { Node: var node } status
@@ -76,7 +80,7 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
         [
             answer.Url.Authority, $"S{node.Id}", status.Cluster, node.ClusterIdentity, status.Leader is { } leader ? $"S{leader}" : "-",
             $"{status.Term}", $"{node.LastTerm}:{node.LastIndex}",
-            status.Members.Count == 0 ? "blank" : IsUnconfirmed(status) ? "unconfirmed" : "established",
+            !HasLog(status) ? "blank" : IsUnconfirmed(status) ? "unconfirmed" : "established",
         ];
 
     private ToolException CreateFailure() =>

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
@@ -46,6 +48,34 @@ public sealed class WebApplicationTests
         await WebHosts.WaitUntil(() => hosts.GetNode(new(1)).State.Role is Role.PreCandidate);
         Assert.Matches(
             @"^S1 cannot serve: no leader for [\d.]+ s; S2 and S3 are unreachable$", (await hosts.CheckReadiness(new(1))).Description);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Node_that_restores_its_snapshot_for_long_is_live_and_has_no_alarm()
+    {
+        var (id, program) = (new NodeId(1), new SlowToRestore());
+        using var restore = program.Restore;
+        var directory = Directory.CreateTempSubdirectory("rxraft-");
+        await using (var hosts = new WebHosts((services, raft) => services.AddRaft(raft, program)))
+        {
+            foreach (var node in hosts.Ids) await hosts.Start(node, node == id ? [$"DataDirectory={directory.FullName}"] : []);
+            await GetNode(hosts, id).ProposeAsync("a");
+            await hosts.GetNode(id).TakeSnapshotAsync();
+            await hosts[id].StopAsync();
+            program.IsSlow = true;
+
+            await hosts.Start(id, $"DataDirectory={directory.FullName}");
+            await WebHosts.WaitUntil(() => hosts.GetNode(id).State is { StateMachine.Stall.IsSome: true, LeaderId.IsSome: true });
+
+            Assert.False(hosts.GetNode(id).State.HasAlarm(AlarmKind.StateMachineStalled));
+            Assert.Equal((200, 503), await hosts.Probe(id));
+            Assert.Contains("is still restoring the snapshot", (await hosts.CheckReadiness(id)).Description);
+            restore.Release();
+            await hosts.WaitUntilReady(id);
+        }
+
+        directory.Delete(recursive: true);
     }
 
     [Fact]
@@ -104,4 +134,32 @@ public sealed class WebApplicationTests
 
     private static RaftNode<Arr<string>, string, int> GetNode(WebHosts hosts, NodeId id) =>
         (RaftNode<Arr<string>, string, int>)hosts.GetNode(id);
+
+    private sealed class SlowToRestore : IStateMachine<Arr<string>, string, int>, ISerializer<Arr<string>>
+    {
+        private static readonly ListStateMachine List = ListStateMachine.Instance;
+
+        public BlockingWork Restore { get; } = new();
+
+        public bool IsSlow { get; set; }
+
+        public Arr<string> InitialState => List.InitialState;
+
+        public ISerializer<Arr<string>> StateSerializer => this;
+
+        public ISerializer<string> CommandSerializer => List.CommandSerializer;
+
+        public ISerializer<int> ResultSerializer => List.ResultSerializer;
+
+        public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context) =>
+            List.Apply(state, command, context);
+
+        public void Serialize(Arr<string> value, IBufferWriter<byte> writer) => List.StateSerializer.Serialize(value, writer);
+
+        public Arr<string> Deserialize(ReadOnlyMemory<byte> bytes)
+        {
+            if (IsSlow && !bytes.IsEmpty) Restore.Run();
+            return List.StateSerializer.Deserialize(bytes);
+        }
+    }
 }

@@ -53,6 +53,14 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     public async Task Status_with_one_leader_has_no_further_table() => Assert.DoesNotContain("IDENTITY", (await Run("status")).Output);
 
     [Fact]
+    public async Task Blank_node_that_reports_the_members_of_its_peers_is_no_further_cluster()
+    {
+        statuses[0] = statuses[0] with { Node = statuses[0].Node with { ClusterIdentity = "none", LastTerm = 0, LastIndex = 0 } };
+
+        (await Run("backup", file, "--stale")).Succeeds();
+    }
+
+    [Fact]
     public async Task Stale_backup_comes_from_the_latest_log()
     {
         LoseLeader((7, 4), (7, 25), (6, 90));

@@ -45,6 +45,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         {
             if (router.Choose() is not var (connection, reset))
             {
+                sender.Pool.ThrowIfNeverServed();
                 await sender.Pause(RequestTimeouts.Never, failures, stop.Token).ConfigureAwait(false);
                 continue;
             }

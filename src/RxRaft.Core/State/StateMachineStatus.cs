@@ -17,7 +17,11 @@ public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated,
 /// <param name="Index">The entry that the work belongs to; zero for work without an entry, such as a read.</param>
 /// <param name="Description">An English noun phrase for the log, such as <c>the command at #7 (Add 5)</c>.</param>
 [Experimental("RXRAFT001")]
-public sealed record StalledWork(LogIndex Index, string Description);
+public sealed record StalledWork(LogIndex Index, string Description)
+{
+    /// <summary>Whether the duration is normal, because the work reads or converts the whole state. It then raises no alarm.</summary>
+    public bool IsExpected { get; init; }
+}
 
 /// <summary>What a follower reports about its state machine.</summary>
 /// <param name="LastApplied">Inclusive: the last index that it has applied.</param>

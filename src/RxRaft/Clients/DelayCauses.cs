@@ -32,6 +32,7 @@ internal static class DelayCauses
         var self = state.Self;
         if (state.Compaction.Incoming.IsSome) return $"{self} is receiving a snapshot from {leader}";
         if (!IsAcceptedMember(state)) return $"the leader {leader} has not accepted {self} as a member with this disk";
+        if (state.StateMachine.Stall.Case is StalledWork { IsExpected: true } work) return $"{self} is still {work.Description}";
         if (state.IsServicePaused) return "the restore is not confirmed yet";
         if (state.LastApplied < state.CommitIndex)
             return $"the state machine of {self} has applied {state.LastApplied}, but {state.CommitIndex} is committed";

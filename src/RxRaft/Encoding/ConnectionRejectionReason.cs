@@ -57,6 +57,12 @@ public enum ConnectionRejectionReason
     /// <summary>The bytes of a frame are not a valid message.</summary>
     Malformed = 11,
 
-    /// <summary>A remote client has connected to a node that serves none, or already has as many as it may.</summary>
+    /// <summary>A remote client has connected to a node that serves none.</summary>
     ClientNotServed = 12,
+
+    /// <summary>A remote client has connected to a node that has <see cref="TcpConnectionOptions.MaxClients"/> already.</summary>
+    TooManyClients = 13,
+
+    /// <summary>A remote client has connected to a node that is still starting. The node neither reports nor counts that.</summary>
+    NodeStarting = 14,
 }

@@ -18,6 +18,7 @@ internal sealed class StateMachineMonitor(
     private const int WindowSamples = 2 * SamplesPerSecond;         // the bits of a uint
     private const int BlockedSamples = SamplesPerSecond;
     private const int StalledSamples = 2 * SamplesPerSecond;
+    private const int MaxExpectedSamples = 10 * 60 * SamplesPerSecond;      // of work on the whole state, which has at most 2 GB
     private const int MaxRecoverySamples = 10 * SamplesPerSecond;
 
     /// <summary>Samples skipped between two others, after a window without work. Saves a third of an idle node's cost.</summary>
@@ -81,7 +82,9 @@ internal sealed class StateMachineMonitor(
             : now < saturatedUntil ? StateMachineLoad.Saturated
             : busyCount >= WindowSamples / 4 ? StateMachineLoad.Busy
             : StateMachineLoad.Low;
-        return new(load, isSaturated, pause >= StalledSamples && Volatile.Read(ref stalledWork.Value) is { } work ? Some(work) : None);
+        var stall = pause >= StalledSamples ? Volatile.Read(ref stalledWork.Value) : null;
+        if (stall is not null && pause >= MaxExpectedSamples) stall = stall with { IsExpected = false };
+        return new(load, isSaturated, Optional(stall));
     }
 
     private StrongBox<StalledWork?> DescribeWork() => progress.CurrentWork switch
@@ -93,12 +96,15 @@ internal sealed class StateMachineMonitor(
         StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
         StateMachineWorkItem.CheckTimers => new(new(LogIndex.Zero, "a timer (GetNextTimer, or Apply for its command)")),
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
-        StateMachineWorkItem.Restore({ LastIncluded: var last }, _, _) => new(new(last.Index, $"restoring the snapshot at {last}")),
+        StateMachineWorkItem.Restore({ LastIncluded: var last }, _, _) =>
+            new(new(last.Index, $"restoring the snapshot at {last}") { IsExpected = true }),
         var other => throw Unreachable.Case(other),
     };
 
     private StrongBox<StalledWork?> DescribeEntry(LogEntry entry)
     {
+        if (entry.Payload is Payload.Configure)
+            return new(new(entry.Index, $"converting the state at {entry.Index} (UpgradeState or ApplyRestore)") { IsExpected = true });
         if (entry.Payload is not Payload.Command command) return new(new(entry.Index, $"the entry at {entry.Index}"));
 
         var name = $"the command at {entry.Index}";

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
 using System.Reactive.Linq;
@@ -411,6 +412,32 @@ public sealed class RemoteClientTests
         await using var cluster = new ServingCluster(1) { ServesClients = servesClients }.StartAll();
 
         Assert.Contains(error, await GetFirstProblem(cluster, options => options with { Cluster = new(name) }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_that_is_starting_gives_no_advice_and_reports_nothing()
+    {
+        await using var cluster = new ServingCluster(1);
+        await using var transport = TcpTransport.Start(new(Name, S1, cluster.Addresses[S1]));
+        var events = new List<TransportEvent>();
+        transport.SynchronousEvents.Subscribe(events.Add);
+
+        Assert.EndsWith("S1 is starting", await GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+        transport.SetMembers([], []);
+        await transport.DisposeAsync();
+
+        Assert.Empty(events);
+        Assert.InRange(transport.Clients.StartDeadline - Environment.TickCount64, -MaxWait.TotalMilliseconds, 5_000);
+    }
+
+    [Fact]
+    public async Task Subscriptions_fail_if_no_node_serves_clients()
+    {
+        await using var cluster = new ServingCluster(2) { ServesClients = false }.StartAll();
+        var client = cluster.Connect();
+
+        await AssertRejected("call ServeClients", client.Changes().FirstAsync().ToTask().WaitAsync(MaxWait));
+        await AssertRejected("call ServeClients", client.Observe(GetValue, "x").FirstAsync().ToTask().WaitAsync(MaxWait));
     }
 
     [Fact]

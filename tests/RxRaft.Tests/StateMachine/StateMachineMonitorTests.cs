@@ -29,6 +29,24 @@ public sealed class StateMachineMonitorTests
         Assert.Equal(new StalledWork(new(5), "the command at #5"), firstStall);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Work_on_the_whole_state_is_expected_for_minutes_but_not_for_ever(bool isSnapshot)
+    {
+        var (position, last) = (new LogPosition(new(1), new(5)), Option<StalledWork>.None);
+        progress.OnQueued(isSnapshot
+            ? new StateMachineWorkItem.Restore(new(position, ClusterConfiguration.Of(1), 1), new byte[1])
+            : new StateMachineWorkItem.Apply(Seq1(new LogEntry(position, new Payload.Configure(ClusterConfiguration.Of(1))))));
+        new StateMachineMonitor(progress, _ => "", clock).Run(clock)
+            .Subscribe(input => last = ((Input.StateMachineMeasured)input).Status.Stall);
+
+        clock.AdvanceBy(TimeSpan.FromMinutes(9));
+        Assert.True(last.Exists(work => work.IsExpected));
+        clock.AdvanceBy(TimeSpan.FromMinutes(1));
+        Assert.True(last.Exists(work => !work.IsExpected));
+    }
+
     [Fact]
     public void Long_batch_that_makes_progress_is_no_stall()
     {

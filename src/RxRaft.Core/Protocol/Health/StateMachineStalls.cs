@@ -14,7 +14,7 @@ internal static class StateMachineStalls
     public static Transition OnMeasured(NodeState state, StateMachineStatus status)
     {
         var updated = state with { StateMachine = status };
-        return status.Stall.Case is StalledWork stall && !HasStopped(state)
+        return status.Stall.Case is StalledWork { IsExpected: false } stall && !HasStopped(state)
             ? updated.RaiseAlarm(
                 AlarmKind.StateMachineStalled,
                 $"The state machine is stalled by {stall.Description}. If that does not end, take a stack dump and restart the node")

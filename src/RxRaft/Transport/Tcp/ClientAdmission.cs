@@ -12,12 +12,19 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
     /// <summary>Each wait takes time for all sockets of a thread. But a thread for each client would slow garbage collection.</summary>
     private const int MaxClientsPerThread = 64;
 
+    /// <summary>How long after the start of the node <c>ServeClients</c> may still be on its way, even on a busy machine.</summary>
+    private const int StartMilliseconds = 5_000;
+
     private readonly Lock gate = new();
     private readonly Dictionary<SocketThread, int> clientsByThread = [];
     private readonly List<ClientVersion> connected = [];
 
     /// <summary>Serves a connection until it ends, on the given thread. Null while the node serves no clients.</summary>
     public Func<Stream, SocketThread, ClientVersion, Task>? Handler { get; set; }
+
+    /// <summary>Until this <see cref="Environment.TickCount64"/>, a missing <see cref="Handler"/> is no mistake.</summary>
+    /// <remarks>The transport listens before its node exists, and only a node can serve clients.</remarks>
+    public long StartDeadline { get; set; } = long.MaxValue;
 
     /// <summary>Returns how the requests of a client are rejected at the moment because of its version; null if they are served.</summary>
     public Func<ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = _ => null;
@@ -33,6 +40,9 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
 
     /// <summary>The longest time without bytes from a client.</summary>
     public TimeSpan FrameTimeout => options.FrameTimeout;
+
+    /// <summary>Records that the node runs. Only the first call counts.</summary>
+    public void OnNodeStarted() => StartDeadline = Math.Min(StartDeadline, Environment.TickCount64 + StartMilliseconds);
 
     /// <summary>Counts the connected clients of each version.</summary>
     public IReadOnlyDictionary<ClientVersion, int> CountVersions()
@@ -52,6 +62,8 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
         if (result is HandshakeResult.Rejected(var reason, var detail)) throw Handshake.SendRejection(stream, reason, detail);
         if (stream is TlsStream tls && NodeCertificate.FindClientProblem(tls.PeerChain!.Certificates[0], options.Cluster) is { } problem)
             throw Handshake.SendRejection(stream, ConnectionRejectionReason.WrongCertificate, problem);
+        if (Handler is null && Environment.TickCount64 < StartDeadline)
+            throw Handshake.SendRejection(stream, ConnectionRejectionReason.NodeStarting, $"{options.NodeId} is starting");
         if (Handler is not { } serve)
             throw Handshake.SendRejection(
                 stream, ConnectionRejectionReason.ClientNotServed, $"{options.NodeId} serves no remote clients: call ServeClients there");
@@ -60,7 +72,7 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
         var version = ClientVersion.FromProto(hello.ClientVersion ?? new());
         if (TryAdd(version)) return ServeAsync(serve, stream, networkStream, version);
 
-        throw Handshake.SendRejection(stream, ConnectionRejectionReason.ClientNotServed, TextFormat.Invariant(
+        throw Handshake.SendRejection(stream, ConnectionRejectionReason.TooManyClients, TextFormat.Invariant(
             $"{options.NodeId} already has {options.MaxClients} clients: use one client per process, or raise MaxClients"));
     }
 

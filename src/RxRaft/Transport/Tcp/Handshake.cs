@@ -158,7 +158,7 @@ internal static class Handshake
                 $"The peer selected version {welcome.Version}, but this node supports only version {Version}"));
 
     private static ConnectionRejectedException CreateException(Proto.Rejection rejection) => new(
-        rejection.Reason <= (uint)ConnectionRejectionReason.ClientNotServed
+        rejection.Reason <= (uint)Enum.GetValues<ConnectionRejectionReason>()[^1]
             ? (ConnectionRejectionReason)rejection.Reason
             : ConnectionRejectionReason.Other,
         TextFormat.Invariant($"The peer rejected the connection for reason {rejection.Reason}: {SanitizeForLog(rejection.Detail)}"));

@@ -279,6 +279,7 @@ internal sealed class InboundConnection(
         : closeReason is not null ? null
         : failure switch
         {
+            ConnectionRejectedException { Reason: ConnectionRejectionReason.NodeStarting } => null,
             ConnectionRejectedException rejected => (rejected.Reason, rejected.Message),
             InvalidFrameException invalid => (invalid.Reason, invalid.Message),
             IOException when IsHandshaking && TlsStream is not null && peer.IsNone => (ConnectionRejectionReason.TlsFailed,

@@ -148,7 +148,11 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed) => peers.SetMembers(members, removed);
+    public void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed)
+    {
+        peers.SetMembers(members, removed);
+        Clients.OnNodeStarted();
+    }
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
