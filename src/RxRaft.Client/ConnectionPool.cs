@@ -13,7 +13,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private readonly RemoteClientOptions options;
     private readonly ClientVersion version;
     private readonly TlsAuthenticator? tls;
-    private readonly IDisposable? certificateChecks;
+    private readonly DedicatedThreadScheduler? certificateChecks;
     private readonly Lock gate = new();
     private readonly Dictionary<string, Link> links = [];
     private CancellationTokenSource replaced = new();

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
@@ -16,6 +17,7 @@ namespace RxRaft.Transport;
 /// Use it once, on the thread of the dialer.
 /// </remarks>
 /// <param name="handshake">Turns a connected socket into the result, which then owns it.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and its token is used after the end.")]
 internal sealed class AddressRace<T>(Dialer dialer, EndPoint address, Func<OutboundSocket, CancellationToken, Task<T>> handshake)
     where T : class, IDisposable
 {
@@ -27,7 +29,7 @@ internal sealed class AddressRace<T>(Dialer dialer, EndPoint address, Func<Outbo
     private readonly List<IPEndPoint> untried = [];
     private readonly List<Task> steps = [];
     private readonly List<ConnectFailure> failures = [];
-    private readonly CancellationTokenSource decided = new();       // never disposed: its token is used after the end
+    private readonly CancellationTokenSource decided = new();
     private TaskCompletionSource? change;
     private IPEndPoint? latest;
     private TimeSpan nextStart;

@@ -7,7 +7,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>Opens connections to one host, without the thread pool: for nodes, remote clients, probes and the tool.</summary>
+/// <summary>Opens connections to one host: for nodes, remote clients, probes and the tool. Its steps need no thread pool.</summary>
 /// <remarks>
 /// Each connection is an <see cref="AddressRace{T}"/>. The dialer keeps what one race leaves to the next: the lookups, and the address
 /// that has worked. Use it on its thread.

@@ -125,7 +125,7 @@ internal sealed class SendQueue(
     /// <summary>Whether the current write has made no progress for <see cref="TcpConnectionOptions.FrameTimeout"/>.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
     /// <param name="lastProgressAt">The time at which the connection has last accepted a part of a write.</param>
-    public bool IsWriteStalled(long now, long lastProgressAt = 0)
+    public bool IsWriteStalled(long now, long lastProgressAt)
     {
         lock (gate) return isWriting && now - Math.Max(writeStartedAt, lastProgressAt) > options.FrameTimeout.TotalMilliseconds;
     }

@@ -20,7 +20,7 @@ public class BusyLinksTests
     {
         var follower = PassOneSecond(Given.FollowerOf(S3, term: 4).Propose(10).State, busy: S3);
 
-        Assert.Empty(follower.Receive(S3, Messages.Heartbeat(4)).Answers());
+        Assert.Single(follower.Receive(S3, Messages.Heartbeat(4)).State.ForwardedRequests.Proposals.Keys);
     }
 
     [Fact]
