@@ -16,7 +16,7 @@ public sealed class IdentificationTests
         store.Redeploy(node, new(foreign, default));
         store.RunForMilliseconds(2_000);
 
-        Assert.Contains("another cluster", store.GetAlarm(node), StringComparison.Ordinal);
+        Assert.Contains("different clusters", store.GetAlarm(node), StringComparison.Ordinal);
         Assert.Equal(foreign.Log, store.Cluster.GetState(node).Log);
         Assert.Equal(term, store.Cluster.GetState(store.Leader).CurrentTerm);
     }
