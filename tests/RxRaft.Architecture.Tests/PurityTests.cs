@@ -18,13 +18,14 @@ public sealed class PurityTests
     private static readonly Assembly Core = typeof(Raft).Assembly;
 
     /// <summary>
-    /// The exceptions: the state machine applies thousands of entries in a row, and changes these objects in place. The last one
-    /// exists only while one snapshot is written or read.
+    /// The exceptions: the state machine applies thousands of entries in a row, and changes these objects in place. The last two
+    /// exist only while one snapshot is written or read.
     /// </summary>
     private static readonly Type[] Accumulators =
     [
-        typeof(ReplicatedStateBuilder<,>), Core.GetType("RxRaft.Protocol.ActiveSession`1", throwOnError: true)!,
-        Core.GetType("RxRaft.Protocol.StoredOutcomeFormat`1", throwOnError: true)!,
+        typeof(ReplicatedStateBuilder<,>),
+        .. new[] { "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "StoredOutcomeFormat`1", "CountingWriter" }
+            .Select(name => Core.GetType($"RxRaft.Protocol.{name}", throwOnError: true)!),
     ];
 
     [Fact]

@@ -13,6 +13,12 @@ public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, lon
     /// <summary>No snapshot is being taken or received.</summary>
     public static readonly CompactionState Idle = new(None, 0, None);
 
+    /// <summary>When the last snapshot was started.</summary>
+    public MonotonicTime StartTime { get; init; }
+
+    /// <summary>Until then, only a long log starts another snapshot, because the last one took so much time.</summary>
+    public MonotonicTime PauseEnd { get; init; }
+
     /// <summary>After a failed snapshot: the earliest time of the next one, and the delay that led to this time.</summary>
     public Option<(MonotonicTime At, TimeSpan Delay)> Retry { get; init; }
 

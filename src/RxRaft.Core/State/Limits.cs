@@ -59,9 +59,9 @@ public sealed record Limits
 
     /// <summary>
     /// The maximum number of idempotency keys that the cluster remembers, each with its result. Commands with further keys are rejected
-    /// until old ones expire. The setting of the proposing node counts. Default: 1,000,000.
+    /// until old ones expire. The setting of the proposing node counts. Default: 3,000,000.
     /// </summary>
-    public int MaxIdempotencyKeys { get; init; } = 1_000_000;
+    public int MaxIdempotencyKeys { get; init; } = 3_000_000;
 
     /// <summary>The maximum number of committed entries that a learner may lack to become a voter. Default: 128.</summary>
     public int MaxPromotionLag { get; init; } = 128;

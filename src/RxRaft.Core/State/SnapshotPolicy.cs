@@ -1,7 +1,10 @@
 namespace RxRaft;
 
 /// <summary>When a node takes a snapshot of its state machine, and how many entries then stay in the log.</summary>
-/// <remarks>§5.1.2. A snapshot is taken when either <see cref="Entries"/> or <see cref="Bytes"/> is reached.</remarks>
+/// <remarks>
+/// §5.1.2. A snapshot is taken when either <see cref="Entries"/> or <see cref="Bytes"/> is reached. After a snapshot of more than 1 MiB,
+/// the log must also have grown in proportion to it: see <see cref="ExpansionFactor"/>.
+/// </remarks>
 public sealed record SnapshotPolicy
 {
     /// <summary>The default policy.</summary>
@@ -17,22 +20,36 @@ public sealed record SnapshotPolicy
     public long Bytes { get; init; } = 16 << 20;
 
     /// <summary>
-    /// The number of entries in the snapshot that also stay in the log, for followers that are only slightly behind.
-    /// Default: 1,000.
+    /// How large the log may become before the next snapshot, as a multiple of a snapshot of more than 1 MiB. From a quarter of that, one
+    /// is taken as soon as snapshots then use at most a tenth of the time. A higher value costs less work, but more memory and a longer
+    /// restart. 0 ignores the size of the snapshot. Default: 2.
+    /// </summary>
+    public double ExpansionFactor { get; init; } = 2;
+
+    /// <summary>
+    /// The size of the log that a node may keep in memory, in bytes as counted by <see cref="LogEntry.Size"/>. It then takes a snapshot,
+    /// however large its state is. If it cannot, it stores no more commands. Above 0.
+    /// Default: null, which means an eighth of the memory of the process, and at most 1 GiB.
+    /// </summary>
+    public long? MaxLogBytes { get; init; }
+
+    /// <summary>
+    /// The number of entries in the snapshot that also stay in the log, for followers that are only slightly behind. They take at most a
+    /// quarter of <see cref="MaxLogBytes"/>. Default: 1,000.
     /// </summary>
     public int TrailingEntries { get; init; } = 1_000;
 
     /// <summary>
     /// The largest serialized state, in bytes, that is read back and compared before its snapshot replaces log entries. That needs
-    /// memory for a second copy of the state. A larger state is used unverified, with a warning. 0 turns it off. Default: 64 MiB.
-    /// The results that are stored for retries are always read back.
+    /// memory for a second copy of the state. A larger state is used unverified, with a warning. 0 turns it off. The results that are
+    /// stored for retries are always read back. Default: null, which means 1/32 of the memory of the process, and at most 64 MiB.
     /// </summary>
-    public long MaxVerifiedBytes { get; init; } = 64 << 20;
+    public long? MaxVerifiedBytes { get; init; }
 
     /// <summary>
     /// The maximum size of the entries that a leader keeps, on disk and in memory, for a follower that is catching up from a snapshot.
     /// In bytes as counted by <see cref="LogEntry.Size"/>, checked with each heartbeat. It must cover the writes during one transfer.
-    /// Above 0; default: 256 MiB.
+    /// Above 0; default: 256 MiB. At most twice <see cref="MaxLogBytes"/> counts.
     /// </summary>
     public long MaxCatchUpBytes { get; init; } = 256 << 20;
 
@@ -45,11 +62,27 @@ public sealed record SnapshotPolicy
     /// </summary>
     public TimeSpan CatchUpGracePeriod { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The <see cref="MaxLogBytes"/> in force.</summary>
+    internal long LogLimit => MaxLogBytes ?? 1 << 30;
+
+    /// <summary>The <see cref="MaxVerifiedBytes"/> in force.</summary>
+    internal long VerificationLimit => MaxVerifiedBytes ?? 64 << 20;
+
+    /// <summary>Returns this policy with defaults that fit a process with little memory.</summary>
+    /// <remarks>Objects take up to about ten times their size in JSON, and entries up to twice their <see cref="LogEntry.Size"/>.</remarks>
+    internal SnapshotPolicy FitInto(long memoryBytes) => this with
+    {
+        MaxLogBytes = MaxLogBytes ?? (memoryBytes / 8 < LogLimit ? memoryBytes / 8 : null),
+        MaxVerifiedBytes = MaxVerifiedBytes ?? (memoryBytes / 32 < VerificationLimit ? memoryBytes / 32 : null),
+    };
+
     /// <summary>One text for each invalid value, with its name.</summary>
     internal Seq<string> Problems =>
         Seq<(bool IsInvalid, string Text)>(
             (Entries <= 0, DescribeProblem(nameof(Entries), Entries, "above 0")),
             (Bytes <= 0, DescribeProblem(nameof(Bytes), Bytes, "above 0")),
+            (ExpansionFactor is not (>= 0 and <= 1000), DescribeProblem(nameof(ExpansionFactor), ExpansionFactor, "0 to 1000")),
+            (MaxLogBytes <= 0, DescribeProblem(nameof(MaxLogBytes), MaxLogBytes, "above 0")),
             (MaxVerifiedBytes < 0, DescribeProblem(nameof(MaxVerifiedBytes), MaxVerifiedBytes, "at least 0")),
             (MaxCatchUpBytes <= 0, DescribeProblem(nameof(MaxCatchUpBytes), MaxCatchUpBytes, "above 0")),
             (MinCatchUpBytesPerSecond <= 0, DescribeProblem(nameof(MinCatchUpBytesPerSecond), MinCatchUpBytesPerSecond, "above 0")),

@@ -101,7 +101,7 @@ public interface IStateMachine<TState, TCommand, TResult>
 
     /// <summary>Converts states for snapshots.</summary>
     /// <remarks>
-    /// A state must be smaller than 2 GB. A larger state cannot be written: each snapshot fails with an alarm, and the log grows.
+    /// Snapshots are streamed to the storage. To stream them back too, implement <see cref="ISerializer{T}.DeserializeSequence"/>.
     /// </remarks>
     ISerializer<TState> StateSerializer { get; }
 

@@ -179,26 +179,25 @@ public static class ReplicatedState
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
         IdempotencyKey key, ReadOnlyMemory<byte> command)
     {
-        if (builder.KeyedResults.ByKey.Find(key.Hash).Case is RequestOutcome<TResult> first) return first;
+        if (builder.Keys.Find(key.Hash) is { } first) return first;
 
         if (IsTooLate(builder, key, key.KnownTime))
             return new RequestOutcome<TResult>.Rejected(RejectionCause.IdempotencyKeyExpired,
                 "the cluster may have forgotten the idempotency key since the call began: do not repeat the request");
 
         // To make room, an old key would have to be removed early, and its command could then be applied twice.
-        if (builder.KeyedResults.ByKey.Count >= key.MaxKeys)
+        if (builder.Keys.Count >= key.MaxKeys)
             return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys, TextFormat.Invariant(
                 $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));
 
         var outcome = ApplyCommand(stateMachine, builder, command);
-        builder.KeyedResults = builder.KeyedResults.Add(
-            KeyExpiration.Create(key, builder.ElapsedTime), outcome.WithoutException().ToStored(builder.FeatureLevel));
+        builder.Keys.Add(key, builder.ElapsedTime, builder.FeatureLevel, outcome.WithoutException());
         return outcome;
     }
 
     /// <summary>Whether an attempt that was sent at this elapsed time could apply its request a second time.</summary>
     private static bool IsTooLate<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, IdempotencyKey key, TimeSpan sentAt) =>
-        builder.KeyedResults.MayHaveForgotten(key.Hash, callStart: sentAt - key.CallAge);
+        builder.Keys.MayHaveForgotten(key.Hash, callStart: sentAt - key.CallAge);
 
     private static CommandOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,

@@ -19,7 +19,8 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     internal ReplicatedStateBuilder(ReplicatedState<TState, TResult> replica)
     {
         (LastApplied, State, sessions) = (replica.LastApplied, replica.State, replica.Sessions);
-        (FeatureLevel, ElapsedTime, KeyedResults) = (replica.FeatureLevel, replica.ElapsedTime, replica.KeyedResults);
+        (FeatureLevel, ElapsedTime) = (replica.FeatureLevel, replica.ElapsedTime);
+        Keys = new(replica.KeyedResults);
         WallClock = replica.WallClock;
         hasNewSessions = sessions.ById.Exists(session => session.LastUsedTime.IsNone);
     }
@@ -36,7 +37,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         FeatureLevel = FeatureLevel,
         ElapsedTime = ElapsedTime,
         WallClock = WallClock,
-        KeyedResults = KeyedResults,
+        KeyedResults = Keys.ToImmutable(),
     };
 
     internal int FeatureLevel { get; private set; }
@@ -54,7 +55,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>The term of the last entry that has advanced the clock. It is not part of the state.</summary>
     internal Term ClockTerm { get; private set; }
 
-    internal KeyedResults<TResult> KeyedResults { get; set; }
+    internal KeyTable<TResult> Keys { get; }
 
     /// <summary>That of the entry that is being applied.</summary>
     internal ApplyContext Context => new(FeatureLevel, ElapsedTime, LastApplied) { Term = Term, WallClock = WallClock };
@@ -66,7 +67,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         ElapsedTime += duration;
         ClockTerm = Term;
         if (hasNewSessions) BeginLifetimes();
-        if (!KeyedResults.ByKey.IsEmpty) KeyedResults = KeyedResults.RemoveExpired(ElapsedTime);
+        Keys.RemoveExpired(ElapsedTime);
     }
 
     internal void SetFeatureLevel(int level)

@@ -5,41 +5,33 @@ namespace RxRaft.Protocol;
 
 /// <summary>Writes the replicated state as the bytes of a snapshot, and reads it.</summary>
 /// <remarks>
-/// All numbers have 8 bytes, little-endian; times are in units of 100 ns; a block is a length and as many bytes.
+/// Numbers are varints unless they are fixed; times are in units of 100 ns; a block is a length and as many bytes.
 /// <code>
 /// version, last applied index
-/// feature level, elapsed time, wall clock, end of the repetitions of forgotten idempotency keys, number of keys
-/// for each key:      upper and lower half of the hash, expiration time, end of its repetitions, outcome
+/// feature level, elapsed time, wall clock, end of the repetitions of forgotten idempotency keys, number of queues of keys
+/// for each queue:    lifetime, feature level, number of keys
+///   for each key:      upper and lower half of the hash (fixed), time since the previous key, outcome
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
 ///                    next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
 ///   for each of these: sequence number, outcome
-/// a block with the state machine's state
+/// the state machine's state, and then its length (fixed), which is not known before
 /// </code>
 /// <see cref="StoredOutcomeFormat{TResult}"/> describes an outcome.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
-    private const ulong Version = 5;
+    private const ulong Version = 6;
     private const ulong NoTime = ulong.MaxValue;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
-    /// <param name="verifyState">Receives the state with its bytes, before they are written. They never change.</param>
     /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call. Throws to drop it.</param>
     /// <returns>The results that were left out.</returns>
     public static Option<DroppedResults> Write<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, IBufferWriter<byte> writer,
-        Action<TState, ReadOnlyMemory<byte>>? verifyState = null, Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
+        Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
-        var state = new ArrayBufferWriter<byte>();
-        stateMachine.StateSerializer.Serialize(replica.State, state);
-        verifyState?.Invoke(replica.State, state.WrittenMemory);
-
-        // A snapshot is read into one array. Results get half of what the state leaves; the keys and sessions themselves need room, too.
-        var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult)
-        {
-            FreeBytes = (System.Array.MaxLength - state.WrittenCount) / 2,
-        };
+        var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
         WriteNumber(writer, Version);
         WriteNumber(writer, replica.LastApplied.Value);
         WriteNumber(writer, (ulong)replica.FeatureLevel);
@@ -47,15 +39,8 @@ internal static class ReplicatedStateFormat
         WriteNumber(writer, (ulong)replica.WallClock.UtcTicks);
 
         WriteNumber(writer, (ulong)replica.KeyedResults.ForgottenUntil.Ticks);
-        WriteNumber(writer, (ulong)replica.KeyedResults.ByKey.Count);
-        foreach (var (expiresAt, key, repeatsEnd) in replica.KeyedResults.Expirations)
-        {
-            WriteNumber(writer, (ulong)(key >> 64));
-            WriteNumber(writer, unchecked((ulong)key));
-            WriteNumber(writer, (ulong)expiresAt.Ticks);
-            WriteNumber(writer, (ulong)repeatsEnd.Ticks);
-            outcomes.Write(writer, replica.KeyedResults.ByKey[key]);
-        }
+        WriteNumber(writer, (ulong)replica.KeyedResults.Queues.Count);
+        foreach (var queue in replica.KeyedResults.Queues) WriteKeys(writer, outcomes, queue);
 
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
         foreach (var (id, session) in replica.Sessions.ById)
@@ -64,20 +49,34 @@ internal static class ReplicatedStateFormat
             WriteSession(writer, outcomes, session);
         }
 
-        WriteBlock(writer, state.WrittenSpan);
+        var state = new CountingWriter(writer);
+        stateMachine.StateSerializer.Serialize(replica.State, state);
+        WriteFixed(writer, (ulong)state.Count);
         return outcomes.Dropped;
+    }
+
+    /// <summary>Returns the part of a snapshot that the state serializer has written.</summary>
+    /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot.</exception>
+    public static ReadOnlySequence<byte> GetStateBytes(ReadOnlySequence<byte> snapshot)
+    {
+        var end = snapshot.Length - sizeof(ulong);
+        var trailer = new SequenceReader<byte>(snapshot.Slice(Math.Max(0, end)));
+        var length = ReadFixed(ref trailer);
+        Require(length <= (ulong)end, "a snapshot is complete");
+        return snapshot.Slice(end - (long)length, (long)length);
     }
 
     /// <summary>Reads a snapshot. It drops results that cannot be read.</summary>
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of a known version.</exception>
     /// <exception cref="NotSupportedException">The state machine does not support the snapshot's feature level.</exception>
     public static ReplicatedState<TState, TResult> Read<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlyMemory<byte> bytes) => Read(stateMachine, bytes, out _);
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlyMemory<byte> bytes) => Read(stateMachine, new(bytes), out _);
 
     /// <summary>The same as the other overload, and says which results it has dropped.</summary>
     public static ReplicatedState<TState, TResult> Read<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlyMemory<byte> bytes, out Option<DroppedResults> dropped)
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped)
     {
+        var bytes = new SequenceReader<byte>(snapshot);
         var version = ReadNumber(ref bytes);
         Require(version == Version, $"a snapshot has format {Version}; this one has {version}, and needs another version of RxRaft");
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
@@ -90,11 +89,7 @@ internal static class ReplicatedStateFormat
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
         var keyed = KeyedResults<TResult>.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
         for (var count = ReadNumber(ref bytes); count > 0; count--)
-        {
-            var key = new UInt128(ReadNumber(ref bytes), ReadNumber(ref bytes));
-            var expiration = new KeyExpiration(new((long)ReadNumber(ref bytes)), key, RepeatsEnd: new((long)ReadNumber(ref bytes)));
-            keyed = keyed.Add(expiration, outcomes.Read(ref bytes));
-        }
+            keyed = keyed with { Queues = keyed.Queues.Add(ReadKeys(outcomes, ref bytes)) };
 
         var sessions = Map<SessionId, Session<TResult>>();
         for (var count = ReadNumber(ref bytes); count > 0; count--)
@@ -103,8 +98,9 @@ internal static class ReplicatedStateFormat
             sessions = sessions.Add(id, ReadSession(outcomes, ref bytes));
         }
 
-        var state = stateMachine.StateSerializer.Deserialize(ReadBlock(ref bytes));
-        Require(bytes.IsEmpty, "a snapshot has no bytes after the state");
+        var stateBytes = GetStateBytes(snapshot);
+        Require(stateBytes.Length + sizeof(ulong) == bytes.Remaining, "a snapshot has its state directly after its sessions");
+        var state = stateMachine.StateSerializer.DeserializeSequence(stateBytes);
         dropped = outcomes.Dropped;
         return new(lastApplied, state, new(sessions))
         {
@@ -113,6 +109,39 @@ internal static class ReplicatedStateFormat
             WallClock = new((long)wallClock, TimeSpan.Zero),
             KeyedResults = keyed,
         };
+    }
+
+    private static void WriteKeys<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyQueue<TResult> queue)
+    {
+        WriteNumber(writer, (ulong)queue.Lifetime.Ticks);
+        WriteNumber(writer, (ulong)queue.FeatureLevel);
+        WriteNumber(writer, (ulong)queue.Count);
+        var previous = TimeSpan.Zero;
+        for (var i = 0; i < queue.Count; i++)
+        {
+            var key = queue[i];
+            WriteFixed(writer, key.Upper);
+            WriteFixed(writer, key.Lower);
+            WriteNumber(writer, (ulong)(key.AppliedAt - previous).Ticks);
+            outcomes.Write(writer, key.Outcome.ToStored(queue.FeatureLevel));
+            previous = key.AppliedAt;
+        }
+    }
+
+    private static KeyQueue<TResult> ReadKeys<TResult>(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
+    {
+        var queue = new IndexedKeyQueue<TResult>(lifetime: new((long)ReadNumber(ref bytes)), featureLevel: (int)ReadNumber(ref bytes));
+        var time = TimeSpan.Zero;
+        for (var count = ReadNumber(ref bytes); count > 0; count--)
+        {
+            var (upper, lower) = (ReadFixed(ref bytes), ReadFixed(ref bytes));
+            time += new TimeSpan((long)ReadNumber(ref bytes));
+            var outcome = outcomes.Read(ref bytes);
+            var compact = outcome is RequestOutcome<TResult>.Applied(var result) ? new CommandOutcome<TResult>(result, null) : outcome;
+            queue.Add(new(upper, lower, time, compact));
+        }
+
+        return queue.ToImmutable();
     }
 
     private static void WriteSession<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, Session<TResult> session)
@@ -131,7 +160,7 @@ internal static class ReplicatedStateFormat
         }
     }
 
-    private static Session<TResult> ReadSession<TResult>(StoredOutcomeFormat<TResult> outcomes, ref ReadOnlyMemory<byte> bytes)
+    private static Session<TResult> ReadSession<TResult>(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
     {
         var lastUsedIndex = new LogIndex(ReadNumber(ref bytes));
         var lifetime = new TimeSpan((long)ReadNumber(ref bytes));

@@ -7,7 +7,20 @@ namespace RxRaft.Protocol;
 /// <summary>Writes and reads the numbers, blocks and texts of <see cref="ReplicatedStateFormat"/>.</summary>
 internal static class SnapshotBytes
 {
+    private const int MaxNumberLength = 10;
+
+    /// <summary>Writes a varint: 7 bits per byte, the low bits first.</summary>
     public static void WriteNumber(IBufferWriter<byte> writer, ulong value)
+    {
+        var bytes = writer.GetSpan(MaxNumberLength);
+        var length = 0;
+        for (; value >= 0x80; value >>= 7) bytes[length++] = unchecked((byte)(value | 0x80));
+        bytes[length] = (byte)value;
+        writer.Advance(length + 1);
+    }
+
+    /// <summary>Writes 8 bytes, little-endian.</summary>
+    public static void WriteFixed(IBufferWriter<byte> writer, ulong value)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(writer.GetSpan(sizeof(ulong)), value);
         writer.Advance(sizeof(ulong));
@@ -21,22 +34,49 @@ internal static class SnapshotBytes
 
     public static void WriteText(IBufferWriter<byte> writer, string text) => WriteBlock(writer, Encoding.UTF8.GetBytes(text));
 
-    public static ulong ReadNumber(ref ReadOnlyMemory<byte> bytes)
+    public static ulong ReadNumber(ref SequenceReader<byte> reader)
     {
-        Require(bytes.Length >= sizeof(ulong), "a snapshot is complete");
-        var value = BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span);
-        bytes = bytes[sizeof(ulong)..];
-        return value;
+        var value = 0UL;
+        for (var shift = 0; ; shift += 7)
+        {
+            Require(reader.TryRead(out var next) && shift < 64, "a snapshot is complete");
+            value |= (ulong)(next & 0x7F) << shift;
+            if (next < 0x80) return value;
+        }
     }
 
-    public static ReadOnlyMemory<byte> ReadBlock(ref ReadOnlyMemory<byte> bytes)
+    public static ulong ReadFixed(ref SequenceReader<byte> reader)
     {
-        var length = ReadNumber(ref bytes);
-        Require(length <= (ulong)bytes.Length, "a snapshot is complete");
-        var block = bytes[..(int)length];
-        bytes = bytes[(int)length..];
+        Require(reader.TryReadLittleEndian(out long value), "a snapshot is complete");
+        return unchecked((ulong)value);
+    }
+
+    /// <summary>Returns a copy, to which a result may keep a reference.</summary>
+    public static byte[] ReadBlock(ref SequenceReader<byte> reader)
+    {
+        var length = ReadNumber(ref reader);
+        Require(length <= (ulong)reader.Remaining, "a snapshot is complete");
+        var block = new byte[length];
+        reader.TryCopyTo(block);
+        reader.Advance(block.Length);
         return block;
     }
 
-    public static string ReadText(ref ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(ReadBlock(ref bytes).Span);
+    public static string ReadText(ref SequenceReader<byte> reader) => Encoding.UTF8.GetString(ReadBlock(ref reader));
+}
+
+/// <summary>Counts the bytes that are written through it.</summary>
+internal sealed class CountingWriter(IBufferWriter<byte> writer) : IBufferWriter<byte>
+{
+    public long Count { get; private set; }
+
+    public void Advance(int count)
+    {
+        writer.Advance(count);
+        Count += count;
+    }
+
+    public Memory<byte> GetMemory(int sizeHint = 0) => writer.GetMemory(sizeHint);
+
+    public Span<byte> GetSpan(int sizeHint = 0) => writer.GetSpan(sizeHint);
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using static RxRaft.Protocol.SnapshotBytes;
 
 namespace RxRaft.Protocol;
@@ -15,8 +14,8 @@ namespace RxRaft.Protocol;
 /// the same commands.
 /// </para>
 /// <para>
-/// An outcome is a feature level and a block with the result; or -1 and blocks with the type and message of an exception; or -2, the cause
-/// of a rejection and a block with its reason; or only -3, for a lost result. Texts are in UTF-8.
+/// An outcome is 0, for a lost result; or 1 and blocks with the type and message of an exception; or 2, the cause of a rejection and a
+/// block with its reason; or 2 plus the feature level, and a block with the result. Texts are in UTF-8.
 /// </para>
 /// </remarks>
 internal sealed class StoredOutcomeFormat<TResult>(
@@ -25,15 +24,12 @@ internal sealed class StoredOutcomeFormat<TResult>(
     /// <summary>The largest result that is kept. The limit also ends a lazy result that never ends.</summary>
     public const int MaxResultBytes = 16 << 20;
 
-    private const ulong FailedMarker = ulong.MaxValue, RejectedMarker = ulong.MaxValue - 1, LostMarker = ulong.MaxValue - 2;
+    private const ulong LostMarker = 0, FailedMarker = 1, RejectedMarker = 2;
 
     private static readonly RequestOutcome<TResult> Lost =
         new RequestOutcome<TResult>.ResultLost("it did not survive a snapshot or an upgrade, and a warning in the log of a node says why");
 
     private readonly LimitedBuffer buffer = new();
-
-    /// <summary>The bytes that further results and messages of exceptions may take in the snapshot.</summary>
-    public long FreeBytes { get; set; } = long.MaxValue;
 
     /// <summary>The results that were dropped so far.</summary>
     public Option<DroppedResults> Dropped { get; private set; }
@@ -42,10 +38,9 @@ internal sealed class StoredOutcomeFormat<TResult>(
     {
         if (outcome is RequestOutcome<TResult>.Failed(var type, var message))
         {
-            FreeBytes -= Encoding.UTF8.GetByteCount(message);
             WriteNumber(writer, FailedMarker);
             WriteText(writer, type);
-            WriteText(writer, FreeBytes >= 0 ? message : "");
+            WriteText(writer, message);
         }
         else if (outcome is RequestOutcome<TResult>.Rejected(var cause, var reason))
         {
@@ -55,8 +50,7 @@ internal sealed class StoredOutcomeFormat<TResult>(
         }
         else if (outcome is RequestOutcome<TResult>.Applied applied && TrySerialize(applied.Result))
         {
-            FreeBytes -= buffer.Written.Length;
-            WriteNumber(writer, (ulong)applied.FeatureLevel);
+            WriteNumber(writer, RejectedMarker + (ulong)applied.FeatureLevel);
             WriteBlock(writer, buffer.Written.Span);
         }
         else
@@ -65,12 +59,12 @@ internal sealed class StoredOutcomeFormat<TResult>(
         }
     }
 
-    public RequestOutcome<TResult> Read(ref ReadOnlyMemory<byte> bytes)
+    public RequestOutcome<TResult> Read(ref SequenceReader<byte> bytes)
     {
         var first = ReadNumber(ref bytes);
         if (first == LostMarker) return Lost;
         if (first == FailedMarker) return new RequestOutcome<TResult>.Failed(ReadText(ref bytes), ReadText(ref bytes));
-        if (first != RejectedMarker) return Deserialize(level: (int)first, ReadBlock(ref bytes));
+        if (first != RejectedMarker) return Deserialize(level: (int)(first - RejectedMarker), ReadBlock(ref bytes));
 
         return new RequestOutcome<TResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
     }
@@ -80,9 +74,6 @@ internal sealed class StoredOutcomeFormat<TResult>(
         try
         {
             Serialize(result);
-            if (buffer.Written.Length > FreeBytes)
-                throw new InvalidOperationException("the stored results are too large for a snapshot: keep them small, or use fewer keys");
-
             verify?.Invoke(result, buffer.Written);
             return true;
         }

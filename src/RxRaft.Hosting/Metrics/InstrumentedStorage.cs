@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
+using System.IO;
 using System.Threading;
 
 namespace RxRaft.Hosting;
@@ -12,7 +13,7 @@ namespace RxRaft.Hosting;
 /// changes that arrive in the meantime are combined into the next one.
 /// </remarks>
 internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration, TimeProvider time, NodeHistory? history = null)
-    : IStorage, ISnapshotPinning
+    : IStorage
 {
     private readonly TimeProvider time = time;
     private long writeStartedAt;
@@ -49,11 +50,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
         storage.SaveSnapshot(lastIncluded, configuration, write);
 
     /// <inheritdoc/>
-    public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
-        storage.ReadSnapshot(snapshot, offset, length);
-
-    /// <inheritdoc/>
-    public PinnedSnapshot? PinSnapshot() => (storage as ISnapshotPinning)?.PinSnapshot();
+    public Option<Stream> OpenSnapshot(Snapshot snapshot) => storage.OpenSnapshot(snapshot);
 
     private void RecordDuration(TimeSpan elapsed)
     {

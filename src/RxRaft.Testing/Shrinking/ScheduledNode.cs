@@ -217,9 +217,8 @@ internal sealed class ScheduledNode(
     }
 
     private void SendSnapshotChunk(Effect.SendSnapshotChunk chunk, MessageOrigin origin) =>
-        snapshotStore.Read(chunk.Snapshot, chunk.Offset, chunk.Length).IfSome(data => sendMessage(
-            origin, chunk.To,
-            chunk.ToMessage(data)));
+        snapshotStore.Open(chunk.Snapshot)
+            .IfSome(stream => sendMessage(origin, chunk.To, chunk.ToMessage(stream.ReadRange(chunk.Offset, chunk.Length))));
 
     private static StoredSnapshot CreateZeroedSnapshot(Snapshot snapshot) => new(snapshot, new byte[snapshot.Size]);
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -104,13 +105,13 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         });
     });
 
-    public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) => Observable.Defer(() =>
+    public Option<Stream> OpenSnapshot(Snapshot snapshot)
     {
+        if (!IsSnapshotDamaged || snapshot != damagedSnapshot) return snapshotStore.Open(snapshot);
+
         CheckFiles();
-        return snapshotStore.Read(snapshot, offset, length).Match(
-            bytes => IsSnapshotDamaged ? Observable.Throw<ReadOnlyMemory<byte>>(CreateCorruptionException()) : Observable.Return(bytes),
-            Observable.Empty<ReadOnlyMemory<byte>>);
-    });
+        return new SnapshotStream(snapshot.Size, (_, _) => throw CreateCorruptionException());
+    }
 
     /// <summary>Lets the current or next write end in a crash.</summary>
     /// <param name="completed">Whether the write is durable after the crash, or lost.</param>

@@ -15,13 +15,13 @@ namespace RxRaft.Storage;
 public sealed class Backup : IDisposable
 {
     private readonly BackupContents contents;
-    private readonly PinnedSnapshot snapshot;
+    private readonly Stream snapshot;
 
-    internal Backup(BackupContents contents, PinnedSnapshot snapshot)
+    internal Backup(BackupContents contents, Stream snapshot)
     {
         (this.contents, this.snapshot) = (contents, snapshot);
         var logLength = contents.EncodeBlocks().Sum(block => sizeof(int) + (long)block.Length);
-        Info = contents.Describe(BackupFile.HeaderLength + logLength + snapshot.Snapshot.Size + SHA256.HashSizeInBytes);
+        Info = contents.Describe(BackupFile.HeaderLength + logLength + snapshot.Length + SHA256.HashSizeInBytes);
     }
 
     /// <summary>What the backup contains, and the exact number of bytes that <see cref="WriteToAsync"/> writes.</summary>
@@ -41,7 +41,7 @@ public sealed class Backup : IDisposable
         var written = 0L;
         foreach (var part in GetParts())
         {
-            ObjectDisposedException.ThrowIf(snapshot.IsDisposed, this);
+            ObjectDisposedException.ThrowIf(!snapshot.CanRead, this);
             hash.AppendData(part.Span);
             await destination.WriteAsync(part, cancellationToken).ConfigureAwait(false);
             written += part.Length;
@@ -68,7 +68,7 @@ public sealed class Backup : IDisposable
             yield return block;
         }
 
-        for (var offset = 0L; offset < snapshot.Snapshot.Size; offset += SnapshotChecksums.BlockSize)
-            yield return snapshot.Read(offset, (int)Math.Min(SnapshotChecksums.BlockSize, snapshot.Snapshot.Size - offset));
+        for (var offset = 0L; offset < snapshot.Length; offset += SnapshotChecksums.BlockSize)
+            yield return snapshot.ReadRange(offset, (int)Math.Min(SnapshotChecksums.BlockSize, snapshot.Length - offset));
     }
 }

@@ -1,5 +1,4 @@
-using System.Reactive.Linq;
-using System.Reactive.Threading.Tasks;
+using System.IO;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -9,7 +8,7 @@ namespace RxRaft.Storage;
 public static class NodeBackups
 {
     /// <summary>Takes a backup from a leader, follower or learner, while the node continues to work. Runs on the thread pool.</summary>
-    /// <param name="node">The node. With a storage other than <see cref="FileStorage"/>, its snapshot is read into memory.</param>
+    /// <param name="node">The node.</param>
     /// <param name="cluster">The name of the node's cluster, which a restored cluster gets by default.</param>
     /// <param name="allowStale">
     /// False makes a linearizable read first, so that the backup has every write that was acknowledged before the call. True needs no
@@ -43,33 +42,22 @@ public static class NodeBackups
         while (true)
         {
             node.Runtime.View.ThrowIfStopped(cancellationToken);
-            var pinned = log.Snapshot.Size == 0
-                ? new PinnedSnapshot(log.Snapshot, bytes: default)
-                : await PinAsync(node, cancellationToken).ConfigureAwait(false);
-            if (pinned is { Snapshot: var snapshot } && snapshot.LastIncluded >= log.Snapshot.LastIncluded)
+            await Task.Yield();             // a thread of the node or its storage may have completed the last wait
+            var snapshot = node.State.Snapshot;
+            var stream = snapshot.Size == 0 ? new SnapshotStream(bytes: default) : node.Runtime.Options.Storage.OpenSnapshot(snapshot).Case;
+            if (stream is Stream bytes)
             {
                 var rest = log.WithSnapshot(snapshot, snapshot.LastIncluded);
-                await Task.Yield();         // a thread of the node or its storage may have completed the last wait
-                return new(new(cluster, node.Id, DateTimeOffset.UtcNow, allowStale, node.State.CurrentTerm, rest), pinned);
+                return new(new(cluster, node.Id, DateTimeOffset.UtcNow, allowStale, node.State.CurrentTerm, rest), bytes);
             }
 
-            pinned?.Dispose();              // the write that names the node's snapshot is not durable yet
+            // The snapshot is not stored yet, or has just been replaced.
             await node.Runtime.Clients.WaitBeforeRetry(deadline, failures: 1, cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static Task<bool> ReadAsync(RaftNode node, CancellationToken cancellationToken) =>
         node.Runtime.Clients.Repeat(deadline => node.TryReadAsync(cancellationToken, deadline), cancellationToken);
-
-    private static async Task<PinnedSnapshot?> PinAsync(RaftNode node, CancellationToken cancellationToken)
-    {
-        var (storage, snapshot) = (node.Runtime.Options.Storage, node.State.Snapshot);
-        if ((storage as ISnapshotPinning)?.PinSnapshot() is { } pinned) return pinned;
-
-        await Task.Yield();                 // the read may block, which a thread of the node must not
-        return await storage.ReadSnapshot(snapshot, offset: 0, checked((int)snapshot.Size))
-            .Select(bytes => new PinnedSnapshot(snapshot, bytes)).FirstOrDefaultAsync().ToTask(cancellationToken).ConfigureAwait(false);
-    }
 
     private static RaftRequestException CreateRejection(RejectionCause cause, string reason) =>
         new(new RequestOutcome.Rejected(cause, $"{reason}: take the backup from another node"));

@@ -45,9 +45,10 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
         using var directoryLock = LockExisting(files);
         var storage = Read(files);
         var log     = storage.Log.WithSnapshot(storage.Log.Snapshot, storage.Log.Snapshot.LastIncluded);
+        var reader  = new SnapshotReader(files, storage.Contents.Summary.SnapshotFile);
         return new(
             new(storage.Cluster, storage.Node, DateTimeOffset.UtcNow, MayBeStale: true, storage.State.CurrentTerm, log),
-            new(new SnapshotReader(files, storage.Contents.Summary.SnapshotFile)));
+            new SnapshotStream(log.Snapshot.Size, reader.Read, reader.ReleaseReference));
     }
 
     /// <inheritdoc cref="DataDirectory.Inspect"/>

@@ -1,3 +1,4 @@
+using System.IO;
 using System.Reactive.Linq;
 
 namespace RxRaft;
@@ -7,10 +8,8 @@ namespace RxRaft;
 /// <param name="storage">Stores term, vote, log and snapshots.</param>
 /// <param name="stateMachine">Queues work for the state machine, which runs it in order on its own scheduler.</param>
 /// <param name="requests">Completes the requests that were made at this node.</param>
-/// <param name="runExclusively">Runs an action in the node's input queue, while no step runs.</param>
 internal sealed class EffectInterpreter(
-    ITransport transport, IStorage storage, IObserver<StateMachineWorkItem> stateMachine, PendingRequests requests,
-    Action<Action> runExclusively)
+    ITransport transport, IStorage storage, IObserver<StateMachineWorkItem> stateMachine, PendingRequests requests)
 {
     /// <summary>
     /// The result of an effect that is already done and produces no input. <see cref="EffectRunner"/> recognizes it by reference.
@@ -52,21 +51,23 @@ internal sealed class EffectInterpreter(
             .Select(isStored => new Input.SnapshotChunkEnded(isStored, chunk.IsAwaited));
 
     /// <remarks>A chunk of a damaged snapshot counts as a lost message. The storage reports the damage.</remarks>
-    private IObservable<Input> SendChunk(Effect.SendSnapshotChunk chunk) =>
-        storage.ReadSnapshot(chunk.Snapshot, chunk.Offset, chunk.Length).SelectMany(bytes =>
+    private IObservable<Input> SendChunk(Effect.SendSnapshotChunk chunk)
+    {
+        using var stream = storage.OpenSnapshot(chunk.Snapshot).Case as Stream;
+        try
         {
-            var message = chunk.ToMessage(bytes);
-            runExclusively(() => Send(chunk.To, message));
+            return stream is null ? Completed : Send(chunk.To, chunk.ToMessage(stream.ReadRange(chunk.Offset, chunk.Length)));
+        }
+        catch (StorageCorruptionException)
+        {
             return Completed;
-        })
-        .Catch((StorageCorruptionException _) => Completed);
+        }
+    }
 
-    /// <summary>Reads the snapshot now, before a later write can replace it, and then queues the restore.</summary>
-    private IObservable<Input> RestoreSnapshot(Snapshot snapshot) =>
-        storage.ReadSnapshot(snapshot, offset: 0, checked((int)snapshot.Size)).FirstAsync()
-            .Select(bytes => new StateMachineWorkItem.Restore(snapshot, bytes))
-            .Catch((StorageCorruptionException damage) => Observable.Return(new StateMachineWorkItem.Restore(snapshot, default, damage)))
-            .SelectMany(EnqueueStateMachineWork);
+    /// <summary>Opens the snapshot now, before a later write can replace it, and then queues the restore.</summary>
+    private IObservable<Input> RestoreSnapshot(Snapshot snapshot) => storage.OpenSnapshot(snapshot).Case is Stream stream
+        ? EnqueueStateMachineWork(new StateMachineWorkItem.Restore(snapshot, stream))
+        : throw new InvalidOperationException($"The storage does not have its current snapshot, at {snapshot.LastIncluded}");
 
     private IObservable<Input> EnqueueStateMachineWork(StateMachineWorkItem work)
     {

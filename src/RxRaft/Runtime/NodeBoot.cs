@@ -3,13 +3,18 @@ using System.Security.Cryptography;
 
 namespace RxRaft;
 
-/// <summary>Boots a node with what the pure algorithm cannot get by itself: random numbers, and the date.</summary>
+/// <summary>Boots a node with what the pure algorithm cannot get by itself: random numbers, the date, and the size of the memory.</summary>
 internal static class NodeBoot
 {
-    /// <summary>Returns the options with a random seed, if they have none.</summary>
-    public static RaftNodeOptions WithSeed(RaftNodeOptions options) => options with
+    /// <summary>Returns the options with a random seed and limits that fit the memory, unless they have their own.</summary>
+    public static RaftNodeOptions WithDefaults(RaftNodeOptions options) => options with
     {
-        Settings = options.Settings with { Seed = options.Settings.Seed ?? unchecked((ulong)Random.Shared.NextInt64()) },
+        Settings = options.Settings with
+        {
+            Seed = options.Settings.Seed ?? unchecked((ulong)Random.Shared.NextInt64()),
+            Snapshots = options.Settings.Snapshots.FitInto(
+                IsRealRun(options) ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : long.MaxValue),
+        },
     };
 
     /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
@@ -38,7 +43,9 @@ internal static class NodeBoot
 
     /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>
     private static ulong? GetMinTerm(RaftNodeOptions options) =>
-        options is { Simulation.StartId: null, Scheduler: null or LocalScheduler, Settings.MinTerm: not 0 }
+        IsRealRun(options) && options.Settings.MinTerm is not 0
             ? Math.Max(options.Settings.MinTerm ?? 0, (ulong)Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
             : options.Settings.MinTerm;
+
+    private static bool IsRealRun(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler };
 }

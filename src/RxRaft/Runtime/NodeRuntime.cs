@@ -28,7 +28,7 @@ internal sealed class NodeRuntime : IDisposable
     public NodeRuntime(RaftNodeOptions options, int maxFeatureLevel = 1)
     {
         NodeOptionsValidation.Validate(options);
-        options = NodeBoot.WithSeed(options);
+        options = NodeBoot.WithDefaults(options);
         Options = options;
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
@@ -80,8 +80,7 @@ internal sealed class NodeRuntime : IDisposable
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var inputs = CollectInputs(stateMachine.Run(stateMachineWork), monitor);
         var inputQueue = Threads.InputQueue;
-        var interpreter = new EffectInterpreter(
-            Options.Transport, Options.Storage, stateMachineWork, Clients.Pending, inputQueue.RunExclusively);
+        var interpreter = new EffectInterpreter(Options.Transport, Options.Storage, stateMachineWork, Clients.Pending);
         var perform = Options.Simulation.InterceptEffects(interpreter.Perform);
         var step = RecordSteps(Options.Simulation.Step);
         var timing = new TimingMonitor(Report);

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.IO;
 using System.Reactive.Concurrency;
 using System.Runtime.InteropServices;
 
@@ -72,17 +73,18 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <returns>
     /// <see cref="Input.Applied"/>, after a report if results were dropped; or <see cref="Input.ApplyStopped"/> if it cannot be read.
     /// </returns>
-    public Seq<Input> Restore(Snapshot snapshot, ReadOnlyMemory<byte> bytes)
+    public Seq<Input> Restore(Snapshot snapshot, Stream bytes)
     {
         Option<DroppedResults> dropped;
         try
         {
-            replicatedState = ReplicatedStateFormat.Read(stateMachine, bytes, out dropped).ToBuilder();
+            using (bytes) replicatedState = ReplicatedStateFormat.Read(stateMachine, bytes.AsLazySequence(), out dropped).ToBuilder();
             stopped = null;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
-            return Seq1(Stop(snapshot, failure));
+            stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
+            return Seq1<Input>(stopped);
         }
 
         if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
@@ -95,10 +97,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
-
-    /// <summary>Applies nothing more, because a snapshot cannot be read.</summary>
-    public Input Stop(Snapshot snapshot, Exception failure) =>
-        stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
 
     /// <summary>
     /// Applies some entries, publishes their states, and then answers their clients. In this order, so that an answered client never sees

@@ -1,31 +1,47 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>Deserializes the parts of a snapshot while it is written, and compares them with the originals by value.</summary>
-/// <remarks>
-/// It uses the bytes that are in memory anyway. The checksums of the storage cover their way to the disk and back.
-/// </remarks>
+/// <summary>Deserializes the parts of a snapshot, and compares them with the originals by value.</summary>
 /// <param name="stateMachine">Has the serializers, and selects what is compared.</param>
 /// <param name="maxBytes">
 /// A larger state is only inspected, and not read back, because its copy needs too much memory; 0 turns both off. Results always are.
 /// </param>
 internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, long maxBytes)
 {
-    /// <summary>Writes a snapshot.</summary>
+    /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
-    /// <exception cref="SerializationLossException">The state would not be restored from it.</exception>
     public Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer) =>
-        ReplicatedStateFormat.Write(stateMachine, state, writer, maxBytes == 0 ? null : VerifyState, VerifyResult);
+        ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
 
-    private void VerifyState(TState state, ReadOnlyMemory<byte> bytes)
+    /// <summary>Writes a snapshot into memory, and checks it.</summary>
+    /// <inheritdoc cref="Write" path="/returns"/>
+    /// <inheritdoc cref="VerifyState" path="/exception"/>
+    public Option<DroppedResults> VerifyInMemory(ReplicatedState<TState, TResult> state)
     {
+        var buffer = new ArrayBufferWriter<byte>();
+        var dropped = Write(state, buffer);
+        VerifyState(state.State, new(buffer.WrittenMemory));
+        return dropped;
+    }
+
+    /// <summary>Checks the state in the bytes of a snapshot.</summary>
+    /// <exception cref="SerializationLossException">The state would not be restored from them.</exception>
+    public void VerifyState(TState state, ReadOnlySequence<byte> snapshot)
+    {
+        var bytes = ReplicatedStateFormat.GetStateBytes(snapshot);
+        if (bytes.Length > System.Array.MaxLength && !CanReadSequences(stateMachine.StateSerializer))
+            throw new SerializationLossException("the state has more than 2 GB, so it cannot be read back: "
+                + $"implement {nameof(ISerializer<>.DeserializeSequence)} in its serializer");
+        if (maxBytes == 0) return;
+
         var (digest, machineDependence) = Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state"), "state");
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (bytes.Length > maxBytes) return;
 
-        var copy = Deserialize(stateMachine.StateSerializer, bytes, "state");
+        var copy = Deserialize(() => stateMachine.StateSerializer.DeserializeSequence(bytes), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
 
         const string Remedy = "correct the serializer or, if that member is only a cache, leave it out in GetComparedValue";
@@ -34,10 +50,14 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
             "state"));
     }
 
+    private static bool CanReadSequences(ISerializer<TState> serializer) =>
+        serializer.GetType().GetInterfaceMap(typeof(ISerializer<TState>)).TargetMethods.All(method => !method.DeclaringType!.IsInterface);
+
     // A snapshot can have thousands of results, and their own equality is much faster.
     private void VerifyResult(TResult result, ReadOnlyMemory<byte> bytes)
     {
-        var copy = Deserialize(stateMachine.ResultSerializer, bytes.ToArray(), "result");       // the buffer will be reused
+        var own = bytes.ToArray();          // the buffer will be reused
+        var copy = Deserialize(() => stateMachine.ResultSerializer.Deserialize(own), "result");
         if (AreKnownToBeEqual(result, copy)) return;
         if (Evaluate(() => ValueDigest.ComputeForContent(result) == ValueDigest.ComputeForContent(copy), "result")) return;
 
@@ -58,11 +78,16 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         }
     }
 
-    private static T Deserialize<T>(ISerializer<T> serializer, ReadOnlyMemory<byte> bytes, string name)
+    private static T Deserialize<T>(Func<T> read, string name)
     {
         try
         {
-            return serializer.Deserialize(bytes);
+            return read();
+        }
+        catch (OutOfMemoryException failure)
+        {
+            throw new SerializationLossException(
+                $"a copy of the {name} does not fit into the memory: add memory, or lower Snapshots:MaxVerifiedBytes", failure);
         }
         catch (Exception failure)
         {

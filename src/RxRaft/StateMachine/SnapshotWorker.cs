@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 
@@ -23,8 +24,8 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
 
         Option<DroppedResults> dropped = None;
         return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => dropped = Write(state, last, writer)))
+            .Do(snapshot => Verify(state.State, snapshot))
             .StartOn(scheduler)
-            .Select(snapshot => RequireReadableSize(snapshot, last))
             .ToInput()
             .SelectMany(result => Report(dropped, last.Index).Add(result));
     }
@@ -34,10 +35,19 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
             ? Seq1<Input>(ApplyReports.ForDroppedResults(index, results, wereRead: false))
             : [];
 
-    private static Snapshot RequireReadableSize(Snapshot snapshot, LogPosition last) => snapshot.Size <= System.Array.MaxLength
-        ? snapshot
-        : throw new SerializationLossException($"the snapshot at {last} is too large to be read back: "
-            + TextFormat.Invariant($"it has {snapshot.Size} bytes; the maximum is {System.Array.MaxLength}"));
+    private void Verify(TState state, Snapshot snapshot)
+    {
+        // If it is gone, a later snapshot from the leader has replaced it, and the node ignores it.
+        using var stream = storage.OpenSnapshot(snapshot).Case as Stream;
+        try
+        {
+            if (stream is not null) verifier.VerifyState(state, stream.AsLazySequence());
+        }
+        catch (StorageCorruptionException damage)
+        {
+            throw new SerializationLossException(damage.Message, damage);
+        }
+    }
 
     private Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, LogPosition last, IBufferWriter<byte> writer)
     {

@@ -96,7 +96,7 @@ internal sealed class StateMachineMonitor(
         StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
         StateMachineWorkItem.CheckTimers => new(new(LogIndex.Zero, "a timer (GetNextTimer, or Apply for its command)")),
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
-        StateMachineWorkItem.Restore({ LastIncluded: var last }, _, _) =>
+        StateMachineWorkItem.Restore({ LastIncluded: var last }, _) =>
             new(new(last.Index, $"restoring the snapshot at {last}") { IsExpected = true }),
         var other => throw Unreachable.Case(other),
     };

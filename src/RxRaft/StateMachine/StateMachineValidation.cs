@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Generic;
 
 namespace RxRaft;
@@ -24,7 +23,7 @@ internal static class StateMachineValidation
         try
         {
             new SnapshotVerifier<TState, TCommand, TResult>(stateMachine, long.MaxValue)
-                .Write(ReplicatedState.CreateInitial(stateMachine), new ArrayBufferWriter<byte>());
+                .VerifyInMemory(ReplicatedState.CreateInitial(stateMachine));
         }
         catch (Exception failure)
         {

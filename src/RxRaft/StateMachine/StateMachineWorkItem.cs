@@ -1,3 +1,5 @@
+using System.IO;
+
 namespace RxRaft;
 
 /// <summary>Work for a node's state machine. Work items are processed in order.</summary>
@@ -17,7 +19,6 @@ internal abstract record StateMachineWorkItem
     /// <summary>Writes the current state into a snapshot, without delaying the next work items.</summary>
     public sealed record TakeSnapshot(LogPosition Last, ClusterConfiguration Configuration) : StateMachineWorkItem;
 
-    /// <summary>Replaces the state with that of a snapshot. If its file has damage, the state machine stops instead.</summary>
-    public sealed record Restore(Snapshot Snapshot, ReadOnlyMemory<byte> Bytes, StorageCorruptionException? Damage = null)
-        : StateMachineWorkItem;
+    /// <summary>Replaces the state with that of a snapshot, and disposes of the stream with its bytes.</summary>
+    public sealed record Restore(Snapshot Snapshot, Stream Bytes) : StateMachineWorkItem;
 }

@@ -39,7 +39,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         this.scheduler = scheduler;
         this.progress = progress ?? new();
         applier = new(stateMachine, requests, states, this.progress, scheduler, feed);
-        snapshots = new(new(stateMachine, (policy ?? SnapshotPolicy.Default).MaxVerifiedBytes), storage, snapshotScheduler);
+        snapshots = new(new(stateMachine, (policy ?? SnapshotPolicy.Default).VerificationLimit), storage, snapshotScheduler);
         digests = new(stateMachine, snapshotScheduler);
     }
 
@@ -59,8 +59,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Restore(var snapshot, _, { } damage) => Observable.Return(applier.Stop(snapshot, damage)),
-        StateMachineWorkItem.Restore(var snapshot, var bytes, _) => applier.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) => applier.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
         _ when applier.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),

@@ -24,10 +24,10 @@ namespace RxRaft.Storage;
 /// </para>
 /// <para>
 /// Observers of <see cref="Persist"/> and <see cref="WriteSnapshotChunk"/> are called on a thread of this storage, those
-/// of <see cref="SaveSnapshot"/> and <see cref="ReadSnapshot"/> on the subscribing thread.
+/// of <see cref="SaveSnapshot"/> on the subscribing thread.
 /// </para>
 /// </remarks>
-public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
+public sealed class FileStorage : IStorage, IDisposable
 {
     private static readonly TimeSpan SpacePollInterval = TimeSpan.FromSeconds(1);
 
@@ -132,11 +132,7 @@ public sealed class FileStorage : IStorage, ISnapshotPinning, IDisposable
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
-        Observable.Defer(() => RunWhileOpen(() => engine.ReadSnapshot(snapshot, offset, length)).Match(
-            bytes => Observable.Return(bytes), Observable.Empty<ReadOnlyMemory<byte>>));
-
-    PinnedSnapshot ISnapshotPinning.PinSnapshot() => RunWhileOpen(engine.PinSnapshot);
+    public Option<Stream> OpenSnapshot(Snapshot snapshot) => RunWhileOpen(() => engine.OpenSnapshot(snapshot));
 
     /// <summary>Completes the requested writes, closes all files and unlocks the directory.</summary>
     public void Dispose()

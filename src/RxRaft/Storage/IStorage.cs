@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 
 namespace RxRaft.Storage;
 
@@ -9,21 +10,20 @@ namespace RxRaft.Storage;
 /// subscribes once to each. The value may come before Subscribe returns, or later on any thread. The node continues on that thread.
 /// </para>
 /// <para>
-/// <b>One at a time, in order:</b> <see cref="Persist"/>, <see cref="WriteSnapshotChunk"/>, and the
-/// <see cref="ReadSnapshot"/> that restores the state machine from a whole snapshot. Each starts after the previous one
+/// <b>One at a time, in order:</b> <see cref="Persist"/> and <see cref="WriteSnapshotChunk"/>. Each starts after the previous one
 /// has completed. They start on the thread that runs the node's step, which can belong to a connection, a client or a
 /// timer. So they must not block for long.
 /// </para>
 /// <para>
 /// <b>At any time, concurrently with all others:</b> <see cref="SaveSnapshot"/>, on a separate thread (in virtual time, and
-/// for a node without a state machine, on the thread of the node's step); and each <see cref="ReadSnapshot"/> of a chunk for
-/// a follower, or of a whole snapshot for a backup, several at the same time.
+/// for a node without a state machine, on the thread of the node's step); and <see cref="OpenSnapshot"/> with the reads
+/// of its streams, several at the same time.
 /// The implementation must synchronize what these share with the other operations.
 /// </para>
 /// <para>
 /// <b>Failures:</b> an error, an exception, or a write that completes without a value halts the node. After a failed write the storage
 /// cannot know what is durable. It must not confirm any later write until it is reopened. Snapshots are the exception. If
-/// <see cref="SaveSnapshot"/> fails with an <see cref="System.IO.IOException"/>, the snapshot was discarded and the storage is still
+/// <see cref="SaveSnapshot"/> fails with an <see cref="IOException"/>, the snapshot was discarded and the storage is still
 /// usable. The node raises an alarm and tries again later. For a snapshot from a leader that does not fit, see <see cref="DiskSpace"/>,
 /// and for a damaged one, <see cref="Damage"/>.
 /// </para>
@@ -49,7 +49,7 @@ public interface IStorage
     /// <summary>The damage that the storage has found in its data. By default it emits nothing.</summary>
     /// <remarks>
     /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time. While it reports the
-    /// snapshot, <see cref="ReadSnapshot"/> fails with a <see cref="StorageCorruptionException"/>, and the node repairs the snapshot.
+    /// snapshot, reading it fails with a <see cref="StorageCorruptionException"/>, and the node repairs the snapshot.
     /// </remarks>
     [Experimental("RXRAFT001")]
     IObservable<DamagedFiles> Damage => System.Reactive.Linq.Observable.Never<DamagedFiles>();
@@ -95,11 +95,12 @@ public interface IStorage
     [Experimental("RXRAFT001")]
     IObservable<Snapshot> SaveSnapshot(LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write);
 
-    /// <summary>Reads a range of the current snapshot.</summary>
-    /// <param name="snapshot">The snapshot, as named by a <see cref="Persist"/>.</param>
-    /// <param name="offset">The offset of the first byte.</param>
-    /// <param name="length">The number of bytes.</param>
-    /// <returns>Emits all requested bytes; completes without a value if another snapshot is current by now.</returns>
+    /// <summary>Opens a snapshot for reading: to verify it, restore it, send a chunk of it, or take a backup.</summary>
+    /// <param name="snapshot">The current one, or one that was saved or received completely and is not current yet.</param>
+    /// <returns>
+    /// A seekable stream that the caller disposes of; none if the storage no longer has the snapshot. The stream stays readable when
+    /// another snapshot replaces this one.
+    /// </returns>
     [Experimental("RXRAFT001")]
-    IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length);
+    Option<Stream> OpenSnapshot(Snapshot snapshot);
 }

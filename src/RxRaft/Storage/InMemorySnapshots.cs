@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 
 namespace RxRaft.Storage;
 
@@ -39,8 +40,7 @@ internal sealed record InMemorySnapshots(StoredSnapshot Current, Option<StoredSn
         if (change.Snapshot.Case is not Snapshot next) return this;
         if (next.Size == 0) return this with { Current = new StoredSnapshot(next, default) };
 
-        var complete = Seq(Incoming, Saved).Somes()
-            .Find(stored => stored.Snapshot.Equals(next) && stored.Bytes.Length == next.Size)
+        var complete = FindNew(next)
             .IfNone(() => throw new InvalidOperationException($"The snapshot at {next.LastIncluded} was never stored"));
         return this with
         {
@@ -50,9 +50,9 @@ internal sealed record InMemorySnapshots(StoredSnapshot Current, Option<StoredSn
         };
     }
 
-    /// <summary>Reads a range of the current snapshot; none if another snapshot is current.</summary>
-    public Option<ReadOnlyMemory<byte>> Read(Snapshot snapshot, long offset, int length) =>
-        Current.Snapshot.Equals(snapshot) ? Current.Bytes.Slice((int)offset, length) : None;
+    /// <inheritdoc cref="IStorage.OpenSnapshot"/>
+    public Option<Stream> Open(Snapshot snapshot) =>
+        (Current.Snapshot.Equals(snapshot) ? Current : FindNew(snapshot)).Map(Stream (stored) => new SnapshotStream(stored.Bytes));
 
     /// <summary>Returns the bytes that a callback writes.</summary>
     public static ReadOnlyMemory<byte> CaptureBytes(Action<IBufferWriter<byte>> write)
@@ -61,6 +61,9 @@ internal sealed record InMemorySnapshots(StoredSnapshot Current, Option<StoredSn
         write(buffer);
         return buffer.WrittenMemory;
     }
+
+    private Option<StoredSnapshot> FindNew(Snapshot snapshot) =>
+        Seq(Incoming, Saved).Somes().Find(stored => stored.Snapshot.Equals(snapshot) && stored.Bytes.Length == snapshot.Size);
 }
 
 /// <summary>A snapshot with its bytes. While a leader still sends it, these are only the first bytes.</summary>

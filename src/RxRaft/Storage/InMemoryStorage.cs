@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Reactive.Linq;
 using System.Threading;
 
@@ -47,9 +48,7 @@ public sealed class InMemoryStorage : IStorage
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) => Observable.Defer(() =>
-        Durable.Snapshots.Read(snapshot, offset, length).Match(
-            bytes => Observable.Return(bytes), Observable.Empty<ReadOnlyMemory<byte>>));
+    public Option<Stream> OpenSnapshot(Snapshot snapshot) => Durable.Snapshots.Open(snapshot);
 
     /// <summary>Records the node that uses this storage.</summary>
     internal void SetOwner(NodeId node) => owner = node;

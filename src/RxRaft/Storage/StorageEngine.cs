@@ -135,22 +135,8 @@ internal sealed class StorageEngine : IDisposable
         }
     }
 
-    /// <summary>Reads a range of the current snapshot; none if another snapshot is current.</summary>
-    public Option<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length)
-    {
-        if (failure is not null) throw failure;
-        try
-        {
-            return snapshotStore.Read(snapshot, offset, length);
-        }
-        catch (Exception exception) when (exception is not (ArgumentException or StorageCorruptionException))
-        {
-            throw RecordFailure(exception);
-        }
-    }
-
-    /// <inheritdoc cref="SnapshotStore.Pin"/>
-    public PinnedSnapshot PinSnapshot() => snapshotStore.Pin();
+    /// <inheritdoc cref="IStorage.OpenSnapshot"/>
+    public Option<Stream> OpenSnapshot(Snapshot snapshot) => failure is null ? snapshotStore.Open(snapshot) : throw failure;
 
     /// <summary>Checks the free space soon, in the background.</summary>
     public void PollDiskSpace() => runInBackground(SpaceMonitor.Poll);

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft.Tests;
 
@@ -65,6 +67,41 @@ public class KeyedResultsTests
         var restored = ReplicatedStateFormat.Read(TextStateMachine.Instance, bytes.WrittenMemory);
 
         Assert.Equal("aa", restored.Apply(CreateCommand(Key with { KnownTime = Ms(60) }, after: 500)).Replica.State);
+    }
+
+    /// <summary>The table grows, shrinks, and is often replaced by a copy. Few buckets are in use, so their chains are long.</summary>
+    [Fact]
+    public void Table_finds_exactly_the_keys_that_have_not_expired()
+    {
+        var (random, table, model) = (new Random(1), new KeyTable<int>(KeyedResults<int>.Empty), new Dictionary<UInt128, TimeSpan>());
+        var now = TimeSpan.Zero;
+        for (var i = 0; i < 20_000; i++)
+        {
+            now += Ms(i / 5_000 % 2 == 0 ? 1 : 20);
+            table.RemoveExpired(now);
+            if (random.Next(500) == 0) table = new(table.ToImmutable());
+
+            var key = new IdempotencyKey(new((ulong)random.Next(100), (ulong)random.Next(50)), Ms(random.Next(2) == 0 ? 700 : 3_000), 1);
+            var isKnown = model.TryGetValue(key.Hash, out var end) && end >= now;
+            Assert.Equal(isKnown, table.Find(key.Hash) is not null);
+            if (isKnown) continue;
+
+            table.Add(key, now, featureLevel: 1, new(i, Other: null));
+            model[key.Hash] = now + key.Lifetime;
+        }
+
+        Assert.Equal(model.Values.Count(end => end >= now), table.Count);
+    }
+
+    [Fact]
+    public void Two_continuations_of_one_state_do_not_see_each_others_keys()
+    {
+        var left = first.Apply(CreateCommand(Key with { Hash = 8 }, after: 1)).Replica;
+        first.Apply(CreateCommand(Key with { Hash = 9 }, after: 1));
+
+        Assert.Equal("aa", left.Apply(CreateCommand(Key with { Hash = 8 }, after: 1)).Replica.State);
+        Assert.Equal(2, left.KeyedResults.Queues.Single().Count);
+        Assert.Equal(8UL, left.KeyedResults.Queues.Single()[1].Lower);
     }
 
     private static Payload.Command CreateCommand(IdempotencyKey? key, int after) =>

@@ -53,15 +53,15 @@ public class ReplicatedStateFormatTests
     }
 
     [Theory]
-    [InlineData(4)]
-    [InlineData(6)]
+    [InlineData(5)]
+    [InlineData(7)]
     public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
         bytes[0] = version;
 
         Assert.Equal(
-            $"a snapshot has format 5; this one has {version}, and needs another version of RxRaft",
+            $"a snapshot has format 6; this one has {version}, and needs another version of RxRaft",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 
@@ -72,13 +72,20 @@ public class ReplicatedStateFormatTests
     {
         var bytes = Serialize(ReplicatedState.CreateInitial(TextStateMachine.Instance).OpenSession()
             .Write(new(1), 0x1111, "a", firstUnanswered: 0x1000).Write(new(1), 0x2222, "b", firstUnanswered: 0x1000));
-        var offset = bytes.AsSpan().IndexOf(BitConverter.GetBytes((ulong)number));
+        var offset = bytes.AsSpan().IndexOf(Encode(number));
 
-        BitConverter.GetBytes((ulong)newNumber).CopyTo(bytes, offset);
+        Encode(newNumber).CopyTo(bytes, offset);
 
         Assert.Equal(
             "a session has one result per sequence number, and none that the client has received",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
+    }
+
+    private static byte[] Encode(int number)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        SnapshotBytes.WriteNumber(buffer, (ulong)number);
+        return buffer.WrittenSpan.ToArray();
     }
 
     private static byte[] Serialize(ReplicatedState<string, string?> state)

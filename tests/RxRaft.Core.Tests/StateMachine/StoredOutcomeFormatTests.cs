@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Linq;
 
 namespace RxRaft.Tests;
 
@@ -27,22 +26,6 @@ public class StoredOutcomeFormatTests
         Assert.Equal("ac", state.Apply(Command(2, "b") with { Key = Key }).Replica.Write(Session, 3, "c").State);
     }
 
-    [Fact]
-    public void Results_and_messages_take_no_more_than_the_free_space()
-    {
-        var (format, buffer) = (CreateFormat(minLevel: 1), new ArrayBufferWriter<byte>());
-        format.FreeBytes = 5;
-        RequestOutcome<string>[] outcomes = [Applied("abc"), Applied("def"), Applied("g"), new RequestOutcome<string>.Failed("T", "long")];
-
-        foreach (var outcome in outcomes) format.Write(buffer, outcome);
-
-        var bytes = buffer.WrittenMemory;
-        var read = outcomes.Select(_ => format.Read(ref bytes)).ToArray();
-        Assert.Equal([outcomes[0], outcomes[2], new RequestOutcome<string>.Failed("T", "")], [read[0], read[2], read[3]]);
-        Assert.IsType<RequestOutcome<string>.ResultLost>(read[1]);
-        Assert.Equal(1, format.Dropped.Map(dropped => dropped.Count));
-    }
-
     [Theory]
     [InlineData(1, "abc", false)]
     [InlineData(1, "ABC", true)]
@@ -51,7 +34,7 @@ public class StoredOutcomeFormatTests
     {
         var buffer = new ArrayBufferWriter<byte>();
         CreateFormat(minLevel: 1).Write(buffer, Applied(text) with { FeatureLevel = level });
-        var bytes = buffer.WrittenMemory;
+        var bytes = new SequenceReader<byte>(new(buffer.WrittenMemory));
 
         var read = new StoredOutcomeFormat<string>(new UpperCaseReader(), minFeatureLevel: 2).Read(ref bytes);
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
+using System.IO;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
@@ -69,7 +70,7 @@ public sealed class InstrumentedStorageTests : IDisposable
         Assert.Equal(inner.Recover(), storage.Recover());
         var snapshot = storage.SaveSnapshot(new(new Term(1), new LogIndex(1)), ClusterConfiguration.Of(1), _ => { }).Wait();
         Assert.Equal(new LogIndex(1), snapshot.LastIncluded.Index);
-        Assert.False(storage.ReadSnapshot(snapshot, 0, 0).DefaultIfEmpty().IsEmpty().Wait());
+        Assert.True(storage.OpenSnapshot(snapshot).IsSome);
     }
 
     /// <summary>The storage of S7, whose writes complete when the test says so.</summary>
@@ -86,7 +87,6 @@ public sealed class InstrumentedStorageTests : IDisposable
         public IObservable<Snapshot> SaveSnapshot(
             LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) => Observable.Empty<Snapshot>();
 
-        public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
-            Observable.Empty<ReadOnlyMemory<byte>>();
+        public Option<Stream> OpenSnapshot(Snapshot snapshot) => None;
     }
 }

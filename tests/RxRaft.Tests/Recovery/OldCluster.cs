@@ -73,7 +73,7 @@ internal static class OldCluster
 
         Assert.NotEqual(Metadata.Identity, info.Cluster);
         Assert.True(engine.RecoveredState.CurrentTerm.Value > 1_000_000_000);
-        Assert.Equal(SnapshotBytes, engine.ReadSnapshot(log.Snapshot, 0, SnapshotBytes.Length).Single().ToArray());
+        Assert.Equal(SnapshotBytes, engine.ReadSnapshot(log.Snapshot, 0, SnapshotBytes.Length));
         Assert.Equal(Alone(featureLevel: 1), new Payload.Configure(log.Snapshot.Configuration));
         Assert.Equal(
             old.EntriesAfter(old.Base.Index).Select(entry =>

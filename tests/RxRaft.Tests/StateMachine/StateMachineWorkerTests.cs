@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -51,7 +52,7 @@ public sealed class StateMachineWorkerTests
     }
 
     [Fact]
-    public void Snapshot_that_is_too_large_to_be_read_back_fails_before_the_log_depends_on_it()
+    public void Snapshot_that_is_too_large_for_its_serializer_fails_before_the_log_depends_on_it()
     {
         var worker = new StateMachineWorker<Arr<string>, string, int>(
             ListStateMachine.Instance, new LargeSnapshotStorage(), requests, new(default),
@@ -62,7 +63,7 @@ public sealed class StateMachineWorkerTests
         workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
 
         Assert.Equal(
-            "discarded: the snapshot at T0#0 is too large to be read back: it has 3000000000 bytes; the maximum is 2147483591",
+            "discarded: the state has more than 2 GB, so it cannot be read back: implement DeserializeSequence in its serializer",
             Assert.Single(events));
     }
 
@@ -176,6 +177,10 @@ public sealed class StateMachineWorkerTests
         public override IObservable<Snapshot> SaveSnapshot(
             LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
             Observable.Return(new Snapshot(last, configuration, 3_000_000_000));
+
+        /// <summary>Each range that is read ends with the length of the state, as the last one must.</summary>
+        public override Option<Stream> OpenSnapshot(Snapshot snapshot) => new SnapshotStream(
+            snapshot.Size, (_, length) => (byte[])[.. new byte[length - sizeof(long)], .. BitConverter.GetBytes(snapshot.Size - 100)]);
     }
 
     private sealed class FullStorage : TestStorage
@@ -184,6 +189,6 @@ public sealed class StateMachineWorkerTests
 
         public override IObservable<Snapshot> SaveSnapshot(
             LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
-            throw new System.IO.IOException("no space");
+            throw new IOException("no space");
     }
 }

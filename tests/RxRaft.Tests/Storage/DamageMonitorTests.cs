@@ -92,14 +92,13 @@ public sealed class DamageMonitorTests
     }
 
     [Fact]
-    public void Damage_that_a_backup_finds_is_reported_and_leaves_the_storage_usable()
+    public void Damage_that_a_read_finds_is_reported_and_leaves_the_storage_usable()
     {
         var files = OldCluster.Create();
         using var engine = new StorageEngineDriver(files).Engine;
         files.FlipBit(SnapshotName, offset: 0);
 
-        using var pinned = engine.PinSnapshot();
-        Assert.Throws<StorageCorruptionException>(() => pinned.Read(0, 1));
+        Assert.Throws<StorageCorruptionException>(() => engine.ReadSnapshot(engine.RecoveredState.Log.Snapshot, 0, 1));
 
         Assert.True(engine.DamageMonitor.Reports.Value.Snapshot.IsSome);
         Assert.Null(engine.Failure);

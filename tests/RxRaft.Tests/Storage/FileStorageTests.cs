@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
@@ -117,7 +118,7 @@ public sealed class FileStorageTests : IDisposable
 
         var snapshot = storage.SaveText("state").Wait();
         Assert.Equal(SnapshotOf5Bytes, snapshot);
-        Assert.Empty(storage.ReadTexts(snapshot, 0, 5));
+        Assert.Equal(["state"], storage.ReadTexts(snapshot, 0, 5));         // for the verification
 
         Complete(storage.Persist(CreateSnapshotChange(snapshot)));
         Reopen();
@@ -188,7 +189,7 @@ public sealed class FileStorageTests : IDisposable
 
         Assert.Empty(storage.ReadTexts(first, 0, 5));
         Assert.Equal(["next"], storage.ReadTexts(next, 0, 4));
-        Assert.Throws<ArgumentOutOfRangeException>(() => storage.ReadTexts(next, 1, 4));
+        Assert.Throws<EndOfStreamException>(() => storage.ReadTexts(next, 1, 4));
     }
 
     [Fact]

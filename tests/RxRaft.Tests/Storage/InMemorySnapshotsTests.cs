@@ -84,18 +84,18 @@ public sealed class InMemorySnapshotsTests
         var snapshots = InMemorySnapshots.Empty.Apply(CreateSnapshotChange(empty));
 
         Assert.Equal(empty, snapshots.Current.Snapshot);
-        Assert.True(snapshots.Read(empty, 0, 0).Exists(bytes => bytes.IsEmpty));
+        Assert.True(Read(snapshots, empty, 0, 0).Exists(bytes => bytes.IsEmpty));
     }
 
     [Fact]
-    public void Only_the_current_snapshot_can_be_read()
+    public void Only_stored_snapshots_can_be_read()
     {
         var saved = InMemorySnapshots.Empty.Add(Snapshot5, GetBytes("abcd"));
-        Assert.True(saved.Read(Snapshot5, 0, 4).IsNone);
+        Assert.True(Read(saved, Snapshot5, 0, 4).IsSome);
 
         var current = saved.Apply(CreateSnapshotChange(Snapshot5));
-        Assert.Equal("bc", current.Read(Snapshot5, 1, 2).Match(bytes => Encoding.UTF8.GetString(bytes.Span), () => "none"));
-        Assert.True(current.Read(Snapshot9, 0, 4).IsNone);
+        Assert.Equal("bc", Read(current, Snapshot5, 1, 2).Match(bytes => Encoding.UTF8.GetString(bytes.Span), () => "none"));
+        Assert.True(Read(current, Snapshot9, 0, 4).IsNone);
     }
 
     /// <summary>A simulated crash returns to an earlier value.</summary>
@@ -114,4 +114,7 @@ public sealed class InMemorySnapshotsTests
     private static string GetText(StoredSnapshot stored) => Encoding.UTF8.GetString(stored.Bytes.Span);
 
     private static ReadOnlyMemory<byte> GetBytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private static Option<ReadOnlyMemory<byte>> Read(InMemorySnapshots snapshots, Snapshot snapshot, long offset, int length) =>
+        snapshots.Open(snapshot).Map(stream => new ReadOnlyMemory<byte>(stream.ReadRange(offset, length)));
 }

@@ -45,7 +45,7 @@ public sealed class InMemoryStorageTests
         var snapshot = storage.SaveText("state").Wait();
         Assert.Equal(SnapshotOf5Bytes, snapshot);
         Assert.Equal(Snapshot.Empty, storage.Recover().Log.Snapshot);
-        Assert.Empty(storage.ReadTexts(snapshot, 0, 5));
+        Assert.Equal(["state"], storage.ReadTexts(snapshot, 0, 5));         // for the verification
 
         Complete(storage.Persist(CreateSnapshotChange(snapshot)));
         Assert.Equal(snapshot, storage.Recover().Log.Snapshot);

@@ -138,8 +138,8 @@ public sealed class StorageEngineCrashTests
     private static void AssertSnapshotIsReadable(StorageEngineDriver driver, string context)
     {
         var snapshot = driver.RecoveredState.Log.Snapshot;
-        var bytes = driver.Engine.ReadSnapshot(snapshot, 0, (int)snapshot.Size).IfNone(default(ReadOnlyMemory<byte>));
-        Assert.True(bytes.Span.SequenceEqual(StorageScenario.GetContent(snapshot)), $"{context}: the snapshot has other bytes");
+        var bytes = driver.Engine.ReadSnapshot(snapshot, 0, (int)snapshot.Size);
+        Assert.True(bytes.SequenceEqual(StorageScenario.GetContent(snapshot)), $"{context}: the snapshot has other bytes");
     }
 
     private static (Effect.Persist Change, PersistentState StateAfter) CreateNextChange(PersistentState state)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Text;
@@ -22,9 +23,18 @@ internal static class StorageTestData
     public static IObservable<Snapshot> SaveText(this IStorage storage, string content, LogPosition? last = null) =>
         storage.SaveSnapshot(last ?? Entry2, ThreeVoters, writer => writer.Write(Encoding.UTF8.GetBytes(content)));
 
-    /// <summary>Reads a range of a snapshot as one text. Empty if another snapshot is current.</summary>
+    /// <summary>Reads a range of a snapshot as one text. Empty if the storage does not have it.</summary>
     public static string[] ReadTexts(this IStorage storage, Snapshot snapshot, long offset, int length) =>
-        [.. storage.ReadSnapshot(snapshot, offset, length).ToEnumerable().Select(bytes => Encoding.UTF8.GetString(bytes.Span))];
+        [.. storage.OpenSnapshot(snapshot).Select(stream => Encoding.UTF8.GetString(stream.ReadAndClose(offset, length)))];
+
+    /// <summary>Reads a range of a snapshot. Empty if the storage does not have it.</summary>
+    public static byte[] ReadSnapshot(this StorageEngine engine, Snapshot snapshot, long offset, int length) =>
+        engine.OpenSnapshot(snapshot).Match(stream => stream.ReadAndClose(offset, length), () => []);
+
+    private static byte[] ReadAndClose(this Stream stream, long offset, int length)
+    {
+        using (stream) return stream.ReadRange(offset, length);
+    }
 
     /// <summary>Subscribes to an operation, and waits until it completes with its value.</summary>
     public static void Complete(IObservable<Unit> operation) => Assert.Equal(Unit.Default, operation.Wait());

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 
 namespace RxRaft.Tests;
 
@@ -27,6 +28,5 @@ internal abstract class TestStorage : IStorage
         LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
         snapshots.SaveSnapshot(last, configuration, write);
 
-    public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
-        snapshots.ReadSnapshot(snapshot, offset, length);
+    public virtual Option<Stream> OpenSnapshot(Snapshot snapshot) => snapshots.OpenSnapshot(snapshot);
 }

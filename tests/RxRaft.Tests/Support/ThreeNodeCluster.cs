@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -179,7 +180,6 @@ internal sealed class ThreeNodeCluster
             LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write) =>
             storage.SaveSnapshot(last, configuration, write);
 
-        public IObservable<ReadOnlyMemory<byte>> ReadSnapshot(Snapshot snapshot, long offset, int length) =>
-            storage.ReadSnapshot(snapshot, offset, length);
+        public Option<Stream> OpenSnapshot(Snapshot snapshot) => storage.OpenSnapshot(snapshot);
     }
 }

@@ -100,8 +100,8 @@ internal static class WriteStorageCommand
                 throw new InvalidOperationException($"the entry at {entry.Position} has a wrong content");
 
         if (log.Snapshot.Size == 0) return;
-        var snapshot = storage.ReadSnapshot(log.Snapshot, 0, (int)log.Snapshot.Size).Wait();
-        if (!snapshot.Span.SequenceEqual(GetContent(log.Snapshot.LastIncluded.Index)))
+        using var snapshot = storage.OpenSnapshot(log.Snapshot).Single();
+        if (!snapshot.ReadRange(0, (int)log.Snapshot.Size).SequenceEqual(GetContent(log.Snapshot.LastIncluded.Index)))
             throw new InvalidOperationException($"the snapshot at {log.Snapshot.LastIncluded} has a wrong content");
     }
 }

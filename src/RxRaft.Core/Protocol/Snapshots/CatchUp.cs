@@ -51,7 +51,7 @@ internal static class CatchUp
             return (state with { Role = leader with { CatchUps = leader.CatchUps.Remove(id) } }).ToTransition();
 
         var neededBytes = state.Log.Size - state.Log.GetSizeUpTo(GetLastUnneededIndex(state, follower));
-        var isOverBudget = neededBytes > policy.MaxCatchUpBytes;
+        var isOverBudget = neededBytes > policy.MaxCatchUpBytes || neededBytes / 2 > policy.LogLimit;
         var isUpToDate = follower is FollowerProgress.Replicate replicate && replicate.NextIndex > state.CommitIndex;
         var credit = isOverBudget ? TimeSpan.Zero : isUpToDate ? policy.CatchUpGracePeriod : GetCredit(state, follower, before);
         var after = new CatchUpProgress(

@@ -50,51 +50,52 @@ internal static class Compaction
 
     private static Transition CompactLog(NodeState state, Snapshot snapshot)
     {
-        var idle = state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = None } };
+        var pauseEnd = SnapshotSchedule.GetPauseEnd(state, snapshot);
+        var idle = state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = None, PauseEnd = pauseEnd } };
         if (snapshot.LastIncluded.Index <= state.Snapshot.LastIncluded.Index)
             return idle.WithReason(
                 new Reason.SnapshotIgnored(state.Self, snapshot.LastIncluded, state.Snapshot.LastIncluded.Index));
 
         Require(snapshot.LastIncluded.Index <= state.CommitIndex, "a snapshot contains only committed entries");
         var trailingEntries = (ulong)state.Settings.Snapshots.TrailingEntries;
-        var lastIncluded = snapshot.LastIncluded.Index.Value;
-        var lastRemoved = new LogIndex(lastIncluded > trailingEntries ? lastIncluded - trailingEntries : 0);
+        var lastIncluded = snapshot.LastIncluded.Index;
+        var lastRemoved = new LogIndex(lastIncluded.Value > trailingEntries ? lastIncluded.Value - trailingEntries : 0);
+        lastRemoved = LogIndex.Max(lastRemoved, state.Log.Base.Index);
+        while (state.Log.GetSizeUpTo(lastIncluded) - state.Log.GetSizeUpTo(lastRemoved) > state.Settings.Snapshots.LogLimit / 4)
+            lastRemoved += (int)((lastIncluded.Value - lastRemoved.Value + 1) / 2);
 
         // A new member must get the snapshot instead of commands of an earlier level: its program may no longer have their rules.
         if (IsAboveSnapshotLevel(state, snapshot.Configuration))
             lastRemoved = LogIndex.Max(lastRemoved, state.Log.FindFirstIndexAt(snapshot.Configuration.Metadata.FeatureLevel));
 
-        var newBase = CatchUp.LimitCompaction(state, LogIndex.Max(state.Log.Base.Index, lastRemoved));
+        var newBase = CatchUp.LimitCompaction(state, lastRemoved);
         var log = state.Log.WithSnapshot(snapshot, state.Log.PositionAt(newBase));
         var droppedEntries = newBase.Value - state.Log.Base.Index.Value;
 
         return (idle with { Log = log })
             .WithReason(new Reason.LogCompacted(snapshot.LastIncluded, snapshot.Size, droppedEntries))
-            .Then(WarnIfUnverified, snapshot)
+            .Then(WarnIfUnverified, state)
             .Then(SnapshotInstallation.OnLogCompacted);
     }
 
     /// <summary>Starts a snapshot if the policy or a new feature level requires one, or if it is time to retry a failed one.</summary>
     public static Transition TakeSnapshotIfDue(NodeState state)
     {
-        var (policy, compaction) = (state.Settings.Snapshots, state.Compaction);
+        var compaction = state.Compaction;
         if (compaction.SnapshotInProgress.IsSome) return state.ToTransition();
 
         if (state.LastApplied <= state.Snapshot.LastIncluded.Index) return state.ToTransition();
-
-        var entries = (long)(state.LastApplied.Value - state.Snapshot.LastIncluded.Index.Value);
-        var bytes = state.AppliedSize - compaction.SizeAtSnapshot;
 
         // A later program may drop the old level, and must then find nothing of it that it needs to read.
         var isNewLevel = IsAboveSnapshotLevel(state, state.Log.ConfigurationAt(state.LastApplied));
         var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
             ? state.Now >= retryAt
-            : entries >= policy.Entries || bytes >= policy.Bytes || state.Space.NeedsSnapshot || isNewLevel;
+            : SnapshotSchedule.IsDue(state) || state.Space.NeedsSnapshot || isNewLevel;
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait also for a follower that is slow or has not
         // answered yet, but only until four times the usual amount has been applied.
-        if (entries / 4 < policy.Entries && bytes / 4 < policy.Bytes && IsSendingSnapshot(state) && !state.Space.IsShort && !isNewLevel)
+        if (IsSendingSnapshot(state) && !SnapshotSchedule.IsDue(state, multiple: 4) && !state.Space.IsShort && !isNewLevel)
             return state.ToTransition();
 
         // A snapshot must contain the configuration. A new member has none before it receives the entry that adds it.
@@ -110,17 +111,27 @@ internal static class Compaction
         return new(
             state with
             {
-                Compaction = state.Compaction with { SnapshotInProgress = lastIncluded, SizeAtSnapshot = state.AppliedSize },
+                Compaction = state.Compaction with
+                {
+                    SnapshotInProgress = lastIncluded,
+                    SizeAtSnapshot = state.AppliedSize,
+                    StartTime = state.Now,
+                },
                 Space = state.Space with { NeedsSnapshot = false },
             },
             Seq1<Effect>(takeSnapshot), Seq1<Reason>(new Reason.SnapshotStarted(lastIncluded)));
     }
 
-    private static Transition WarnIfUnverified(NodeState state, Snapshot snapshot) =>
-        state.Settings.Snapshots.MaxVerifiedBytes is > 0 and var limit && snapshot.Size > limit
+    /// <summary>Warns of the first snapshot since the start that is too large to be verified.</summary>
+    private static Transition WarnIfUnverified(NodeState state, NodeState before)
+    {
+        var (limit, size) = (state.Settings.Snapshots.VerificationLimit, state.Snapshot.Size);
+        var hasWarned = before.Snapshot.Size > limit && before.Compaction.PauseEnd != MonotonicTime.Zero;
+        return limit > 0 && size > limit && !hasWarned
             ? state.WithReason(new Reason.SettingsWarning(TextFormat.Invariant(
-                $"Snapshots.MaxVerifiedBytes is {limit}, but a snapshot has {snapshot.Size} bytes: larger states are not verified")))
+                $"Snapshots.MaxVerifiedBytes is {limit}, but a snapshot has {size} bytes: larger states are not verified")))
             : state.ToTransition();
+    }
 
     private static bool IsAboveSnapshotLevel(NodeState state, ClusterConfiguration configuration) =>
         configuration.Metadata.FeatureLevel > state.Snapshot.Configuration.Metadata.FeatureLevel;

@@ -47,4 +47,18 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null.
     /// </exception>
     public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize<T>(bytes.Span, ReadOptions)!;
+
+    /// <inheritdoc/>
+    /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
+    public T DeserializeSequence(ReadOnlySequence<byte> bytes)
+    {
+        var reader = new Utf8JsonReader(bytes, new JsonReaderOptions
+        {
+            AllowTrailingCommas = Options.AllowTrailingCommas,
+            CommentHandling = Options.ReadCommentHandling,
+            MaxDepth = Options.MaxDepth,
+        });
+        var value = JsonSerializer.Deserialize<T>(ref reader, ReadOptions)!;
+        return reader.Read() ? throw new JsonException("More JSON follows the value") : value;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO;
 using System.Threading;
 
 namespace RxRaft.Storage;
@@ -130,7 +131,8 @@ internal sealed class SnapshotStore(
         open.Writer.Write(chunk.Data.Span);
         if (open.Writer.Length < chunk.Snapshot.Size) return;
 
-        receivedFile = FinishFile(open.Writer, chunk.Snapshot);
+        var finished = FinishFile(open.Writer, chunk.Snapshot);
+        lock (gate) receivedFile = finished;
         incoming = null;
     }
 
@@ -140,7 +142,7 @@ internal sealed class SnapshotStore(
     {
         if (snapshot.Size == 0) return SnapshotFile.ForEmptySnapshot(snapshot);
         lock (gate)
-            return Seq(receivedFile, savedFile).Somes().Find(file => file.Snapshot == snapshot).IfNone(() =>
+            return FindNewFile(snapshot).IfNone(() =>
                 throw new InvalidOperationException($"The snapshot at {snapshot.LastIncluded} was never stored"));
     }
 
@@ -163,22 +165,16 @@ internal sealed class SnapshotStore(
         }
     }
 
-    /// <summary>Reads a range of the current snapshot; none if another snapshot is current.</summary>
-    /// <exception cref="StorageCorruptionException">The file is damaged, here or elsewhere.</exception>
-    public Option<ReadOnlyMemory<byte>> Read(Snapshot snapshot, long offset, int length)
-    {
-        using var pinned = Pin();
-        return pinned.Snapshot == snapshot ? pinned.Read(offset, length) : None;
-    }
-
-    /// <summary>Keeps the file of the current snapshot open. It can then be read after it was deleted.</summary>
-    public PinnedSnapshot Pin()
+    /// <inheritdoc cref="IStorage.OpenSnapshot"/>
+    public Option<Stream> Open(Snapshot snapshot)
     {
         lock (gate)
         {
-            var reader = current;
-            reader.AddReference();
-            return new(reader.SnapshotFile.Snapshot, (offset, length) => Read(reader, offset, length), reader.ReleaseReference);
+            if (current.SnapshotFile.Snapshot != snapshot)
+                return FindNewFile(snapshot).Map(file => Open(new SnapshotReader(files, file)));
+
+            current.AddReference();
+            return Open(current);
         }
     }
 
@@ -187,6 +183,13 @@ internal sealed class SnapshotStore(
         current.ReleaseReference();
         incoming?.Writer.Dispose();
     }
+
+    private Option<SnapshotFile> FindNewFile(Snapshot snapshot) =>
+        Seq(receivedFile, savedFile).Somes().Find(file => file.Snapshot == snapshot);
+
+    /// <summary>Takes over one reference of the reader. Its file stays open, so it can be read after it was deleted.</summary>
+    private Stream Open(SnapshotReader reader) =>
+        new SnapshotStream(reader.SnapshotFile.Snapshot.Size, (offset, length) => Read(reader, offset, length), reader.ReleaseReference);
 
     private ReadOnlyMemory<byte> Read(SnapshotReader reader, long offset, int length)
     {
@@ -224,8 +227,12 @@ internal sealed class SnapshotStore(
     private void BeginIncoming(Snapshot snapshot)
     {
         AbandonIncoming();
-        lock (gate) DeleteFile(receivedFile);
-        receivedFile = None;
+        lock (gate)
+        {
+            DeleteFile(receivedFile);
+            receivedFile = None;
+        }
+
         if (snapshot.Size > files.GetFreeBytes())
             throw new DiskFullException($"A snapshot of {snapshot.Size} bytes does not fit on the disk of {files.Directory}");
 

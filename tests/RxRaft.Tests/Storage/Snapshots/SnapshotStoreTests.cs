@@ -74,5 +74,5 @@ public sealed class SnapshotStoreTests
         driver.Engine.SaveSnapshot(last, ThreeVoters, writer => writer.Write(Encoding.UTF8.GetBytes(text)));
 
     private static string Read(StorageEngine engine, Snapshot snapshot, long offset, int length) => Encoding.UTF8.GetString(
-        engine.ReadSnapshot(snapshot, offset, length).IfNone(default(ReadOnlyMemory<byte>)).Span);
+        engine.ReadSnapshot(snapshot, offset, length));
 }

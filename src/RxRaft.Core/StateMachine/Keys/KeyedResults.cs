@@ -1,0 +1,26 @@
+namespace RxRaft.Protocol;
+
+/// <summary>The outcomes of recent commands with an <see cref="IdempotencyKey"/>. Immutable, and part of the replicated state.</summary>
+/// <param name="Queues">None is empty. There is only one, except after a change of the lifetime or of the feature level.</param>
+/// <param name="ForgottenUntil">The elapsed time after which no call may begin to repeat one of the removed keys.</param>
+/// <remarks>§6.3. A session covers the retries of one node. These also cover a client that repeats its request at another node.</remarks>
+internal sealed record KeyedResults<TResult>(Seq<KeyQueue<TResult>> Queues, TimeSpan ForgottenUntil)
+{
+    public static readonly KeyedResults<TResult> Empty = new([], TimeSpan.Zero);
+}
+
+/// <summary>The keys with the same lifetime and feature level, oldest first. So they also expire in this order.</summary>
+/// <param name="Chunks">Of <see cref="ChunkLength"/> items each. Only the places after the last key may still change.</param>
+/// <param name="Start">The place of the first key in the first chunk.</param>
+internal sealed record KeyQueue<TResult>(TimeSpan Lifetime, int FeatureLevel, KeyedResult<TResult>[][] Chunks, int Start, int Count)
+{
+    public const int ChunkLength = 256;
+
+    public KeyedResult<TResult> this[int index] => Chunks[(Start + index) / ChunkLength][(Start + index) % ChunkLength];
+}
+
+/// <summary>A key with its outcome. It needs no object of its own, because there may be millions.</summary>
+/// <param name="Upper">The upper half of the <see cref="IdempotencyKey.Hash"/>. A whole one would be aligned, which wastes space.</param>
+/// <param name="Lower">The lower half.</param>
+/// <param name="AppliedAt">The elapsed time of its command.</param>
+internal readonly record struct KeyedResult<TResult>(ulong Upper, ulong Lower, TimeSpan AppliedAt, CommandOutcome<TResult> Outcome);

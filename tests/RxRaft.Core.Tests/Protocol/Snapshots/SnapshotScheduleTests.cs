@@ -1,0 +1,54 @@
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+/// <summary>§5.1.2: snapshots are taken in proportion to their size.</summary>
+public class SnapshotScheduleTests
+{
+    private const long MiB = 1 << 20;
+
+    [Theory]
+    [InlineData(1, 16)]         // SnapshotPolicy.Bytes
+    [InlineData(20, 16)]
+    [InlineData(100, 50)]
+    [InlineData(10_000, 1024)]  // SnapshotPolicy.MaxLogBytes
+    public void Log_grows_to_half_of_a_large_snapshot(long snapshotMiB, long logMiB) =>
+        Assert.Equal(logMiB, FindDueSize(WithSnapshot(snapshotMiB)));
+
+    [Fact]
+    public void Slow_snapshot_is_followed_by_a_pause_that_only_a_long_log_ends()
+    {
+        var state = WithSnapshot(100) with { Compaction = CompactionState.Idle with { StartTime = Time(1_000) }, Now = Time(2_000) };
+        state = state with { Compaction = state.Compaction with { PauseEnd = SnapshotSchedule.GetPauseEnd(state, state.Snapshot) } };
+
+        Assert.Equal(200, FindDueSize(state with { Now = Time(10_999) }));
+        Assert.Equal(50, FindDueSize(state with { Now = Time(11_000) }));
+    }
+
+    [Fact]
+    public void Members_take_their_snapshots_at_different_sizes() =>
+        Assert.Equal([150L, 130, 110], new[] { S1, S2, S3 }.Select(node => FindDueSize(WithSnapshot(300) with { Self = node })));
+
+    [Fact]
+    public void Expansion_factor_zero_ignores_the_size() =>
+        Assert.Equal(16, FindDueSize(WithSnapshot(100, new() { ExpansionFactor = 0 })));
+
+    [Fact]
+    public void Little_memory_lowers_the_defaults_but_not_the_settings_of_an_operator()
+    {
+        var (fitted, own) = (SnapshotPolicy.Default.FitInto(256 * MiB), new SnapshotPolicy { MaxLogBytes = 99, MaxVerifiedBytes = 0 });
+
+        Assert.Equal((32 * MiB, 8 * MiB), (fitted.LogLimit, fitted.VerificationLimit));
+        Assert.Equal(own, own.FitInto(256 * MiB));
+    }
+
+    private static NodeState WithSnapshot(long sizeMiB, SnapshotPolicy? policy = null)
+    {
+        var follower = Given.Follower(settings: Given.Settings with { Snapshots = policy ?? SnapshotPolicy.Default });
+        return follower with { Log = RaftLog.FromSnapshot(follower.Snapshot with { Size = sizeMiB * MiB }) };
+    }
+
+    /// <summary>Returns the size of the log in MiB, rounded, at which a snapshot becomes due.</summary>
+    private static long FindDueSize(NodeState state) =>
+        Enumerable.Range(1, 2000).First(size => SnapshotSchedule.IsDue(state with { AppliedSize = size * MiB + 1000 }));
+}
