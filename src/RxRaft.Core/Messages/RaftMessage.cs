@@ -133,8 +133,8 @@ public abstract record RaftMessage
     public sealed record AppendEntries(
         Term Term, Round Round, LogPosition PrevLog, LogEntries Entries, LogIndex LeaderCommit) : RaftMessage(Term)
     {
-        /// <summary>Whether the leader rejects commands for lack of disk space. Followers then do not forward them.</summary>
-        public bool RejectsCommands { get; init; }
+        /// <summary>Why the leader rejects commands, if it does. Followers then do not forward them.</summary>
+        public Shortage Shortage { get; init; }
 
         /// <summary>The voters on which the cluster cannot rely, according to the leader. Ordered by id.</summary>
         public Seq<UnavailableVoter> UnavailableVoters { get; init; }
@@ -150,8 +150,8 @@ public abstract record RaftMessage
     /// <remarks>§3.5.</remarks>
     public sealed record AppendEntriesReply(Term Term, Round Round, AppendResult Result) : RaftMessage(Term)
     {
-        /// <summary>Whether the follower's free disk space is below its reserve.</summary>
-        public bool IsShortOfSpace { get; init; }
+        /// <summary>Why the follower has no room for more commands, if it has none.</summary>
+        public Shortage Shortage { get; init; }
 
         /// <summary>Inclusive: the follower's snapshot is damaged, and it needs one with this entry. Zero if it needs none.</summary>
         public LogIndex AwaitedSnapshotIndex { get; init; }

@@ -106,8 +106,8 @@ public abstract record Role
         /// </summary>
         public MonotonicTime LastQuorumProgress { get; init; }
 
-        /// <summary>The followers whose last reply said that their free disk space is below the reserve.</summary>
-        public Set<NodeId> FollowersShortOfSpace { get; init; } = [];
+        /// <summary>The followers whose last reply said that they have no room for more commands.</summary>
+        public Map<NodeId, Shortage> FollowersShortOfSpace { get; init; } = [];
 
         /// <summary>The health of the followers at the last heartbeat. Empty before the first one after the election.</summary>
         public Map<NodeId, FollowerHealth> Health { get; init; } = [];

@@ -74,4 +74,10 @@ public enum RejectionCause
 
     /// <summary>A feed cannot continue without a reset, and its subscriber allows none.</summary>
     ResetRequired = 21,
+
+    /// <summary>
+    /// The log of the leader, or of a follower that its quorum needs, has reached <see cref="SnapshotPolicy.MaxLogBytes"/>: its snapshots
+    /// fail, or it has stopped applying. The alarm of that node says why.
+    /// </summary>
+    LogFull = 30,
 }

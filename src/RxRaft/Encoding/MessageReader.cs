@@ -77,7 +77,7 @@ internal sealed class MessageReader
             entries, new LogIndex(proto.LeaderCommit))
         {
             Sender = sender,
-            RejectsCommands = proto.RejectsCommands,
+            Shortage = ReadShortage(proto.Shortage),
             UnavailableVoters = ReadUnavailableVoters(proto),
         };
     }
@@ -102,6 +102,8 @@ internal sealed class MessageReader
         }
     }
 
+    private static Shortage ReadShortage(uint number) => (Shortage)Math.Min(number, (uint)Shortage.FullLog);
+
     private RaftMessage.AppendEntriesReply? ReadAppendEntriesReply(
         ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
@@ -121,7 +123,7 @@ internal sealed class MessageReader
         return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result)
         {
             Sender = sender,
-            IsShortOfSpace = proto.IsShortOfSpace,
+            Shortage = ReadShortage(proto.Shortage),
             AwaitedSnapshotIndex = new(proto.AwaitedSnapshotIndex),
             Applied = new(new(proto.LastApplied), (StateMachineLoad)Math.Min(proto.StateMachineLoad, (uint)StateMachineLoad.Blocked)),
         };
@@ -158,7 +160,7 @@ internal sealed class MessageReader
     private Proto.AppendEntries ResetAppendEntries()
     {
         append.Term = append.Round = append.PrevLogTerm = append.PrevLogIndex = append.LeaderCommit = 0;
-        append.RejectsCommands = false;
+        append.Shortage = 0;
         append.UnavailableVoters.Clear();
         append.VoterProblems.Clear();
         PayloadWriter.Clear(append.Entries);
@@ -169,7 +171,7 @@ internal sealed class MessageReader
     {
         appendReply.Term = appendReply.Round = appendReply.Index = appendReply.IndexTerm = appendReply.AwaitedSnapshotIndex = 0;
         appendReply.Result = Result.None;
-        appendReply.IsShortOfSpace = false;
+        appendReply.Shortage = 0;
         appendReply.LastApplied = appendReply.StateMachineLoad = 0;
         return appendReply;
     }

@@ -90,7 +90,7 @@ internal sealed class MessageWriter(int maximum)
         append.LeaderCommit = message.LeaderCommit.Value;
         append.Entries      = columns;
         attachmentLength    = PayloadWriter.WritePayloads(columns, message.Entries);
-        append.RejectsCommands = message.RejectsCommands;
+        append.Shortage = (uint)message.Shortage;
         append.UnavailableVoters.Clear();
         append.VoterProblems.Clear();
         for (var i = 0; i < message.UnavailableVoters.Count; i++)
@@ -116,7 +116,7 @@ internal sealed class MessageWriter(int maximum)
         appendReply.Result    = result;
         appendReply.Index     = index;
         appendReply.IndexTerm = term;
-        appendReply.IsShortOfSpace = message.IsShortOfSpace;
+        appendReply.Shortage = (uint)message.Shortage;
         appendReply.AwaitedSnapshotIndex = message.AwaitedSnapshotIndex.Value;
         appendReply.LastApplied = message.Applied.LastApplied.Value;
         appendReply.StateMachineLoad = (uint)message.Applied.Load;

@@ -31,7 +31,7 @@ internal static class Availability
     public static VoterProblem? FindOwnProblem(NodeState state) =>
         state.IsShuttingDown ? VoterProblem.Stopping
         : StateMachineStalls.CreateReport(state).Load == StateMachineLoad.Blocked ? VoterProblem.Stalled
-        : state.Space.IsShort ? VoterProblem.ShortOfSpace
+        : SpaceShortage.GetOwn(state) != Shortage.None ? VoterProblem.ShortOfSpace
         : state.Now - state.Storage.SlowWriteStart > state.WriteRoundTimeout ? VoterProblem.Behind
         : null;
 
@@ -72,7 +72,7 @@ internal static class Availability
             return Identification.WasRejectedRecently(state, node) ? VoterProblem.Rejected : VoterProblem.Silent;
 
         return progress.Applied.Load == StateMachineLoad.Blocked ? VoterProblem.Stalled
-            : leader.FollowersShortOfSpace.Contains(node) ? VoterProblem.ShortOfSpace
+            : leader.FollowersShortOfSpace.ContainsKey(node) ? VoterProblem.ShortOfSpace
             : health.IsBehind || progress is FollowerProgress.Install ? VoterProblem.Behind
             : null;
     }

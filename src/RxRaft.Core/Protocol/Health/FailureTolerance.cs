@@ -90,7 +90,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
         VoterProblem.Rejected => "is rejected, usually for a wiped or replaced disk",
         VoterProblem.Behind => "is behind",
         VoterProblem.Stalled => "is stalled or stopping",
-        VoterProblem.ShortOfSpace => "is short of disk space",
+        VoterProblem.ShortOfSpace => "is short of disk space, or its log is full",
         VoterProblem.Stopping => "is stopping",
         VoterProblem.CutOff => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(Set<NodeId>()))}",
         _ => throw Unreachable.Case(problem),

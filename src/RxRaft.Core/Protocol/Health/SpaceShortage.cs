@@ -3,7 +3,7 @@ using static RxRaft.Protocol.Role;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Stops commands before they fill a disk. Elections, reads, snapshots and membership changes continue.</summary>
+/// <summary>Stops commands before they fill a disk or the memory. Elections, reads, snapshots and membership changes continue.</summary>
 /// <remarks>
 /// Like the space alarm of etcd, but it ends by itself, and followers that no quorum needs do not stop the cluster. Safety does not
 /// depend on it: a rejected command is in no log, and a refused append is like a lost one.
@@ -24,24 +24,49 @@ internal static class SpaceShortage
             .Then(Compaction.TakeSnapshotIfDue);
     }
 
-    /// <summary>Whether the leader is short of space, or its quorum depends on a follower that is.</summary>
-    public static bool RejectsCommands(NodeState state, Leader leader) =>
-        state.Space.IsShort || (!leader.FollowersShortOfSpace.IsEmpty && NeedsShortFollower(state, leader));
+    /// <summary>Returns why the node itself has no room for more commands.</summary>
+    public static Shortage GetOwn(NodeState state) =>
+        state.Space.IsShort ? Shortage.Disk : IsLogFull(state) ? Shortage.FullLog : Shortage.None;
+
+    /// <summary>Whether no snapshot can shorten the log, and it has reached a multiple of its limit.</summary>
+    public static bool IsLogFull(NodeState state, double multiple = 1) =>
+        (state.HasAlarm(AlarmKind.SnapshotFailed) || state.HasAlarm(AlarmKind.ApplyStopped))
+        && state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index) >= multiple * state.Settings.Snapshots.LogLimit;
+
+    /// <summary>Returns why a leader rejects commands: because of its own shortage, or one of a follower that its quorum needs.</summary>
+    /// <remarks>A leader with a full log first tries to transfer its leadership, so it has a little more room.</remarks>
+    public static Shortage GetForLeader(NodeState state, Leader leader) =>
+        state.Space.IsShort ? Shortage.Disk
+        : IsLogFull(state, multiple: 1.25) ? Shortage.FullLog
+        : leader.FollowersShortOfSpace.IsEmpty || !NeedsShortFollower(state, leader) ? Shortage.None
+        : GetShortVoters(state, leader, Shortage.Disk).IsEmpty ? Shortage.FullLog
+        : Shortage.Disk;
+
+    /// <summary>Whether <see cref="GetForLeader"/> has a cause.</summary>
+    public static bool RejectsCommands(NodeState state, Leader leader) => GetForLeader(state, leader) != Shortage.None;
 
     /// <summary>Creates the outcome of a command at a leader that rejects commands.</summary>
     /// <remarks>A forwarded command is not certainly rejected: the network may deliver a copy while there is space.</remarks>
-    public static RequestOutcome CreateOutcome(NodeState state, Leader leader, bool isForwarded) => isForwarded
-        ? new RequestOutcome.Unknown()
-        : CreateRejection(TextFormat.Nodes(leader.FollowersShortOfSpace.Filter(state.Configuration.IsVoter)
-            .Union(state.Space.IsShort ? Set(state.Self) : [])));
+    public static RequestOutcome CreateOutcome(NodeState state, Leader leader, bool isForwarded)
+    {
+        if (isForwarded) return new RequestOutcome.Unknown();
+
+        var shortage = GetForLeader(state, leader);
+        var nodes = GetShortVoters(state, leader, shortage).Union(GetOwn(state) == shortage ? Set(state.Self) : []);
+        return CreateRejection(shortage, TextFormat.Nodes(nodes));
+    }
 
     /// <summary>Creates the outcome of a command that certainly had no effect.</summary>
-    public static RequestOutcome CreateRejection(string nodes) => new RequestOutcome.Rejected(
-        RejectionCause.LowDiskSpace, $"too little disk space at {nodes}; commands are accepted again when there is more");
+    public static RequestOutcome CreateRejection(Shortage shortage, string nodes) => shortage == Shortage.Disk
+        ? new RequestOutcome.Rejected(
+            RejectionCause.LowDiskSpace, $"too little disk space at {nodes}; commands are accepted again when there is more")
+        : new RequestOutcome.Rejected(
+            RejectionCause.LogFull, $"the log is full at {nodes}, because snapshots fail or applying has stopped; see the alarms there");
 
     /// <summary>Records whether a follower is short of space.</summary>
     public static Leader RecordReply(Leader leader, NodeId follower, AppendEntriesReply reply) =>
-        reply.IsShortOfSpace ? leader with { FollowersShortOfSpace = leader.FollowersShortOfSpace.AddOrUpdate(follower) }
+        reply.Shortage != Shortage.None
+            ? leader with { FollowersShortOfSpace = leader.FollowersShortOfSpace.AddOrUpdate(follower, reply.Shortage) }
         : leader.FollowersShortOfSpace.IsEmpty ? leader
         : leader with { FollowersShortOfSpace = leader.FollowersShortOfSpace.Remove(follower) };
 
@@ -49,24 +74,36 @@ internal static class SpaceShortage
     public static NodeState RecordAppend(NodeState state, AppendEntries request)
     {
         var space = state.Space;
-        if (request.RejectsCommands != space.LeaderRejectsCommands) space = space with { LeaderRejectsCommands = request.RejectsCommands };
+        if (request.Shortage != space.LeaderShortage) space = space with { LeaderShortage = request.Shortage };
         if (space.Disk == DiskSpace.Exhausted && HasNewCommand(state.Log, request)) space = space with { RefusedTerm = request.Term };
         return ReferenceEquals(space, state.Space) ? state : state with { Space = space };
     }
 
     /// <summary>Whether a follower refuses appends. That includes heartbeats, or the leader would send the commands again.</summary>
+    /// <remarks>
+    /// A full log still takes the entries of a leader that rejects commands. They are limited, and may end with a configuration or with
+    /// the first entry of a term, which the quorum cannot commit without this node.
+    /// </remarks>
     public static bool RefusesAppends(NodeState state) =>
-        state.Space.Disk == DiskSpace.Exhausted && state.Space.RefusedTerm == state.CurrentTerm;
+        (state.Space.Disk == DiskSpace.Exhausted && state.Space.RefusedTerm == state.CurrentTerm)
+        || (state.Space.LeaderShortage == Shortage.None && IsLogFull(state));
+
+    private static Set<NodeId> GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
+        toSet(leader.FollowersShortOfSpace.Filter((node, cause) => cause == shortage && state.Configuration.IsVoter(node)).Keys);
 
     private static bool HasNewCommand(RaftLog log, AppendEntries request) =>
         request.Entries.Exists(entry => entry.Payload is Payload.Command && !log.Contains(entry.Position));
 
     private static bool NeedsShortFollower(NodeState state, Leader leader) =>
-        leader.FollowersShortOfSpace.Exists(state.Configuration.IsVoter)
+        leader.FollowersShortOfSpace.Keys.Exists(state.Configuration.IsVoter)
         && !state.Configuration.GetQuorumValue(voter =>
-            voter == state.Self || (!leader.FollowersShortOfSpace.Contains(voter) && KeepsUp(state, leader.Followers[voter])));
+            voter == state.Self || (!leader.FollowersShortOfSpace.ContainsKey(voter) && !IsSilent(state, leader, voter)
+                && KeepsUp(state, leader.Followers[voter])));
 
-    // A follower that is down stops counting when the limits for appends in flight are reached.
+    private static bool IsSilent(NodeState state, Leader leader, NodeId follower) =>
+        leader.Health.Find(follower).Exists(health => state.Now - health.LastAnswer > state.Settings.MaxElectionTimeout);
+
+    // Under load, a follower that is down stops counting before it is silent for long: when its appends in flight reach their limit.
     private static bool KeepsUp(NodeState state, FollowerProgress follower) =>
         follower.MatchIndex >= state.CommitIndex
         || (follower is FollowerProgress.Replicate replicate && Replication.HasInflightCapacity(state.Settings.Limits, replicate));

@@ -27,16 +27,17 @@ internal static class StateMachineStalls
 
     /// <summary>Whether the node's own state machine may be a cause for a transfer.</summary>
     public static bool HasProblem(NodeState state) =>
-        state.StateMachine is { IsSaturated: true } or { Stall.IsSome: true } || HasStopped(state);
+        state.StateMachine is { IsSaturated: true } or { Stall.IsSome: true } || HasStopped(state) || SpaceShortage.IsLogFull(state);
 
     /// <summary>Starts a transfer to the sender of a reply, if its state machine does not have the leader's problem.</summary>
     public static Transition TransferIfAhead(NodeState state, NodeId follower, AppendEntriesReply reply)
     {
         if (state.Role is not Leader { Requests.Transfer.IsNone: true } leader) return state.ToTransition();
 
-        var canLead = state.Configuration.IsVoter(follower) && reply is { Result: AppendResult.Success, IsShortOfSpace: false };
-        var isAhead = reply.Applied.LastApplied > state.LastApplied && reply.Applied.Load != StateMachineLoad.Blocked;
-        if (!canLead || !isAhead || LeadershipTransfer.HasTriedRecently(state, leader, follower)) return state.ToTransition();
+        var canLead = state.Configuration.IsVoter(follower) && reply is { Result: AppendResult.Success, Shortage: Shortage.None };
+        var isBetter = reply.Applied.Load != StateMachineLoad.Blocked
+            && (reply.Applied.LastApplied > state.LastApplied || SpaceShortage.IsLogFull(state));
+        if (!canLead || !isBetter || LeadershipTransfer.HasTriedRecently(state, leader, follower)) return state.ToTransition();
         if (FindProblem(state, follower, reply.Applied) is not { } problem) return state.ToTransition();
 
         return state
@@ -47,6 +48,7 @@ internal static class StateMachineStalls
     private static string? FindProblem(NodeState state, NodeId node, ApplyProgress follower)
     {
         if (HasStopped(state)) return "has stopped applying";
+        if (SpaceShortage.IsLogFull(state)) return "cannot be saved in a snapshot";
 
         // Nodes apply different batches, so their applied indexes differ even if the same command hangs on all of them.
         if (state.StateMachine.Stall.Case is StalledWork stall)

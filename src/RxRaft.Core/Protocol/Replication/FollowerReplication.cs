@@ -79,7 +79,7 @@ internal static class FollowerReplication
         state.Send(leader, new AppendEntriesReply(state.CurrentTerm, request.Round, result)
         {
             Sender = state.Identity.Info,
-            IsShortOfSpace = state.Space.IsShort,
+            Shortage = SpaceShortage.GetOwn(state),
             AwaitedSnapshotIndex = SnapshotRepair.GetAwaitedIndex(state),
             Applied = StateMachineStalls.CreateReport(state),
         });
@@ -90,7 +90,7 @@ internal static class FollowerReplication
     /// <summary>Whether too many bytes of entries wait for the state machine.</summary>
     /// <remarks>
     /// Rejecting entries helps only while the state machine has committed entries to apply. Otherwise the whole backlog is
-    /// uncommitted, and does not shrink by waiting. A node that has stopped applying also accepts entries, because the quorum may need it.
+    /// uncommitted, and does not shrink by waiting. A node that has stopped applying accepts entries until its log is full.
     /// </remarks>
     private static bool IsOverloaded(NodeState state) =>
         state.Backlog > state.Settings.Limits.MaxBacklogBytes && state.LastApplied < state.CommitIndex

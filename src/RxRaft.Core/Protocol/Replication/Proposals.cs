@@ -18,8 +18,8 @@ internal static class Proposals
     public static Transition OnPropose(NodeState state, Seq<Proposal> proposals) => state.Role switch
     {
         Leader leader => AppendOrHold(state, leader, None, proposals),
-        Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderRejectsCommands =>
-            AnswerAll(state, None, proposals, SpaceShortage.CreateRejection($"the leader {leader} or its quorum")),
+        Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderShortage is not Shortage.None and var shortage =>
+            AnswerAll(state, None, proposals, SpaceShortage.CreateRejection(shortage, $"the leader {leader} or its quorum")),
         Follower { LeaderId.Case: NodeId leader } when state.Settings.ForwardProposals =>
             ForwardOrAnswerNotLeader(state, leader, Proposal.Unpack(proposals)),
         Follower or PreCandidate or Candidate =>

@@ -241,7 +241,7 @@ internal static class Replication
             LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count))
         {
             Sender = state.Identity.Info,
-            RejectsCommands = state.Role is Leader leader && SpaceShortage.RejectsCommands(state, leader),
+            Shortage = state.Role is Leader leader ? SpaceShortage.GetForLeader(state, leader) : Shortage.None,
             UnavailableVoters = state.Availability.Unavailable,
         };
 }

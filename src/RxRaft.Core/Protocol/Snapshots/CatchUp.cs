@@ -5,8 +5,8 @@ namespace RxRaft.Protocol;
 /// <summary>Keeps the snapshot that a follower is receiving, and the log after it, until the follower has caught up.</summary>
 /// <remarks>
 /// §5.1. A storage has one current snapshot, so the leader takes no newer one during the transfer. Afterwards it takes snapshots again,
-/// but keeps the entries that the follower lacks. It keeps nothing for a follower that is too slow or too far behind, or while its own
-/// disk is short of space. Safety does not depend on any of this.
+/// but keeps the entries that the follower lacks. It keeps nothing for a follower that is too slow, too far behind or whose log is
+/// full, or while its own disk is short of space. Safety does not depend on any of this.
 /// </remarks>
 internal static class CatchUp
 {
@@ -38,7 +38,9 @@ internal static class CatchUp
 
     private static Seq<FollowerProgress> GetAwaitedFollowers(NodeState state) =>
         state is { Role: Leader { CatchUps.IsEmpty: false } leader, Space.IsShort: false }
-            ? toSeq(leader.CatchUps.Filter(catchUp => !catchUp.IsAbandoned).Keys).Choose(follower => leader.Followers.Find(follower))
+            ? toSeq(leader.CatchUps.Filter(catchUp => !catchUp.IsAbandoned).Keys)
+                .Filter(follower => leader.FollowersShortOfSpace.Find(follower) != Shortage.FullLog)
+                .Choose(follower => leader.Followers.Find(follower))
             : [];
 
     private static Transition CheckProgress(NodeState state, NodeId id, CatchUpProgress before)

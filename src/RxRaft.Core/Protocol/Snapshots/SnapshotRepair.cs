@@ -46,8 +46,8 @@ internal static class SnapshotRepair
     /// <remarks>A leader whose state differs from that of the majority sends none: the follower's state may be right.</remarks>
     public static Transition OnSnapshotAwaited(NodeState state, NodeId follower, LogIndex index)
     {
-        if (state.Role is not Leader leader || leader.Followers.Find(follower).Case is not FollowerProgress.Replicate progress)
-            return state.ToTransition();
+        var progress = (state.Role as Leader)?.Followers.Find(follower).Case as FollowerProgress;
+        if (progress is not (FollowerProgress.Replicate or FollowerProgress.Probe)) return state.ToTransition();
         if (!state.Configuration.GetQuorumValue(voter => !state.StateCheck.Different.Contains(voter))) return state.ToTransition();
         if (state.Snapshot.LastIncluded.Index < index) return PrepareSnapshot(state, index);
         if (IsDamaged(state)) return state.ToTransition();

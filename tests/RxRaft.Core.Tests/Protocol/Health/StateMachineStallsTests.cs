@@ -31,7 +31,7 @@ public sealed class StateMachineStallsTests
 
     [Fact]
     public void Voter_that_is_short_of_space_is_no_target() =>
-        Assert.False(StartsTransfer(Report(StoppedLeader, applied: 6, isShortOfSpace: true)));
+        Assert.False(StartsTransfer(Report(StoppedLeader, applied: 6, shortage: Shortage.Disk)));
 
     [Fact]
     public void Learner_is_no_target()
@@ -109,10 +109,10 @@ public sealed class StateMachineStallsTests
 
     /// <summary>A follower answers the next heartbeat.</summary>
     private static Transition Report(
-        NodeState leader, ulong applied, StateMachineLoad load = StateMachineLoad.Low, bool isShortOfSpace = false, NodeId? from = null)
+        NodeState leader, ulong applied, StateMachineLoad load = StateMachineLoad.Low, Shortage shortage = default, NodeId? from = null)
     {
         var sent = leader.TickAt(leader.GetLeaderRole().HeartbeatDeadline).State;
         return sent.Receive(
-            from ?? S2, Messages.AppendSucceeded(sent) with { Applied = new(Index(applied), load), IsShortOfSpace = isShortOfSpace });
+            from ?? S2, Messages.AppendSucceeded(sent) with { Applied = new(Index(applied), load), Shortage = shortage });
     }
 }

@@ -106,7 +106,7 @@ internal static class GeneratedMessages
                 var entries  = payloads.Select((entry, i) => new LogEntry(new(new(entry.Item1), previous.Index + i + 1), entry.Item2));
                 return (RaftMessage)new AppendEntries(term, round, previous, toSeq(entries).Strict(), commitIndex)
                 {
-                    RejectsCommands = round.Value % 2 == 1,
+                    Shortage = (Shortage)(round.Value % 3),
                     UnavailableVoters = toSeq(Enumerable.Range(1, (int)(round.Value % 3)))
                         .Map(id => new UnavailableVoter(new((ulong)id), (VoterProblem)(term.Value % 6))).Strict(),
                 };
@@ -142,7 +142,12 @@ internal static class GeneratedMessages
         Gen.Select(Term, Gen.Bool, Leases, (term, isGranted, leases) =>
             (RaftMessage)new RequestVoteReply(term, isGranted) { Leases = isGranted ? leases : default }),
         Gen.Select(Term, Round, Result, Gen.Bool, Position, Gen.Enum<StateMachineLoad>(), (term, round, result, isShort, applied, load) =>
-            (RaftMessage)new AppendEntriesReply(term, round, result) { IsShortOfSpace = isShort, Applied = new(applied.Index, load) }),
+            (RaftMessage)new AppendEntriesReply(term, round, result)
+            {
+                Shortage = isShort ? Shortage.FullLog : Shortage.None,
+                Applied = new(applied.Index, load),
+                AwaitedSnapshotIndex = new(applied.Term.Value),
+            }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
         Gen.Select(Term, Round, Leases, (term, round, leases) =>
