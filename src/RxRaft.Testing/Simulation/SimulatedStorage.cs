@@ -14,14 +14,13 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
     private bool isIncomingDropped;
     private Snapshot? damagedSnapshot;
-    private readonly BehaviorSubject<DamagedFiles> damage = new(DamagedFiles.Intact);
 
     /// <summary>Completes the writes. A process that can die without stopping its node sets its own.</summary>
     public IScheduler Scheduler { get; set; } = scheduler;
 
     public IObservable<DiskSpace> DiskSpace => faults.CanFillUp ? Space.DistinctUntilChanged() : Observable.Never<DiskSpace>();
 
-    public IObservable<DamagedFiles> Damage => damage.DistinctUntilChanged();
+    public IObservable<DamagedFiles> Damage => FoundDamage.DistinctUntilChanged();
 
     /// <summary>Whether the current snapshot is damaged, whether or not that has been found.</summary>
     public bool IsSnapshotDamaged => snapshotStore.Current.Snapshot == damagedSnapshot;
@@ -37,6 +36,8 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
 
     /// <summary>Whether the current or next write is going to end in a crash.</summary>
     public bool HasPendingCrash => pendingCrash.IsSome;
+
+    private BehaviorSubject<DamagedFiles> FoundDamage { get; } = new(DamagedFiles.Intact);
 
     /// <summary>Replaces the stored state and snapshot. Call it only while the node is not running.</summary>
     public void Initialize(PersistentState recovered, ReadOnlyMemory<byte> snapshot)
@@ -55,7 +56,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     /// <summary>Reports the damage, if there is any, as the check in the background of a real storage does.</summary>
     public void CheckFiles()
     {
-        if (IsSnapshotDamaged) damage.OnNext(new((damagedSnapshot!.LastIncluded, CreateCorruptionException().Message), Log: None));
+        if (IsSnapshotDamaged) FoundDamage.OnNext(new((damagedSnapshot!.LastIncluded, CreateCorruptionException().Message), Log: None));
     }
 
     /// <summary>Copies everything that is durable.</summary>
@@ -149,7 +150,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private void RemoveDamage()
     {
         damagedSnapshot = null;
-        damage.OnNext(DamagedFiles.Intact);
+        FoundDamage.OnNext(DamagedFiles.Intact);
     }
 
     private void CompleteWrite()
