@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
-using RxRaft.Storage;
 
 namespace RxRaft.Tests;
 

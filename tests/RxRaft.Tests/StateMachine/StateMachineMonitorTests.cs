@@ -36,7 +36,7 @@ public sealed class StateMachineMonitorTests
     {
         var (position, last) = (new LogPosition(new(1), new(5)), Option<StalledWork>.None);
         progress.OnQueued(isSnapshot
-            ? new StateMachineWorkItem.Restore(new(position, ClusterConfiguration.Of(1), 1), new byte[1])
+            ? new StateMachineWorkItem.Restore(new(position, ClusterConfiguration.Of(1), 1), System.IO.Stream.Null)
             : new StateMachineWorkItem.Apply(Seq1(new LogEntry(position, new Payload.Configure(ClusterConfiguration.Of(1))))));
         new StateMachineMonitor(progress, _ => "", clock).Run(clock)
             .Subscribe(input => last = ((Input.StateMachineMeasured)input).Status.Stall);

@@ -171,7 +171,7 @@ internal sealed class SnapshotStore(
         lock (gate)
         {
             if (current.SnapshotFile.Snapshot != snapshot)
-                return FindNewFile(snapshot).Map(file => Open(new SnapshotReader(files, file)));
+                return FindNewFile(snapshot).Map(Stream (file) => Open(new SnapshotReader(files, file)));
 
             current.AddReference();
             return Open(current);
@@ -188,8 +188,8 @@ internal sealed class SnapshotStore(
         Seq(receivedFile, savedFile).Somes().Find(file => file.Snapshot == snapshot);
 
     /// <summary>Takes over one reference of the reader. Its file stays open, so it can be read after it was deleted.</summary>
-    private Stream Open(SnapshotReader reader) =>
-        new SnapshotStream(reader.SnapshotFile.Snapshot.Size, (offset, length) => Read(reader, offset, length), reader.ReleaseReference);
+    private SnapshotStream Open(SnapshotReader reader) =>
+        new(reader.SnapshotFile.Snapshot.Size, (offset, length) => Read(reader, offset, length), reader.ReleaseReference);
 
     private ReadOnlyMemory<byte> Read(SnapshotReader reader, long offset, int length)
     {
