@@ -20,7 +20,7 @@ internal static class BusyLinks
         var (waiting, forwarded) = (state.ResetElectionDeadline(), state.ForwardedRequests);
         if (forwarded.Proposals.IsEmpty) return waiting;
 
-        var deadline = state.Now + state.Settings.MaxElectionTimeout;
+        var deadline = state.Now + state.WriteRoundTimeout;
         var postponed = toMap(forwarded.Proposals.Keys.Map(request => (request, deadline)));
         return waiting with { ForwardedRequests = forwarded with { Proposals = postponed } };
     }

@@ -18,9 +18,20 @@ public class BusyLinksTests
     [Fact]
     public void Forwarded_proposal_does_not_expire_while_the_link_is_busy()
     {
-        var follower = PassOneSecond(Given.FollowerOf(S3, term: 4).Propose(10).State, busy: S3);
+        var follower = PassOneSecond(Given.FollowerOf(S3, term: 4).Propose(ClientScenario.CreateProposal(1)).State, busy: S3);
 
         Assert.Single(follower.Receive(S3, Messages.Heartbeat(4)).State.ForwardedRequests.Proposals.Keys);
+    }
+
+    [Fact]
+    public void Busy_link_does_not_shorten_the_wait_of_a_forwarded_proposal_for_slow_disks()
+    {
+        var slow = new Input.StorageMeasured(new(WriteTime: Ms(1000), MonotonicTime.Never));
+        var follower = Given.FollowerOf(S3, term: 4).Process(slow).State.Propose(ClientScenario.CreateProposal(1)).State;
+
+        var after = follower.Process(new Input.LinkBusy(S3), afterMs: 0).State;
+
+        Assert.Equal(Assert.Single(follower.ForwardedRequests.Proposals.Values), Assert.Single(after.ForwardedRequests.Proposals.Values));
     }
 
     [Fact]
