@@ -8,6 +8,8 @@ namespace RxRaft.Storage;
 internal sealed class DamageMonitor(
     IFileSystem files, ClusterId cluster, NodeId self, LogWriter log, SnapshotStore snapshots, Action<Action> runInBackground)
 {
+    private const int TooManyFilesInSystem = 23, TooManyFilesInProcess = 24;        // ENFILE and EMFILE
+
     private volatile string? logProblem;
 
     /// <summary>See <see cref="IStorage.Damage"/>.</summary>
@@ -38,6 +40,10 @@ internal sealed class DamageMonitor(
             var bytes = new StorageReader(files, cluster, self).Check(extent);
             logProblem = null;
             return bytes;
+        }
+        catch (IOException failure) when (failure.HResult is TooManyFilesInSystem or TooManyFilesInProcess)
+        {
+            return 0;       // says nothing about the content of the files
         }
         catch (Exception failure) when (failure is StorageCorruptionException or StorageUnusableException or IOException)
         {

@@ -74,6 +74,19 @@ public sealed class DamageMonitorTests
     }
 
     [Fact]
+    public void Lack_of_file_handles_is_no_damage_but_a_failed_read_is()
+    {
+        var files = new SimulatedFileSystem();
+        using var engine = new StorageEngineDriver(files).Engine;
+
+        files.BeforeOpen = () => throw new IOException("Too many open files", hresult: 24);
+        Assert.Equal(DamagedFiles.Intact, Check(engine));
+
+        (files.BeforeOpen, files.BeforeRead) = (() => { }, _ => throw new IOException("Input/output error", hresult: 5));
+        Assert.Equal("Input/output error", Check(engine).Log.Single());
+    }
+
+    [Fact]
     public void Damaged_snapshot_is_reported_and_kept_until_a_newer_one_is_durable()
     {
         var files = OldCluster.Create();
