@@ -30,7 +30,7 @@ internal static class SpaceShortage
 
     /// <summary>Whether no snapshot can shorten the log, and it has reached a multiple of its limit.</summary>
     public static bool IsLogFull(NodeState state, double multiple = 1) =>
-        (state.HasAlarm(AlarmKind.SnapshotFailed) || state.HasAlarm(AlarmKind.ApplyStopped))
+        (state.HasAlarm(AlarmKind.SnapshotFailed) || state.HasAlarm(AlarmKind.ApplyStopped) || SnapshotRepair.AwaitsLeader(state))
         && state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index) >= multiple * state.Settings.Snapshots.LogLimit;
 
     /// <summary>Returns why a leader rejects commands: because of its own shortage, or one of a follower that its quorum needs.</summary>

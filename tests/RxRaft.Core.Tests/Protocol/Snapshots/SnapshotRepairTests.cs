@@ -18,6 +18,20 @@ public class SnapshotRepairTests
     }
 
     [Fact]
+    public void Follower_whose_state_differs_stops_taking_entries_at_its_limit_while_it_waits_for_a_snapshot()
+    {
+        var follower = Given.FollowerOf(S2);
+        follower = follower with { Settings = follower.Settings with { Snapshots = new() { MaxLogBytes = 1 } } };
+        follower = follower.Process(new Input.AlarmChanged(AlarmKind.StateDiverged, "differs")).State;
+        follower = follower.Process(new Input.DamageChanged(new((follower.Snapshot.LastIncluded, "damaged"), None))).State;
+        follower = follower.Receive(S2, Messages.Append(3, follower.LastLog, [3, 3], commit: 2)).State;
+
+        var step = follower.Receive(S2, Messages.Append(3, follower.LastLog, [3], commit: 3, round: 7));
+
+        Assert.Equal((Index(2), Shortage.FullLog), (step.State.Log.LastIndex, step.Reply<AppendEntriesReply>().Shortage));
+    }
+
+    [Fact]
     public void Follower_without_a_state_stores_entries_but_commits_none_until_it_has_the_leaders_snapshot()
     {
         var follower = Given.FollowerOf(S2);
