@@ -33,7 +33,7 @@ public sealed record NodeStatus
     /// <summary>How many more voters may fail before the cluster stops working. None while the node has no leader.</summary>
     /// <remarks>
     /// Voters that are silent, wiped, behind, stalled, stopping or short of disk space count as failed, and so does this node if it cannot
-    /// reach another voter. A new failure shows after about the maximum election timeout.
+    /// reach another voter or its log is damaged. A new failure shows after about the maximum election timeout.
     /// </remarks>
     public Option<int> FailureTolerance { get; init; }
 

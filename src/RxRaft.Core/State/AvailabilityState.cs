@@ -39,8 +39,11 @@ public enum VoterProblem
     /// <summary>Its shutdown has begun. Only the voter itself can distinguish that from <see cref="Stalled"/>.</summary>
     Stopping = 5,
 
+    /// <summary>It has the alarm <see cref="AlarmKind.LogDamaged"/>. Its leader does not learn that.</summary>
+    Damaged = 6,
+
     /// <summary>It cannot reach another voter that is available, so the two cannot elect each other.</summary>
-    CutOff = 6,
+    CutOff = 7,
 }
 
 /// <summary>What a leader has observed about a follower, up to the last heartbeat.</summary>

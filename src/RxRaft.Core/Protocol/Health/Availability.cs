@@ -33,6 +33,7 @@ internal static class Availability
         : StateMachineStalls.CreateReport(state).Load == StateMachineLoad.Blocked ? VoterProblem.Stalled
         : SpaceShortage.GetOwn(state) != Shortage.None ? VoterProblem.ShortOfSpace
         : state.Now - state.Storage.SlowWriteStart > state.WriteRoundTimeout ? VoterProblem.Behind
+        : state.HasAlarm(AlarmKind.LogDamaged) ? VoterProblem.Damaged
         : null;
 
     private static FollowerHealth Observe(NodeState state, Leader leader, NodeId node)

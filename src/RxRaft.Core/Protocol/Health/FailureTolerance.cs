@@ -72,7 +72,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
 
     /// <remarks>Such voters still vote and store entries. If all have the problem, its remedy must be able to begin somewhere.</remarks>
     private bool SharesProblem(NodeId voter, NodeId other) =>
-        Problems.Find(voter).Case is VoterProblem problem and (VoterProblem.Stalled or VoterProblem.ShortOfSpace)
+        Problems.Find(voter).Case is VoterProblem problem and (VoterProblem.Stalled or VoterProblem.ShortOfSpace or VoterProblem.Damaged)
         && Problems.Find(other) == Some(problem);
 
     private bool IsVoter(NodeId node) => VoterGroups.Exists(group => group.Contains(node));
@@ -92,6 +92,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
         VoterProblem.Stalled => "is stalled or stopping",
         VoterProblem.ShortOfSpace => "is short of disk space, or its log is full",
         VoterProblem.Stopping => "is stopping",
+        VoterProblem.Damaged => "has a damaged log, and could not start again",
         VoterProblem.CutOff => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(Set<NodeId>()))}",
         _ => throw Unreachable.Case(problem),
     };

@@ -30,6 +30,7 @@ public sealed class FailureToleranceTests
     [InlineData("123", "2", VoterProblem.Stalled, false)]
     [InlineData("123", "123", VoterProblem.Stalled, true)]
     [InlineData("123", "12", VoterProblem.ShortOfSpace, true)]
+    [InlineData("123", "12", VoterProblem.Damaged, true)]
     [InlineData("123", "12", VoterProblem.Stopping, false)]
     [InlineData("12", "", VoterProblem.Silent, false)]
     [InlineData("234", "2", VoterProblem.Silent, true)]

@@ -18,6 +18,17 @@ public class SnapshotRepairTests
     }
 
     [Fact]
+    public void No_other_voter_may_stop_while_the_quorum_would_need_a_damaged_log()
+    {
+        var follower = Given.FollowerOf(S2).Process(new Input.DamageChanged(new(None, "log-1 is damaged"))).State;
+
+        var tolerance = (FailureTolerance)FailureTolerance.Of(follower);
+
+        Assert.EndsWith("S1 has a damaged log, and could not start again", tolerance.FindObstacleToStop(S3));
+        Assert.Null(tolerance.FindObstacleToStop(S1));
+    }
+
+    [Fact]
     public void Follower_whose_state_differs_stops_taking_entries_at_its_limit_while_it_waits_for_a_snapshot()
     {
         var follower = Given.FollowerOf(S2);

@@ -108,7 +108,7 @@ internal static class GeneratedMessages
                 {
                     Shortage = (Shortage)(round.Value % 3),
                     UnavailableVoters = toSeq(Enumerable.Range(1, (int)(round.Value % 3)))
-                        .Map(id => new UnavailableVoter(new((ulong)id), (VoterProblem)(term.Value % 6))).Strict(),
+                        .Map(id => new UnavailableVoter(new((ulong)id), (VoterProblem)(term.Value % 7))).Strict(),
                 };
             });
 
