@@ -20,6 +20,8 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(5);
 
     private readonly PipeReader reader = PipeReader.Create(stream, new(bufferSize: readBytes, leaveOpen: true));
+    private ReadOnlySequence<byte>? unread;         // null before the first read
+    private bool hasEnded;
     private Task latestWrite = Task.CompletedTask;
 
     public SocketThread Thread => thread;
@@ -33,28 +35,33 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     /// <summary>The number of writes that have begun.</summary>
     public long WriteCount { get; private set; }
 
-    /// <summary>Waits for the next frame, and returns what a function makes of it.</summary>
+    /// <summary>Waits for more bytes. Call it when <see cref="TryRead"/> has returned false.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
-    /// <exception cref="InvalidFrameException">The frame is too long or malformed.</exception>
-    public async ValueTask<T> ReadAsync<T>(
-        int maxFrameBytes, Func<FrameHeader, ReadOnlySequence<byte>, T> decode, CancellationToken cancellationToken)
+    public async ValueTask ReceiveAsync(CancellationToken cancellationToken)
     {
-        while (true)
-        {
-            var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
-            OnProgress?.Invoke();
-            var rest = result.Buffer;
-            if (FrameHeader.TryReadFrame(ref rest, maxFrameBytes, out var header, out var message, out _))
-            {
-                var decoded = decode(header, message);
-                reader.AdvanceTo(rest.Start);
-                return decoded;
-            }
+        if (hasEnded) throw new EndOfStreamException("The connection was closed");
+        if (unread is { IsEmpty: false }) LastPartialFrameAt = Stopwatch.GetTimestamp();
+        if (unread is { } rest) reader.AdvanceTo(rest.Start, rest.End);
 
-            if (result.IsCompleted) throw new EndOfStreamException("The connection was closed");
-            LastPartialFrameAt = Stopwatch.GetTimestamp();
-            reader.AdvanceTo(rest.Start, rest.End);
+        var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        unread = result.Buffer;
+        hasEnded = result.IsCompleted;
+        OnProgress?.Invoke();
+    }
+
+    /// <summary>Parses the next frame of one kind among the bytes that have arrived, and skips those of other kinds.</summary>
+    /// <returns>Null if there is no complete one.</returns>
+    /// <exception cref="InvalidFrameException">A frame is too long or malformed.</exception>
+    public (T Message, int FrameBytes)? TryRead<T>(Proto.Kind kind, MessageParser<T> parser, int maxFrameBytes) where T : IMessage<T>
+    {
+        var rest = unread.GetValueOrDefault();
+        while (FrameHeader.TryReadFrame(ref rest, maxFrameBytes, out var header, out var message, out _))
+        {
+            unread = rest;
+            if (header.Kind == kind) return (Handshake.Parse(parser, message), header.FrameLength);
         }
+
+        return null;
     }
 
     /// <summary>Writes messages until the connection ends.</summary>

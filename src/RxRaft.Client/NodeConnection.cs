@@ -1,9 +1,21 @@
-using System.Collections.Concurrent;
 using System.Reactive.Disposables;
 using System.Threading.Channels;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
+
+/// <summary>Waits for the replies to a request. Its methods must be quick: they run on the thread of the connection.</summary>
+internal interface IReplyReceiver
+{
+    /// <summary>In the milliseconds of <see cref="Environment.TickCount64"/>.</summary>
+    long Deadline { get; }
+
+    /// <summary>Not called when the connection ends.</summary>
+    void OnReply(Reply reply);
+
+    /// <summary>Called after the deadline. It must remove the receiver from the connection.</summary>
+    void OnOverdue();
+}
 
 /// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
 /// <remarks>Call its async methods on the <see cref="SocketThread"/> of the connection.</remarks>
@@ -14,9 +26,13 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     /// <summary>More than at a node: a client has few connections, and its feeds may bring much data.</summary>
     private const int ReadBytes = 128 << 10;
 
-    private readonly Channel<Request> requests = Channel.CreateUnbounded<Request>(new() { SingleReader = true });
-    private readonly ConcurrentDictionary<ulong, Action<Reply>> receivers = new();
+    private readonly Channel<(ulong Id, Request Request)> requests =
+        Channel.CreateUnbounded<(ulong, Request)>(new() { SingleReader = true });
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<ulong, IReplyReceiver> receivers = [];
     private readonly CancellationTokenSource closed = new();        // never disposed: its token is used after the end
+    private (long Deadline, IDisposable? Timer) nextCheck = (RequestTimeouts.Never, null);      // one timer for all requests
     private ulong lastId;
     private long elapsedTicks;
     private int unansweredPings;
@@ -54,27 +70,41 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     /// <summary>Like <see cref="Send(Request, Action{Reply})"/>, and returns the id for <see cref="GrantCredit"/>.</summary>
     public IDisposable Send(Request request, Action<Reply> onReply, out ulong id)
     {
-        id = Interlocked.Increment(ref lastId);
-        var copy = request.Clone();
-        copy.Id = id;
-        if (FrameHeader.HeaderLength + copy.CalculateSize() is var length && length > MaxFrameBytes)
-        {
-            onReply(Rejections.CreateReply(
-                RejectionCause.TooLarge, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}"));
-            return Disposable.Empty;
-        }
-
-        receivers[copy.Id] = onReply;
-        requests.Writer.TryWrite(copy);
+        var (sentId, isSubscription) = (id = CreateId(), request is not { Observe: null, Subscribe: null });
+        Send(id, request.Clone(), new CallbackReceiver(onReply));
         return Disposable.Create(() =>
         {
-            receivers.TryRemove(copy.Id, out _);
-            if (copy.Observe is not null || copy.Subscribe is not null) requests.Writer.TryWrite(new() { Id = copy.Id, Cancel = new() });
+            Remove(sentId);
+            if (isSubscription) requests.Writer.TryWrite((sentId, new() { Cancel = new() }));
         });
     }
 
+    public ulong CreateId() => Interlocked.Increment(ref lastId);
+
+    /// <summary>Sends a request, and passes its replies to a receiver until <see cref="Remove"/>.</summary>
+    /// <param name="id">From <see cref="CreateId"/>.</param>
+    /// <param name="request">It must not change. Only connections on the same thread may repeat it, because they set its id there.</param>
+    /// <param name="receiver">Gets the replies.</param>
+    public void Send(ulong id, Request request, IReplyReceiver receiver)
+    {
+        lock (gate)
+        {
+            receivers.Add(id, receiver);
+            ScheduleCheck(receiver.Deadline);
+        }
+
+        requests.Writer.TryWrite((id, request));
+    }
+
+    /// <summary>Ends the wait for replies. A request that was not written yet is dropped.</summary>
+    /// <returns>False if it had already ended.</returns>
+    public bool Remove(ulong id)
+    {
+        lock (gate) return receivers.Remove(id);
+    }
+
     /// <summary>Allows the node to send more messages of a subscription.</summary>
-    public void GrantCredit(ulong id, uint messages) => requests.Writer.TryWrite(new() { Id = id, Credit = messages });
+    public void GrantCredit(ulong id, uint messages) => requests.Writer.TryWrite((id, new() { Credit = messages }));
 
     /// <summary>Exchanges messages until the connection ends, and then throws the reason.</summary>
     public Task RunAsync(TimeSpan silenceTimeout, Action<Status> onStatus, CancellationToken cancellationToken)
@@ -83,7 +113,7 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
         return messages.RunLoopsAsync(
         [
             ended => ReadRepliesAsync(onStatus, ended),
-            ended => messages.WriteAllAsync(requests.Reader, Proto.Kind.ClientRequest, SkipIfAbandoned, mayBeSlow: false, ended),
+            ended => messages.WriteAllAsync(requests.Reader, Proto.Kind.ClientRequest, PrepareWrite, mayBeSlow: false, ended),
             ended => PingAsync(silenceTimeout, ended),
         ], cancellationToken);
     }
@@ -95,19 +125,68 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
         closed.Cancel();
     }
 
-    private Request? SkipIfAbandoned(Request request) =>
-        request.Ping is not null || request.Cancel is not null || receivers.ContainsKey(request.Id) ? request : null;
+    private IReplyReceiver? FindReceiver(ulong id)
+    {
+        lock (gate) return receivers.GetValueOrDefault(id);
+    }
+
+    /// <returns>Null if the request was abandoned, or is too large.</returns>
+    private Request? PrepareWrite((ulong Id, Request Request) queued)
+    {
+        var (id, request) = queued;
+        request.Id = id;
+        if (request.Ping is not null || request.Cancel is not null) return request;
+        if (FindReceiver(id) is not { } receiver) return null;
+
+        var length = FrameHeader.HeaderLength + request.CalculateSize();
+        if (length <= MaxFrameBytes) return request;
+
+        receiver.OnReply(Rejections.CreateReply(
+            RejectionCause.TooLarge, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}"));
+        return null;
+    }
 
     private async Task ReadRepliesAsync(Action<Status> onStatus, CancellationToken ended)
     {
         while (true)
         {
-            var reply = await messages.ReadAsync(MaxFrameBytes, static (header, bytes) =>
-                header.Kind == Proto.Kind.ClientReply ? Handshake.Parse(Reply.Parser, bytes) : null, ended).ConfigureAwait(false);
-            if (reply?.ElapsedTime > 0) Volatile.Write(ref elapsedTicks, reply.ElapsedTime);
-            if (reply?.Status is { } status) onStatus(status);
-            else if (reply is not null && receivers.TryGetValue(reply.Id, out var onReply)) onReply(reply);
+            await messages.ReceiveAsync(ended).ConfigureAwait(false);
+            DeliverReplies(onStatus);
         }
+    }
+
+    private void DeliverReplies(Action<Status> onStatus)
+    {
+        while (messages.TryRead(Proto.Kind.ClientReply, Reply.Parser, MaxFrameBytes) is var (reply, _))
+        {
+            if (reply.ElapsedTime > 0) Volatile.Write(ref elapsedTicks, reply.ElapsedTime);
+            if (reply.Status is { } status) onStatus(status);
+            else FindReceiver(reply.Id)?.OnReply(reply);
+        }
+    }
+
+    /// <summary>Makes sure that the receivers are checked at a deadline, or earlier. Call it within the lock.</summary>
+    private void ScheduleCheck(long deadline)
+    {
+        if (deadline >= nextCheck.Deadline) return;
+
+        nextCheck.Timer?.Dispose();
+        var delay = TimeSpan.FromMilliseconds(Math.Max(1, deadline - Environment.TickCount64));
+        nextCheck = (deadline, messages.Thread.Schedule(delay, EndOverdueRequests));
+    }
+
+    private void EndOverdueRequests()
+    {
+        var (now, overdue) = (Environment.TickCount64, new List<IReplyReceiver>());
+        lock (gate)
+        {
+            nextCheck.Deadline = RequestTimeouts.Never;
+            foreach (var receiver in receivers.Values)
+                if (receiver.Deadline <= now) overdue.Add(receiver);
+                else ScheduleCheck(receiver.Deadline);
+        }
+
+        foreach (var receiver in overdue) receiver.OnOverdue();
     }
 
     /// <summary>Counts pings instead of time, so that a pause of this process does not look like silence of the node.</summary>
@@ -115,10 +194,19 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     {
         while (Interlocked.Increment(ref unansweredPings) <= PingsPerSilenceTimeout)
         {
-            requests.Writer.TryWrite(new() { Id = Interlocked.Increment(ref lastId), Ping = new() });
+            requests.Writer.TryWrite((CreateId(), new() { Ping = new() }));
             await messages.Thread.Delay(silenceTimeout / PingsPerSilenceTimeout, ended).ConfigureAwait(false);
         }
 
         throw new TimeoutException(TextFormat.Invariant($"{Node} has not answered for {silenceTimeout.TotalSeconds:0.#} s"));
+    }
+
+    private sealed class CallbackReceiver(Action<Reply> onReply) : IReplyReceiver
+    {
+        public long Deadline => RequestTimeouts.Never;
+
+        public void OnReply(Reply reply) => onReply(reply);
+
+        public void OnOverdue() { }
     }
 }

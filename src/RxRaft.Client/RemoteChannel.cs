@@ -50,8 +50,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
             FeatureLevel = command.Prepared.FeatureLevel,
             Key = command.Prepared.Key is { } key ? Encode(key) : null,
         };
-        var attempt = sender.SendAsync(new() { Command = message }, decodeResult, command.Deadline, isInline, command.CancellationToken);
-        command.ContinueAfter(attempt, outcome => command.OnOutcome(outcome));
+        sender.Send(new() { Command = message }, decodeResult, command, isInline);
     }
 
     private Key Encode(CommandKey key)

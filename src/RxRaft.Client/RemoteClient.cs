@@ -64,7 +64,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
-        client = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: true));
+        client = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: true), continuesOnThreadPool: true);
         Streams = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: false));
         feed = new(sender, stateMachine);
     }
@@ -239,13 +239,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
-
-        // The caller must not continue on the thread of the connections.
-        var result = new TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        client.Propose(command, idempotencyKey, cancellationToken).ContinueWith(
-            static (call, state) => ((TaskCompletionSource<TResult>)state!).SetFromTask(call), result,
-            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-        return result.Task;
+        return client.Propose(command, idempotencyKey, cancellationToken);
     }
 
     private Task<(LogIndex Index, T Result)> ReadAsync<T>(Wire.Request read, ISerializer<T> serializer, CancellationToken token) =>

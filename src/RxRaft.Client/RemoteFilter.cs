@@ -1,4 +1,4 @@
-using System.Buffers;
+using Google.Protobuf;
 
 namespace RxRaft.Client;
 
@@ -42,7 +42,7 @@ public sealed class RemoteFilter<TState, TCommand, TResult, TArgument> : RemoteQ
         return new(state => selectState(state, value), (command, result) => includes(command, result, value));
     }
 
-    internal override Action<object?, IBufferWriter<byte>> Bind(ReadOnlyMemory<byte> argument) =>
+    internal override Func<object?, int, ByteString> Bind(ReadOnlyMemory<byte> argument) =>
         throw new InvalidOperationException("This is the name of a filter, which only a feed can use");
 }
 

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Google.Protobuf;
 
 namespace RxRaft.Client;
 
@@ -15,8 +15,8 @@ public abstract class RemoteQuery
 
     internal abstract Type StateType { get; }
 
-    /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
-    internal abstract Action<object?, IBufferWriter<byte>> Bind(ReadOnlyMemory<byte> argument);
+    /// <summary>Reads an argument, and returns a function that serializes the result for a state and a MaxFrameBytes.</summary>
+    internal abstract Func<object?, int, ByteString> Bind(ReadOnlyMemory<byte> argument);
 }
 
 /// <summary>A named function of the state. Nodes and clients share its definition; only the argument and the result are sent.</summary>
@@ -49,9 +49,9 @@ public sealed class RemoteQuery<TState, TArgument, TResult> : RemoteQuery
 
     internal override Type StateType => typeof(TState);
 
-    internal override Action<object?, IBufferWriter<byte>> Bind(ReadOnlyMemory<byte> argument)
+    internal override Func<object?, int, ByteString> Bind(ReadOnlyMemory<byte> argument)
     {
         var value = ArgumentSerializer.Deserialize(argument);
-        return (state, output) => ResultSerializer.Serialize(read((TState)state!, value), output);
+        return (state, maxFrameBytes) => ResultSerializer.SerializeForFrame(read((TState)state!, value), maxFrameBytes);
     }
 }

@@ -60,31 +60,24 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     }
 
     /// <summary>Makes one attempt of a request. It ends when the route changes, and at the deadline.</summary>
-    /// <param name="request">It is copied.</param>
+    /// <param name="request">It must not change.</param>
     /// <param name="decode">Converts a reply with a value or a session.</param>
-    /// <param name="deadline">From <see cref="CreateDeadline"/>.</param>
+    /// <param name="caller">Has the deadline and the token, and gets one call of <c>OnOutcome</c> or <c>OnFailure</c>.</param>
     /// <param name="isInline">Whether to continue on the thread of the connections, and not on the thread pool.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task<RequestOutcome<T>> SendAsync<T>(
-        Request request, Func<Reply, T> decode, long deadline, bool isInline, CancellationToken cancellationToken)
+    public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
     {
         var route = pool.Route;
-        if (route.Connection is not { } connection) return new RequestOutcome<T>.NotLeader(Leader: default);
+        if (route.Connection is { } connection) new Attempt<T>(this, connection, request, decode, caller, isInline).Start(route.Replaced);
+        else caller.OnOutcome(new RequestOutcome<T>.NotLeader(Leader: default));
+    }
 
-        var answer = new TaskCompletionSource<Reply?>(isInline ? default : TaskCreationOptions.RunContinuationsAsynchronously);
-        using var replaced = route.Replaced.UnsafeRegister(GiveUp, answer);         // also when the client is disposed
-        using var cancelled = cancellationToken.UnsafeRegister(GiveUp, answer);
-        using var timer = deadline == RequestTimeouts.Never
-            ? null
-            : pool.Thread.Schedule(TimeSpan.FromMilliseconds(deadline - Environment.TickCount64), () => GiveUp(answer));
-        using var sent = connection.Send(request, reply => answer.TrySetResult(reply));
-        if (await answer.Task.ConfigureAwait(false) is { } reply) return ToOutcome(request, reply, decode);
-
-        ThrowIfClosed(cancellationToken);
-        lastCause = null;
-        return new RequestOutcome<T>.Unknown();
-
-        static void GiveUp(object? answer) => ((TaskCompletionSource<Reply?>)answer!).TrySetResult(null);
+    /// <summary>Like <see cref="Send"/>, for a caller that awaits the outcome.</summary>
+    public Task<RequestOutcome<T>> SendAsync<T>(
+        Request request, Func<Reply, T> decode, long deadline, bool isInline, CancellationToken cancellationToken)
+    {
+        var caller = new AwaitedRequest<T>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
+        Send(request, decode, caller, isInline);
+        return caller.Task;
     }
 
     /// <summary>Passes the values of an observation to a function, across connections, until the client is disposed.</summary>
@@ -109,8 +102,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
                     if (reply.HasRetry || reply.HasUnknown) break;
 
                     failures = 1;
-                    CommandOutcome<T> outcome = ToOutcome(request, reply, decode);
-                    var value = outcome.GetResult();
+                    var value = ToOutcome(request, reply, decode).GetResult();
                     if (reply.Value.Value_ != last?.Value_) onValue(value);
                     last = reply.Value;
                 }
@@ -136,11 +128,11 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
         + TextFormat.Invariant($"(its MaxFeatureLevel is {version.MaxFeatureLevel}): {failure.Message}");
 
-    private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
+    private CommandOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         try
         {
-            return new RequestOutcome<T>.Applied(decode(reply));
+            return new(decode(reply), Other: null);
         }
         catch (Exception failure)
         {
@@ -151,7 +143,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         }
     }
 
-    private RequestOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
+    private CommandOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         lastCause = reply.HasRetry ? reply.Retry : reply.HasUnknown ? reply.Unknown : null;
         if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckClusterIdentity?.Invoke(identity);
@@ -169,5 +161,69 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             _ => throw new RaftRequestException(
                 new RequestOutcome.Unknown(), "The node has sent a reply that this client does not know: update RxRaft.Client"),
         };
+    }
+
+    /// <summary>A request on one route. Of its reply, its deadline and its two tokens, only the first one ends it.</summary>
+    private sealed class Attempt<T>(
+        RequestSender sender, NodeConnection connection, Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
+        : IReplyReceiver, IThreadPoolWorkItem
+    {
+        private readonly ulong id = connection.CreateId();
+        private CancellationTokenRegistration onReplaced, onCancelled;
+        private Reply? answer;
+
+        public long Deadline { get; } = caller.Deadline;
+
+        /// <param name="replaced">That of the route. It is also cancelled when the client is disposed.</param>
+        public void Start(CancellationToken replaced)
+        {
+            var cancelled = caller.CancellationToken;
+            onReplaced = replaced.UnsafeRegister(GiveUp, this);
+            onCancelled = cancelled.UnsafeRegister(GiveUp, this);
+            connection.Send(id, request, this);
+
+            // Until now, the callbacks could not end the attempt.
+            if (replaced.IsCancellationRequested || cancelled.IsCancellationRequested) End(reply: null);
+        }
+
+        public void OnReply(Reply reply) => End(reply);
+
+        public void OnOverdue() => End(reply: null);
+
+        public void Execute()
+        {
+            CommandOutcome<T> outcome;
+            try
+            {
+                outcome = answer is null ? EndWithoutReply() : sender.ToOutcome(request, answer, decode);
+            }
+            catch (Exception failure)
+            {
+                caller.OnFailure(failure);
+                return;
+            }
+
+            caller.OnOutcome(outcome);
+        }
+
+        private static void GiveUp(object? attempt) => ((Attempt<T>)attempt!).End(reply: null);
+
+        private void End(Reply? reply)
+        {
+            if (!connection.Remove(id)) return;
+
+            onReplaced.Unregister();
+            onCancelled.Unregister();
+            answer = reply;
+            if (isInline) Execute();
+            else sender.RunContinuation(this);
+        }
+
+        private CommandOutcome<T> EndWithoutReply()
+        {
+            sender.ThrowIfClosed(caller.CancellationToken);
+            sender.lastCause = null;
+            return new RequestOutcome<T>.Unknown();
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -15,17 +14,22 @@ internal static class SerializerExtensions
     /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
     public static ByteString ToByteString<T>(this ISerializer<T> serializer, T value, string parameterName)
     {
-        var buffer = new ArrayBufferWriter<byte>();
         try
         {
-            serializer.Serialize(value, buffer);
+            return serializer.SerializeForFrame(value, int.MaxValue);
         }
         catch (Exception failure)
         {
             throw new ArgumentException($"The {parameterName} cannot be serialized: {failure.Message}", parameterName, failure);
         }
+    }
 
-        return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
+    /// <exception cref="InvalidOperationException">The value does not fit into a frame. Its serializer was stopped early.</exception>
+    public static ByteString SerializeForFrame<T>(this ISerializer<T> serializer, T value, int maxFrameBytes)
+    {
+        var buffer = SerializationBuffer.Rent(maxFrameBytes);
+        serializer.Serialize(value, buffer);
+        return UnsafeByteOperations.UnsafeWrap(buffer.Complete());
     }
 
     /// <summary>Reads a result or a state that a node has sent, and skips the JSON members that this program does not know.</summary>

@@ -131,7 +131,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public Task<RequestOutcome<TResult>> TryProposeAsync(TCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return Telemetry.MeasureAttempt(() => client.TryPropose(command, cancellationToken));
+        return Telemetry.MeasureAttempt(command, value => client.TryPropose(value, cancellationToken));
     }
 
     /// <summary>
@@ -214,7 +214,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// <summary>A stream has no call for each command, so its attempts are measured, like those of remote clients.</summary>
     private void MeasureAttempt(StreamCommand<TResult> command)
     {
-        if (Telemetry is { MeasuresProposals: true } or { ProposalLatency: not null }) _ = Telemetry.MeasureAttempt(command.ObserveAttempt);
+        if (Telemetry is { MeasuresProposals: true } or { ProposalLatency: not null })
+            _ = Telemetry.MeasureAttempt(command, static attempt => attempt.ObserveAttempt());
     }
 
     private Task<TResult> Propose(TCommand command, string? key, CancellationToken cancellationToken)

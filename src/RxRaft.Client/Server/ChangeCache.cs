@@ -42,7 +42,7 @@ internal sealed class ChangeCache<TState, TCommand, TResult>(IStateMachine<TStat
     {
         try
         {
-            var result = LimitedBuffer.Serialize(maxFrameBytes, output => stateMachine.ResultSerializer.Serialize(applied.Result, output));
+            var result = stateMachine.ResultSerializer.SerializeForFrame(applied.Result, maxFrameBytes);
             return new(applied.Index, result.ToByteArray(), IsLost: false);       // without the serializer's spare room
         }
         catch (Exception failure)

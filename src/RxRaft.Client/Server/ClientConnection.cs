@@ -25,14 +25,15 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     /// <summary>An item for each permit in use. A waiter of a <see cref="SemaphoreSlim"/> would continue on the thread pool.</summary>
     private readonly Channel<bool> permits = Channel.CreateBounded<bool>(Permits);
 
-    private readonly Channel<Func<Reply?>> replies = CreateQueue();
-    private readonly Channel<Func<Reply?>> readReplies = CreateQueue();
-    private readonly Channel<Func<Reply?>> observationReplies = CreateQueue();
-    private readonly Channel<Func<Reply?>> feedReplies = CreateQueue();
+    private readonly Channel<QueuedReply> replies = CreateQueue();
+    private readonly Channel<QueuedReply> readReplies = CreateQueue();
+    private readonly Channel<QueuedReply> observationReplies = CreateQueue();
+    private readonly Channel<QueuedReply> feedReplies = CreateQueue();
     private readonly ConcurrentDictionary<ulong, (CancellationTokenSource Cancelled, long Bytes)> observations = new();
     private readonly ConcurrentDictionary<ulong, IFeedSender> subscriptions = new();        // each is also one of the observations
     private readonly StateEncoder states = new();
     private readonly TaskCompletionSource failed = new();
+    private List<(ulong Id, int Cost, Query Query)> arrivedReads = [];
     private long lastBytesAt = Stopwatch.GetTimestamp();
     private (long WriteCount, long Since) unanswered = (-1, 0);
     private Task progressStatus = Task.CompletedTask;
@@ -47,7 +48,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         await new ClientConnection(messages, client, handler, limits).RunAsync().ConfigureAwait(false);
     }
 
-    private static Channel<Func<Reply?>> CreateQueue() => Channel.CreateUnbounded<Func<Reply?>>(new() { SingleReader = true });
+    private static Channel<QueuedReply> CreateQueue() => Channel.CreateUnbounded<QueuedReply>(new() { SingleReader = true });
 
     private Task RunAsync() => stream.RunLoopsAsync(
     [
@@ -62,8 +63,8 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         failed.Task.WaitAsync,
     ], CancellationToken.None);
 
-    private Task WriteAllAsync(Channel<Func<Reply?>> queue, bool mayBeSlow, CancellationToken ended) =>
-        stream.WriteAllAsync(queue.Reader, Proto.Kind.ClientReply, create => create(), mayBeSlow, ended);
+    private Task WriteAllAsync(Channel<QueuedReply> queue, bool mayBeSlow, CancellationToken ended) =>
+        stream.WriteAllAsync(queue.Reader, Proto.Kind.ClientReply, CreateReply, mayBeSlow, ended);
 
     private async Task WatchSilenceAsync(CancellationToken ended)
     {
@@ -77,26 +78,38 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         stream.OnProgress = () => OnBytesRead(ended);
         while (true)
         {
-            var (request, bytes) = await stream.ReadAsync(limits.MaxFrameBytes, static (header, message) =>
-                (header.Kind == Proto.Kind.ClientRequest ? Handshake.Parse(Request.Parser, message) : null, header.FrameLength),
-                ended).ConfigureAwait(false);
-            if (request is null) continue;
-            if (request.Cancel is not null)
+            await stream.ReceiveAsync(ended).ConfigureAwait(false);
+            while (stream.TryRead(Proto.Kind.ClientRequest, Request.Parser, limits.MaxFrameBytes) is var (request, bytes))
             {
-                if (observations.TryRemove(request.Id, out var observation)) observation.Cancelled.Cancel();
-                continue;
+                if (TryControlObservation(request)) continue;
+
+                var cost = Math.Min(Permits, 1 + bytes / BytesPerPermit);
+                for (var i = 0; i < cost; i++)
+                    if (!permits.Writer.TryWrite(true)) await WaitForPermitAsync(ended).ConfigureAwait(false);
+                if (request.Read is { } query) arrivedReads.Add((request.Id, cost, query));
+                else _ = AnswerAsync(request, cost, ended);
             }
 
-            if (request.HasCredit)
-            {
-                subscriptions.GetValueOrDefault(request.Id)?.Grant(request.Credit);
-                continue;
-            }
-
-            var cost = Math.Min(Permits, 1 + bytes / BytesPerPermit);
-            for (var i = 0; i < cost; i++) await AcquirePermitAsync(ended).ConfigureAwait(false);
-            _ = AnswerAsync(request, cost, ended);
+            StartReads(ended);
         }
+    }
+
+    /// <summary>Executes a request that has no reply; false if it is of another kind.</summary>
+    private bool TryControlObservation(Request request)
+    {
+        if (request.HasCredit) subscriptions.GetValueOrDefault(request.Id)?.Grant(request.Credit);
+        else if (request.Cancel is null) return false;
+        else if (observations.TryRemove(request.Id, out var observation)) observation.Cancelled.Cancel();
+        return true;
+    }
+
+    /// <summary>Reads that have arrived together share one linearizable read of the node, which begins after all of them.</summary>
+    private void StartReads(CancellationToken ended)
+    {
+        if (arrivedReads.Count == 0) return;
+
+        _ = AnswerReadsAsync(arrivedReads, ended);
+        arrivedReads = [];
     }
 
     /// <summary>Sends statuses while bytes arrive without a reply. On a slow link, the pings wait behind a large request.</summary>
@@ -109,8 +122,9 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     }
 
     /// <summary>Sends statuses while it waits, because neither pings nor the end of the connection are read meanwhile.</summary>
-    private async Task AcquirePermitAsync(CancellationToken cancellationToken)
+    private async Task WaitForPermitAsync(CancellationToken cancellationToken)
     {
+        StartReads(cancellationToken);      // they hold permits
         while (!permits.Writer.TryWrite(true))
         {
             using var busy = stream.Thread.StartTimeout(BusyStatusInterval, cancellationToken);
@@ -123,6 +137,8 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
                 await SendAsync(replies, id: 0, handler.GetStatus, cancellationToken).ContinueOn(stream.Thread);
             }
         }
+
+        lastBytesAt = Stopwatch.GetTimestamp();     // the wait was no silence of the client
     }
 
     private async Task SendStatusChangesAsync(CancellationToken ended)
@@ -142,14 +158,29 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
             if (request is not { Observe: null, Subscribe: null }) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
             else Post(request, await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false), cost);
         }
-        catch (OperationCanceledException)
+        catch (Exception failure)
         {
-            // The connection or the observation has ended.
+            OnFailure(failure);
+        }
+    }
+
+    private async Task AnswerReadsAsync(List<(ulong Id, int Cost, Query Query)> reads, CancellationToken ended)
+    {
+        try
+        {
+            var answer = await handler.ReadAsync(reads.Count, client, ended).ConfigureAwait(false);
+            foreach (var (id, cost, query) in reads) readReplies.Writer.TryWrite(new(id, cost, () => answer(query)));
         }
         catch (Exception failure)
         {
-            failed.TrySetException(failure);        // the client repeats its requests on another connection
+            OnFailure(failure);
         }
+    }
+
+    /// <summary>Ends the connection, unless it or an observation was cancelled. The client repeats its requests on another one.</summary>
+    private void OnFailure(Exception failure)
+    {
+        if (failure is not OperationCanceledException) failed.TrySetException(failure);
     }
 
     private async Task ObserveAsync(Request request, int cost, CancellationToken ended)
@@ -181,7 +212,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
             }
 
             var createReply = await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false);
-            replies.Writer.TryWrite(() => Release(cost, reply: null));
+            replies.Writer.TryWrite(new(request.Id, cost, static () => null));
             await SendChangesAsync(request.Id, createReply, cancelled.Token).ConfigureAwait(false);
         }
         finally
@@ -195,10 +226,10 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         var id = request.Id;
         try
         {
-            var output = new FeedOutput(turn => feedReplies.Writer.TryWrite(() => WithId(id, turn())), states, FeedBuffer);
+            var output = new FeedOutput(turn => feedReplies.Writer.TryWrite(new(id, Cost: 0, turn)), states, FeedBuffer);
             using var sender = handler.Subscribe(request.Subscribe, client, output);
             subscriptions[id] = sender;
-            replies.Writer.TryWrite(() => Release(cost, reply: null));
+            replies.Writer.TryWrite(new(request.Id, cost, static () => null));
             sender.Grant(request.Subscribe.Credit);
             await new TaskCompletionSource().Task.WaitAsync(cancelled).ContinueOn(stream.Thread);
         }
@@ -212,7 +243,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         }
     }
 
-    private async Task SendChangesAsync(ulong id, DeferredReply createReply, CancellationToken cancelled)
+    private async Task SendChangesAsync(ulong id, Func<Reply> createReply, CancellationToken cancelled)
     {
         var (lastHash, hasEnded) = (System.Array.Empty<byte>(), false);      // not the value: each could fill a frame
         while (true)
@@ -239,33 +270,31 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     }
 
     /// <summary>Completes when the reply has been created, so that its sender never has two in the queue.</summary>
-    private static Task SendAsync(Channel<Func<Reply?>> queue, ulong id, Func<Reply?> createReply, CancellationToken cancellationToken)
+    private static Task SendAsync(Channel<QueuedReply> queue, ulong id, Func<Reply?> createReply, CancellationToken cancellationToken)
     {
         var created = new TaskCompletionSource();
-        queue.Writer.TryWrite(() =>
+        queue.Writer.TryWrite(new(id, Cost: 0, () =>
         {
-            var reply = WithId(id, createReply());
+            var reply = createReply();
             created.SetResult();
             return reply;
-        });
+        }));
         return created.Task.WaitAsync(cancellationToken);
     }
 
-    private void Post(Request request, DeferredReply createReply, int cost)
-    {
-        var (queue, id) = (request.Read is null && request.ReadStale is null ? replies : readReplies, request.Id);
-        queue.Writer.TryWrite(() => Release(cost, WithId(id, createReply())));
-    }
+    private void Post(Request request, Func<Reply> createReply, int cost) =>
+        (request.ReadStale is null ? replies : readReplies).Writer.TryWrite(new(request.Id, cost, createReply));
 
-    private Reply? Release(int cost, Reply? reply)
+    private Reply? CreateReply(QueuedReply queued)
     {
-        for (var i = 0; i < cost; i++) permits.Reader.TryRead(out _);
+        var reply = queued.Create();
+        reply?.Id = queued.Id;
+        for (var i = 0; i < queued.Cost; i++) permits.Reader.TryRead(out _);
         return reply;
     }
 
-    private static Reply? WithId(ulong id, Reply? reply)
-    {
-        reply?.Id = id;
-        return reply;
-    }
+    /// <param name="Id">That of the request.</param>
+    /// <param name="Cost">The permits that are released when the reply has been created.</param>
+    /// <param name="Create">Returns null if there is nothing to send.</param>
+    private readonly record struct QueuedReply(ulong Id, int Cost, Func<Reply?> Create);
 }

@@ -2,10 +2,10 @@ using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
-/// <summary>Creates a reply when the connection can send it. So a client that reads nothing occupies no memory with replies.</summary>
-internal delegate Reply DeferredReply();
-
 /// <summary>The operations of a node that the connections of remote clients use. Thread-safe.</summary>
+/// <remarks>
+/// Replies are functions, which run when the connection can send them. So a client that reads nothing occupies no memory with replies.
+/// </remarks>
 internal interface IRequestHandler
 {
     /// <summary>Completes when the node has stopped or halted.</summary>
@@ -19,8 +19,11 @@ internal interface IRequestHandler
 
     Reply GetStatus();
 
-    /// <summary>Makes one attempt to execute a request. The reply to a query uses the latest state each time it is created.</summary>
-    Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
+    /// <summary>Makes one attempt to execute a request, except a read. A query uses the latest state for each reply.</summary>
+    Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
+
+    /// <summary>Makes one attempt for several reads that have already arrived, and returns the function that answers each.</summary>
+    Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken);
 
     /// <summary>Begins a subscription to the feed.</summary>
     /// <exception cref="RaftRequestException">The client or its filter is rejected.</exception>

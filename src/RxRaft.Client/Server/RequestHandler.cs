@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Reactive.Linq;
+using Google.Protobuf;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -11,30 +11,46 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly TcpTransport transport;
     private readonly Dictionary<string, RemoteQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
-    private readonly ChangeSignal statusChanged = new(), stateChanged = new();
+    private readonly ChangeSignal statusChanged = new();
+    private readonly Lock gate = new();
+    private Task nextState = Task.CompletedTask;
 
     public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RemoteQuery> queries)
     {
         (this.node, this.transport, this.queries) = (node, transport, queries);
-        var maxFrameBytes = transport.Clients.MaxFrameBytes;
-        feed = new(node.Feed, node.StateMachine.StateSerializer, new(node.StateMachine, maxFrameBytes), maxFrameBytes);
+        feed = new(node.Feed, node.StateMachine.StateSerializer, new(node.StateMachine, MaxFrameBytes), MaxFrameBytes);
 
-        // Both subscriptions end with the node.
+        // The subscription ends with the node.
         node.Runtime.Observers.States
             .DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
             .Subscribe(_ => statusChanged.Raise());
-        node.UnguardedAppliedStates.Subscribe(_ => stateChanged.Raise(), _ => { });
     }
 
     public Task Completion => node.Completion;
 
     public Task NextStatus => statusChanged.Next;
 
-    public Task NextState => stateChanged.Next;
+    /// <remarks>All observations share one task, so that a cancelled one leaves nothing behind.</remarks>
+    public Task NextState
+    {
+        get
+        {
+            lock (gate)
+            {
+                if (!nextState.IsCompleted) return nextState;
+
+                var changed = new TaskCompletionSource();
+                node.Feed.Signal.Wait(node.Feed.Signal.Version, changed.SetResult);
+                return nextState = changed.Task;
+            }
+        }
+    }
 
     private ClientRequests Requests => node.Runtime.Clients;
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
+
+    private int MaxFrameBytes => transport.Clients.MaxFrameBytes;
 
     private int FeatureLevel => node.State.CommittedMetadata.FeatureLevel;
 
@@ -50,27 +66,45 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     /// <inheritdoc cref="ClientAdmission.FindRejection"/>
     public RequestOutcome.Rejected? FindRejection(ClientVersion client) => FindTooOld(client) ?? FindTooNew(client);
 
-    public async Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)
+    public Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)
     {
         try
         {
             if (request.Ping is null && FindTooOld(client) is { } tooOld) throw new RaftRequestException(tooOld);
 
-            return await (request.KindCase switch
+            return request.KindCase switch
             {
-                Request.KindOneofCase.Ping => Task.FromResult<DeferredReply>(GetStatus),
+                Request.KindOneofCase.Ping => Task.FromResult(GetStatus),
                 Request.KindOneofCase.OpenSession => OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
                 Request.KindOneofCase.Command => ProposeAsync(request.Command, cancellationToken),
-                Request.KindOneofCase.Read => ReadAsync(Bind(request.Read, client), cancellationToken),
-                Request.KindOneofCase.Observe => ReadAsync(Bind(request.Observe, client), cancellationToken),
+                Request.KindOneofCase.Observe => ObserveAsync(Bind(request.Observe, client), cancellationToken),
                 Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale, client)),
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
-            }).ConfigureAwait(false);
+            };
         }
         catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
         {
-            return () => Rejections.CreateReply(cause, reason);
+            return Task.FromResult(() => Rejections.CreateReply(cause, reason));
         }
+    }
+
+    public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
+    {
+        var outcome = await ConfirmReads(count, cancellationToken).ConfigureAwait(false);
+        return query =>
+        {
+            try
+            {
+                if (FindTooOld(client) is { } tooOld) throw new RaftRequestException(tooOld);
+
+                var serialize = BindQuery(query);
+                return outcome is RequestOutcome<bool>.Applied ? ReadLatest(query.Name, serialize, client) : CreateFailure(outcome);
+            }
+            catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+            {
+                return Rejections.CreateReply(cause, reason);
+            }
+        };
     }
 
     public IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output)
@@ -112,15 +146,16 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         : new(RejectionCause.UnsupportedFeatureLevel, TextFormat.Invariant(
             $"the client has MinFeatureLevel {client.MinFeatureLevel}, but the level is {FeatureLevel}: upgrade the nodes first"));
 
-    private async Task<DeferredReply> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
+    private async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
         var outcome = await Requests.OpenSession(isOrdered, Requests.CreateDeadline(), cancellationToken).ConfigureAwait(false);
         var lifetime = (uint)node.State.Settings.SessionLifetime.TotalMilliseconds;
-        return () => CreateReply(
-            outcome, id => new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } });
+        return () => outcome is RequestOutcome<SessionId>.Applied(var id)
+            ? new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
+            : CreateFailure(outcome);
     }
 
-    private async Task<DeferredReply> ProposeAsync(Command command, CancellationToken cancellationToken)
+    private Task<Func<Reply>> ProposeAsync(Command command, CancellationToken cancellationToken)
     {
         if (command.Session is not { Id: > 0 } session) throw Reject("the command has no session: open one first");
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
@@ -135,28 +170,43 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             throw Reject(
                 $"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}", RejectionCause.TooLarge);
 
-        // This node may be behind, and not know the cluster's identity or feature level yet.
-        if (session.ClusterIdentity != ClusterIdentity || prepared.FindMissingLevel(node.State) is not null)
-        {
-            var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
-            if (read is RequestOutcome<bool>.Unknown) return () => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" };
-            if (read is not RequestOutcome<bool>.Applied) return () => CreateReply(read, _ => throw Unreachable.Case(read));
-            if (session.ClusterIdentity != ClusterIdentity) return () => new() { SessionExpired = new() };
-            if (prepared.FindMissingLevel(node.State) is { } reason) throw Reject(reason, RejectionCause.UnsupportedFeatureLevel);
-        }
+        return session.ClusterIdentity == ClusterIdentity && prepared.FindMissingLevel(node.State) is null
+            ? SubmitAsync(command, prepared, cancellationToken)
+            : CheckAgainAndSubmitAsync(command, prepared, cancellationToken);
+    }
 
+    /// <summary>Checks after a linearizable read, because this node may not know the cluster's identity or feature level yet.</summary>
+    private async Task<Func<Reply>> CheckAgainAndSubmitAsync(Command command, PreparedCommand prepared, CancellationToken cancellationToken)
+    {
+        var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+        if (read is RequestOutcome<bool>.Unknown) return () => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" };
+        if (read is not RequestOutcome<bool>.Applied) return () => CreateFailure(read);
+        if (command.Session.ClusterIdentity != ClusterIdentity) return () => new() { SessionExpired = new() };
+        if (prepared.FindMissingLevel(node.State) is { } reason)
+            return () => Rejections.CreateReply(RejectionCause.UnsupportedFeatureLevel, reason);
+
+        return await SubmitAsync(command, prepared, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<Func<Reply>> SubmitAsync(Command command, PreparedCommand prepared, CancellationToken cancellationToken)
+    {
         if (prepared.FeatureLevel > node.StateMachine.MaxFeatureLevel)
-            return () => new() { Retry = $"{node.Id} does not support the active feature level: upgrade it" };
+            return Task.FromResult(() => new Reply { Retry = $"{node.Id} does not support the active feature level: upgrade it" });
 
-        var request = new RequestId(new(session.Id), command.Sequence);
-        var key = command.Key is { } sent
+        var request = new RequestId(new(command.Session.Id), command.Sequence);
+        IdempotencyKey? key = command.Key is { } sent
             ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, new(sent.KnownTime), new(sent.CallAge))
             : null;
         var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key };
-        var outcome = await node.Telemetry
-            .MeasureAttempt(() => Requests.Propose<TResult>(payload, Requests.CreateDeadline(), cancellationToken))
-            .ConfigureAwait(false);
-        return () => CreateReply(outcome, CreateResult);
+        return AnswerAsync(node.Telemetry.MeasureAttempt(
+            (Requests, payload, cancellationToken),
+            static call => call.Requests.Propose<TResult>(call.payload, call.Requests.CreateDeadline(), call.cancellationToken)));
+    }
+
+    private async Task<Func<Reply>> AnswerAsync(Task<RequestOutcome<TResult>> attempt)
+    {
+        var outcome = await attempt.ConfigureAwait(false);
+        return () => outcome is RequestOutcome<TResult>.Applied(var result) ? CreateResult(result) : CreateFailure(outcome);
     }
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
@@ -168,7 +218,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         try
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
-            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue);
+            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue, readableBytes: command.Command_.Span);
             return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }
         catch (Exception failure)
@@ -181,7 +231,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         try
         {
-            return CreateValue(LogIndex.Zero, output => node.StateMachine.ResultSerializer.Serialize(result, output));
+            return CreateValue(LogIndex.Zero, node.StateMachine.ResultSerializer.SerializeForFrame(result, MaxFrameBytes));
         }
         catch (Exception failure)
         {
@@ -189,42 +239,52 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
     }
 
-    private async Task<DeferredReply> ReadAsync(DeferredReply readLatest, CancellationToken cancellationToken)
+    private async Task<Func<Reply>> ObserveAsync(Func<Reply> readLatest, CancellationToken cancellationToken)
     {
-        // After a linearizable read, every later state of this node is recent enough, too.
-        var sample = node.Telemetry?.ReadLatency?.Start();
+        var outcome = await ConfirmReads(count: 1, cancellationToken).ConfigureAwait(false);
+        return outcome is RequestOutcome<bool>.Applied ? readLatest : () => CreateFailure(outcome);
+    }
+
+    /// <summary>Makes one linearizable read. After it, every state of this node is recent enough for all earlier requests.</summary>
+    private Task<RequestOutcome<bool>> ConfirmReads(int count, CancellationToken cancellationToken)
+    {
+        var sample = node.Telemetry?.ReadLatency?.Start(count);
         var read = TryReadAsync(cancellationToken);
         sample?.StopAfter(read);
-        var outcome = await read.ConfigureAwait(false);
-        return () => CreateReply(outcome, _ => readLatest());
+        return read;
     }
 
     private Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
         node.TryReadAsync(cancellationToken, Requests.CreateDeadline());
 
-    private DeferredReply Bind(Query query, ClientVersion client)
+    private Func<Reply> Bind(Query query, ClientVersion client)
     {
-        var write = query.Name.Length == 0
-            ? (state, output) => node.StateMachine.StateSerializer.Serialize((TState)state!, output)
-            : BindNamed(query, static (known, argument) => known.Bind(argument));
-        var subject = query.Name.Length == 0 ? "the whole state" : $"the query '{query.Name}'";
-        return () =>
+        var (name, serialize) = (query.Name, BindQuery(query));
+        return () => ReadLatest(name, serialize, client);
+    }
+
+    private Func<object?, int, ByteString> BindQuery(Query query) => query.Name.Length == 0
+        ? (state, maxFrameBytes) => node.StateMachine.StateSerializer.SerializeForFrame((TState)state!, maxFrameBytes)
+        : BindNamed(query, static (known, argument) => known.Bind(argument));
+
+    private Reply ReadLatest(string name, Func<object?, int, ByteString> serialize, ClientVersion client)
+    {
+        // From the feed, because its signal completes NextState.
+        if (node.Feed.Window.Latest is not ({ Index: { Value: > 0 } index }, var state))
+            return new() { Retry = $"{node.Id} has applied nothing since its start" };
+
+        // Only now, because the level may rise while a query is observed.
+        if (FindRejection(client) is var (cause, reason)) return Rejections.CreateReply(cause, reason);
+
+        try
         {
-            if (node.LatestState is not ({ Value: > 0 } index, var state))
-                return new() { Retry = $"{node.Id} has applied nothing since its start" };
-
-            // Only now, because the level may rise while a query is observed.
-            if (FindRejection(client) is var (cause, reason)) return Rejections.CreateReply(cause, reason);
-
-            try
-            {
-                return CreateValue(index, output => write(state, output));
-            }
-            catch (Exception failure)
-            {
-                return Rejections.CreateReply(RejectionCause.QueryFailed, $"{subject} has failed at {node.Id}: {Describe(failure)}");
-            }
-        };
+            return CreateValue(index, serialize(state, MaxFrameBytes));
+        }
+        catch (Exception failure)
+        {
+            var subject = name.Length == 0 ? "the whole state" : $"the query '{name}'";
+            return Rejections.CreateReply(RejectionCause.QueryFailed, $"{subject} has failed at {node.Id}: {Describe(failure)}");
+        }
     }
 
     private T BindNamed<T>(Query query, Func<RemoteQuery, ReadOnlyMemory<byte>, T> bind)
@@ -243,15 +303,12 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
     }
 
-    private Reply CreateValue(LogIndex index, Action<IBufferWriter<byte>> write)
-    {
-        var bytes = LimitedBuffer.Serialize(transport.Clients.MaxFrameBytes, write);
-        return new() { Value = new() { Index = index.Value, Value_ = bytes, ClusterIdentity = ClusterIdentity } };
-    }
+    private Reply CreateValue(LogIndex index, ByteString bytes) =>
+        new() { Value = new() { Index = index.Value, Value_ = bytes, ClusterIdentity = ClusterIdentity } };
 
-    private Reply CreateReply<T>(RequestOutcome<T> outcome, Func<T, Reply> createSuccess) => outcome switch
+    /// <summary>Creates the reply for any outcome but <c>Applied</c>.</summary>
+    private Reply CreateFailure<T>(RequestOutcome<T> outcome) => outcome switch
     {
-        RequestOutcome<T>.Applied(var result) => createSuccess(result),
         RequestOutcome<T>.ResultLost(var reason) => new() { ResultLost = reason },
         RequestOutcome<T>.Failed(var type, var message) => new() { Failed = new() { ExceptionType = type, Message = message } },
         RequestOutcome<T>.Rejected(RejectionCause.ApplyStopped, var reason) => new() { Retry = reason },

@@ -25,15 +25,15 @@ internal readonly record struct EntryRun(LogEntry First, PackedCommands? Packed 
 
 /// <summary>The commands that follow a first command, as bytes alone. Immutable.</summary>
 /// <remarks>
-/// They have the session and <see cref="Payload.Command.FirstUnanswered"/> of the first command, the next sequence numbers, and neither a
-/// key nor a time. That is usual for commands that a node proposes together. Packed, each costs 4 bytes instead of two objects.
+/// They have the session and <see cref="Payload.Command.FirstUnanswered"/> of the first command, the next sequence numbers, and no time.
+/// Either all have a key, or none. That is usual for commands that a node proposes together. Packed, they need no objects of their own.
 /// </remarks>
 /// <param name="buffer">Contains the commands one after the other.</param>
 /// <param name="boundaries">Where each command starts in the buffer, and where the last one ends: at least two values.</param>
-internal sealed class PackedCommands(byte[] buffer, ArraySegment<int> boundaries)
+/// <param name="keys">One for each command, or empty.</param>
+internal sealed class PackedCommands(byte[] buffer, ArraySegment<int> boundaries, ReadOnlyMemory<IdempotencyKey> keys)
 {
-    private readonly byte[] buffer = buffer;
-    private readonly ArraySegment<int> boundaries = boundaries;
+    public bool HasKeys => !keys.IsEmpty;
 
     public int Count => boundaries.Count - 1;
 
@@ -50,9 +50,13 @@ internal sealed class PackedCommands(byte[] buffer, ArraySegment<int> boundaries
     public static RequestId GetRequest(Payload.Command first, int number) =>
         new(first.Request.Session, unchecked(first.Request.Sequence + 1 + (ulong)number));
 
+    /// <summary>Returns the key of a command, counted from 0; null if it has none.</summary>
+    public IdempotencyKey? GetKey(int number) => HasKeys ? keys.Span[number] : null;
+
     /// <summary>Creates a command, counted from 0, given the command before all of them.</summary>
     public Payload.Command Unpack(Payload first, int number) =>
-        new(GetRequest((Payload.Command)first, number), ((Payload.Command)first).FirstUnanswered, this[number]);
+        new(GetRequest((Payload.Command)first, number), ((Payload.Command)first).FirstUnanswered, this[number]) { Key = GetKey(number) };
 
-    public PackedCommands Slice(int start, int count) => new(buffer, boundaries.Slice(start, count + 1));
+    public PackedCommands Slice(int start, int count) =>
+        new(buffer, boundaries.Slice(start, count + 1), HasKeys ? keys.Slice(start, count) : default);
 }

@@ -9,7 +9,7 @@ namespace RxRaft.Protocol;
 /// the cluster has forgotten its key. So it says when its call began: not before <see cref="KnownTime"/> minus <see cref="CallAge"/>.
 /// </remarks>
 [Experimental("RXRAFT001")]
-public sealed record IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, int MaxKeys)
+public readonly record struct IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, int MaxKeys)
 {
     /// <summary>The latest <see cref="ApplyContext.ElapsedTime"/> that the client knew when it sent this attempt. Not negative.</summary>
     public TimeSpan KnownTime { get; init; }

@@ -81,7 +81,8 @@ public static class ReplicatedState
     {
         (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
         builder.AdvanceClock(TimeSpan.Zero);
-        return ApplyOnce(stateMachine, builder, PackedCommands.GetRequest(first, number), first.FirstUnanswered, key: null, packed[number]);
+        var request = PackedCommands.GetRequest(first, number);
+        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number]);
     }
 
     /// <summary>Applies the next entry and changes the builder.</summary>
@@ -167,10 +168,12 @@ public static class ReplicatedState
         }
 
         // Not final: the client may only have known an old time. It learns the current one from this entry.
-        if (key is not null && IsTooLate(builder, key, key.KnownTime) && !IsTooLate(builder, key, builder.ElapsedTime))
+        if (key is { } sent && IsTooLate(builder, sent, sent.KnownTime) && !IsTooLate(builder, sent, builder.ElapsedTime))
             return new RequestOutcome<TResult>.Unknown();
 
-        var outcome = key is null ? ApplyCommand(stateMachine, builder, command) : ApplyOncePerKey(stateMachine, builder, key, command);
+        var outcome = key is null
+            ? ApplyCommand(stateMachine, builder, command)
+            : ApplyOncePerKey(stateMachine, builder, key.Value, command);
         session?.Add(builder.LastApplied, sequence, firstUnanswered, outcome.WithoutException());
         return outcome;
     }

@@ -171,10 +171,10 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
         private void RecordCommand(ScheduleEvent scheduleEvent, Payload.Command command)
         {
             var request = (scheduleEvent.Node, command.Request);
-            if (command.Key is not null && callsByKey.TryGetValue(command.Key.Hash, out var first)) pendingCalls.TryAdd(request, first);
+            if (command.Key is { } key && callsByKey.TryGetValue(key.Hash, out var first)) pendingCalls.TryAdd(request, first);
             RecordCalls(scheduleEvent, command.Request, Seq1(
                 (definition.StateMachine.CommandSerializer.Deserialize(command.Bytes), Option<Func<TState, TResult>>.None)));
-            if (command.Key is not null) callsByKey.TryAdd(command.Key.Hash, pendingCalls[request]);
+            if (command.Key is not null) callsByKey.TryAdd(command.Key.Value.Hash, pendingCalls[request]);
         }
 
         private void RecordRequests(ScheduleEvent scheduleEvent, Seq<RequestId> requests)

@@ -10,26 +10,26 @@ namespace RxRaft;
 /// <param name="FeatureLevel">The level that must be active before the command may enter the log.</param>
 internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel)
 {
-    private const int MaxSpareBufferBytes = 64 << 10;
-
+    /// <summary>Creating the hash function of the operating system takes longer than hashing a key.</summary>
     [ThreadStatic]
-    private static ArrayBufferWriter<byte>? spareBuffer;
+    private static IncrementalHash? keyHash;
 
     /// <summary>Null if the caller gave none.</summary>
     public CommandKey? Key { get; init; }
 
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
+    /// <param name="readableBytes">Bytes that were deserialized a moment ago. The same bytes are not deserialized again.</param>
     public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue)
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue,
+        ReadOnlySpan<byte> readableBytes = default)
     {
-        (var buffer, spareBuffer) = (spareBuffer ?? new(), null);       // the serializer may itself propose a command
+        var buffer = SerializationBuffer.Rent();
         stateMachine.CommandSerializer.Serialize(command, buffer);
         var bytes = queue.Store(buffer.WrittenSpan);                    // before it is deserialized: the value may keep its bytes
-        buffer.ResetWrittenCount();
-        if (buffer.Capacity <= MaxSpareBufferBytes) spareBuffer = buffer;
+        buffer.Return();
 
-        stateMachine.CommandSerializer.Deserialize(bytes);
+        if (bytes.IsEmpty || !bytes.Span.SequenceEqual(readableBytes)) stateMachine.CommandSerializer.Deserialize(bytes);
         return new(bytes, GetFeatureLevel(stateMachine, command));
     }
 
@@ -50,8 +50,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <param name="knownTime">See <see cref="IdempotencyKey.KnownTime"/>.</param>
     /// <param name="callAge">By the caller's clock, which may be slow. It must be measured after the known time was read.</param>
     public static IdempotencyKey CreateKey(string text, ProtocolSettings settings, TimeSpan knownTime, TimeSpan callAge) => new(
-        BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))),
-        settings.IdempotencyKeyLifetime, settings.Limits.MaxIdempotencyKeys)
+        Hash(text), settings.IdempotencyKeyLifetime, settings.Limits.MaxIdempotencyKeys)
     {
         KnownTime = knownTime,
         CallAge = new((long)(callAge.Ticks / (1 - settings.ClockDriftBound))),     // saturates
@@ -62,9 +61,73 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.FeatureLevel
             ? FeatureLevels.DescribeInactive(state, FeatureLevel)
             : null;
+
+    private static UInt128 Hash(string text)
+    {
+        Span<byte> bytes = stackalloc byte[256];
+        keyHash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        keyHash.AppendData(Encoding.UTF8.TryGetBytes(text, bytes, out var length) ? bytes[..length] : Encoding.UTF8.GetBytes(text));
+        keyHash.GetHashAndReset(bytes);
+        return BinaryPrimitives.ReadUInt128BigEndian(bytes);
+    }
 }
 
 /// <summary>The idempotency key of a command, as its caller gave it.</summary>
 /// <param name="Text">Not empty.</param>
 /// <param name="CallStart">When the call began, on the clock of its channel.</param>
 internal sealed record CommandKey(string Text, MonotonicTime CallStart);
+
+/// <summary>The buffer into which a thread serializes one value after the other. A serializer may use it again within its call.</summary>
+internal sealed class SerializationBuffer : IBufferWriter<byte>
+{
+    /// <summary>Room for the frame's header and the other fields of a message.</summary>
+    public const int EnvelopeBytes = 128;
+
+    private const int MaxSpareBytes = 64 << 10;
+
+    [ThreadStatic]
+    private static SerializationBuffer? spare;
+
+    private readonly ArrayBufferWriter<byte> buffer = new();
+    private int maxFrameBytes;
+
+    public ReadOnlySpan<byte> WrittenSpan => buffer.WrittenSpan;
+
+    /// <summary>Returns an empty buffer. After an exception it need not be returned.</summary>
+    /// <param name="maxFrameBytes">The buffer stops a serializer whose value does not fit into a frame of this size.</param>
+    public static SerializationBuffer Rent(int maxFrameBytes = int.MaxValue)
+    {
+        var rented = spare ?? new();
+        spare = null;
+        rented.maxFrameBytes = maxFrameBytes;
+        return rented;
+    }
+
+    public void Return()
+    {
+        if (buffer.Capacity > MaxSpareBytes) return;
+
+        buffer.ResetWrittenCount();
+        spare = this;
+    }
+
+    /// <summary>Returns the written bytes in memory that never changes, and gives up the buffer.</summary>
+    public ReadOnlyMemory<byte> Complete()
+    {
+        var bytes = buffer.Capacity > MaxSpareBytes ? buffer.WrittenMemory : buffer.WrittenSpan.ToArray();
+        Return();
+        return bytes;
+    }
+
+    /// <exception cref="InvalidOperationException">The value does not fit.</exception>
+    public void Advance(int count)
+    {
+        if ((long)buffer.WrittenCount + count > maxFrameBytes - EnvelopeBytes)
+            throw new InvalidOperationException($"it does not fit into MaxFrameBytes, {maxFrameBytes}: ask for less, or raise that limit");
+        buffer.Advance(count);
+    }
+
+    public Memory<byte> GetMemory(int sizeHint = 0) => buffer.GetMemory(sizeHint);
+
+    public Span<byte> GetSpan(int sizeHint = 0) => buffer.GetSpan(sizeHint);
+}

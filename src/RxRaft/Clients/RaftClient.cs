@@ -12,7 +12,9 @@ namespace RxRaft;
 /// It is not a loop in an async method, because with 1,024 callers the overhead of that method cost a third of the throughput.
 /// </para>
 /// </remarks>
-internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)
+/// <param name="channel">Carries the attempts.</param>
+/// <param name="continuesOnThreadPool">Whether callers of <see cref="Propose"/> must not continue on the thread of the channel.</param>
+internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel, bool continuesOnThreadPool = false)
 {
     private readonly IRequestChannel requests = channel.Requests;
     private readonly Lock gate = new();
@@ -22,7 +24,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     /// <summary>Proposes a command, and returns its result.</summary>
     public Task<TResult> Propose(TCommand value, string? idempotencyKey, CancellationToken cancellationToken)
     {
-        var call = new Call(this) { CancellationToken = cancellationToken };
+        var call = new Call(this, continuesOnThreadPool) { CancellationToken = cancellationToken };
         var result = call.Result;
         Start(call, value, idempotencyKey);
         return result;
@@ -114,13 +116,16 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     }
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
-    private sealed class Call(RaftClient<TCommand, TResult> client) : ClientCommand<TResult>
+    private sealed class Call(RaftClient<TCommand, TResult> client, bool continuesOnThreadPool) : ClientCommand<TResult>
     {
+        private readonly TaskCompletionSource<TResult>? poolCompletion =
+            continuesOnThreadPool ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+
         private AsyncTaskMethodBuilder<TResult> completion;     // a TaskCompletionSource would be one more object
         private int failures;
 
         /// <summary>Read it before the first attempt.</summary>
-        public Task<TResult> Result => completion.Task;
+        public Task<TResult> Result => poolCompletion?.Task ?? completion.Task;
 
         public override void OnOutcome(CommandOutcome<TResult> outcome)
         {
@@ -128,7 +133,8 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
             {
                 client.MarkSessionUsed(this);
                 LeaveSession();
-                completion.SetResult(outcome.GetResult());
+                if (poolCompletion is null) completion.SetResult(outcome.GetResult());
+                else poolCompletion.SetResult(outcome.GetResult());
                 return;
             }
 
@@ -146,6 +152,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetException(failure);
+            poolCompletion?.SetFromTask(completion.Task);
         }
     }
 

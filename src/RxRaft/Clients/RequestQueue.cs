@@ -18,7 +18,8 @@ internal sealed class RequestQueue
     private readonly List<Proposal> proposals = [];
     private readonly List<RequestId> reads = [];
     private readonly List<int> packedStarts = [];       // of the commands that follow the last proposal, all in one block
-    private RequestId? nextPackedRequest;
+    private readonly List<IdempotencyKey> packedKeys = [];
+    private (RequestId Request, bool HasKey)? nextPacked;
     private ArraySegment<byte> lastPacked;
     private byte[] block = [];
     private int blockLength;
@@ -57,7 +58,7 @@ internal sealed class RequestQueue
             var request = command.GetOrCreateRequest();
             if (!pending.TryAdd(command)) return false;
 
-            var isPacked = TryPack(key is null ? request : null, bytes);
+            var isPacked = TryPack(request, key, bytes);
             if (!isPacked) proposals.Add(new(new Payload.Command(request, session.FirstUnanswered, bytes) { Key = key }));
             return true;
         }
@@ -68,8 +69,8 @@ internal sealed class RequestQueue
     {
         lock (gate)
         {
-            var command = payload is Payload.Command { Key: null } withoutKey ? withoutKey : null;
-            if (!TryPack(command?.Request, command?.Bytes ?? default)) proposals.Add(new(payload));
+            var command = payload as Payload.Command;
+            if (!TryPack(command?.Request, command?.Key, command?.Bytes ?? default)) proposals.Add(new(payload));
         }
     }
 
@@ -93,7 +94,7 @@ internal sealed class RequestQueue
             proposals.Clear();
             reads.Clear();
             isEmpty = true;
-            nextPackedRequest = null;
+            nextPacked = null;
 
             if (propose is not null) inputs.OnNext(propose);
             if (read is not null) inputs.OnNext(read);
@@ -101,23 +102,25 @@ internal sealed class RequestQueue
     }
 
     /// <summary>Begins a proposal, and returns whether it is packed behind the previous one. If not, add it to the proposals.</summary>
-    /// <param name="request">Null unless the proposal is a command without a key.</param>
+    /// <param name="request">Null unless the proposal is a command.</param>
+    /// <param name="key">Null if it has none.</param>
     /// <param name="command">The serialized command.</param>
-    private bool TryPack(RequestId? request, ReadOnlyMemory<byte> command)
+    private bool TryPack(RequestId? request, IdempotencyKey? key, ReadOnlyMemory<byte> command)
     {
         var isPacked = MemoryMarshal.TryGetArray(command, out var bytes) && bytes.Count <= MaxPackedBytes
-            && request is not null && request == nextPackedRequest
+            && request is not null && (request.Value, key.HasValue) == nextPacked
             && (packedStarts.Count == 0 || (bytes.Array == lastPacked.Array && bytes.Offset == PackedEnd));
-        if (isPacked) AddPacked(bytes);
+        if (isPacked) AddPacked(bytes, key);
         else EndPacked();
 
-        nextPackedRequest = request is var (session, sequence) ? new(session, sequence + 1) : null;
+        nextPacked = request is var (session, sequence) ? (new(session, sequence + 1), key.HasValue) : null;
         isEmpty = false;
         return isPacked;
     }
 
-    private void AddPacked(ArraySegment<byte> bytes)
+    private void AddPacked(ArraySegment<byte> bytes, IdempotencyKey? key)
     {
+        if (key is not null) packedKeys.Add(key.Value);
         packedStarts.Add(bytes.Offset);
         lastPacked = bytes;
     }
@@ -126,8 +129,9 @@ internal sealed class RequestQueue
     {
         if (packedStarts.Count == 0) return;
 
-        proposals[^1] = proposals[^1] with { Packed = new(lastPacked.Array!, (int[])[.. packedStarts, PackedEnd]) };
+        proposals[^1] = proposals[^1] with { Packed = new(lastPacked.Array!, (int[])[.. packedStarts, PackedEnd], packedKeys.ToArray()) };
         packedStarts.Clear();
+        packedKeys.Clear();
     }
 
     private ReadOnlyMemory<byte> CopyToBlock(ReadOnlySpan<byte> command)

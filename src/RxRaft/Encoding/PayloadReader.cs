@@ -92,7 +92,7 @@ internal ref struct PayloadReader
             {
                 read++;
                 var first = new LogEntry(new(term, after + read), ReadNext(kind));
-                var packed = (Kind)kind == Kind.Command ? ReadPacked((Payload.Command)first.Payload, end - read) : null;
+                var packed = (Kind)kind is Kind.Command or Kind.KeyedCommand ? ReadPacked((Payload.Command)first.Payload, end - read) : null;
                 entries = entries.AddCompact(new(first, packed));
                 read += packed?.Count ?? 0;
             }
@@ -170,7 +170,8 @@ internal ref struct PayloadReader
         var free = (uint)(commandBuffer.Length - commandBufferOffset);
         var count = 0;
         while (count < maxCount && lengths.Peek() <= free && firstUnanswered.Peek() == first.FirstUnanswered
-            && new RequestId(new(sessions.Peek()), sequences.Peek()) == PackedCommands.GetRequest(first, count))
+            && new RequestId(new(sessions.Peek()), sequences.Peek()) == PackedCommands.GetRequest(first, count)
+            && (first.Key is null || HasNoTime(count)))
         {
             free -= lengths.Next();
             sessions.Next();
@@ -186,7 +187,21 @@ internal ref struct PayloadReader
         for (var i = 1; i <= count; i++) boundaries[i] = boundaries[i - 1] + (int)commandLengths.Next();
         commandBufferOffset = boundaries[count];
         commandsLeft -= count;
-        return new(commandBuffer, boundaries);
+        return new(commandBuffer, boundaries, first.Key is null ? default : ReadKeysWithoutTimes(count));
+    }
+
+    /// <summary>Whether both times are 0 for one of the next commands with a key, counted from 0.</summary>
+    private readonly bool HasNoTime(int number) =>
+        nextTime + number < columns.TimeSincePrevious.Count && columns.TimeSincePrevious[nextTime + number] == 0
+        && nextWallClock + number < columns.WallClock.Count && columns.WallClock[nextWallClock + number] == 0;
+
+    private IdempotencyKey[] ReadKeysWithoutTimes(int count)
+    {
+        var keys = new IdempotencyKey[count];
+        for (var i = 0; i < count; i++) keys[i] = ReadKey();
+        nextTime += count;
+        nextWallClock += count;
+        return keys;
     }
 
     private TimeSpan ReadTime() => nextTime < columns.TimeSincePrevious.Count && columns.TimeSincePrevious[nextTime] >= 0

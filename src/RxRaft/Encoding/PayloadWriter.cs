@@ -119,8 +119,12 @@ internal ref struct PayloadWriter
         if (packed is null) return;
 
         var first = (Payload.Command)payload;
-        AddToRun(Kind.Command, packed.Count, payloadTerm, withTerm);
-        for (var i = 0; i < packed.Count; i++) AddCommand(PackedCommands.GetRequest(first, i), first.FirstUnanswered, packed[i].Length);
+        AddToRun(packed.HasKeys ? Kind.KeyedCommand : Kind.Command, packed.Count, payloadTerm, withTerm);
+        for (var i = 0; i < packed.Count; i++)
+        {
+            AddCommand(PackedCommands.GetRequest(first, i), first.FirstUnanswered, packed[i].Length);
+            if (packed.HasKeys) AddTimesAndKey(TimeSpan.Zero, wallClock: 0, packed.GetKey(i));
+        }
     }
 
     private static Kind GetKind(Payload payload) => payload switch
@@ -149,11 +153,14 @@ internal ref struct PayloadWriter
     private void Add(Payload.Command command)
     {
         AddCommand(command.Request, command.FirstUnanswered, command.Bytes.Length);
-        if (kind == Kind.Command) return;
+        if (kind != Kind.Command) AddTimesAndKey(command.TimeSincePrevious, command.WallClock, command.Key);
+    }
 
-        columns.TimeSincePrevious.Add(command.TimeSincePrevious.Ticks);
-        columns.WallClock.Add(command.WallClock);
-        if (command.Key is { } key) columns.Keys.Add(MetadataEncoding.ToProto(key));
+    private readonly void AddTimesAndKey(TimeSpan sincePrevious, long wallClock, IdempotencyKey? key)
+    {
+        columns.TimeSincePrevious.Add(sincePrevious.Ticks);
+        columns.WallClock.Add(wallClock);
+        if (key is not null) columns.Keys.Add(MetadataEncoding.ToProto(key.Value));
     }
 
     private void Add(Payload.OpenSession openSession)

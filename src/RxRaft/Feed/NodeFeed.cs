@@ -42,16 +42,16 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;
 
-    /// <summary>Adds the next entries, which are all of one term.</summary>
-    /// <param name="applied">The commands among them that the state machine has applied.</param>
-    /// <param name="last">The last entry.</param>
+    /// <summary>Adds the next entry.</summary>
+    /// <param name="command">Null unless it is a command that the state machine has applied.</param>
+    /// <param name="entry">Its position.</param>
     /// <param name="state">The state after it.</param>
-    /// <param name="isConfiguration">Whether this is a single configuration. A new feature level or a restore may change the state.</param>
-    public void OnApplied(ReadOnlySpan<AppliedCommand<TResult>> applied, LogPosition last, TState state, bool isConfiguration)
+    /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
+    public void OnApplied(AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
-        var resultSize = 0;
-        foreach (ref readonly var command in applied) resultSize = resultSizes.Estimate(command.Result);
-        Window.Append(applied, resultSize, last, state, isUpgrade: isConfiguration && !IsSame(Window.Latest.State, state));
+        var isUpgrade = isConfiguration && !IsSame(Window.Latest.State, state);
+        if (command is { } applied) Window.Append([applied], resultSizes.Estimate(applied.Result), entry, state, isUpgrade);
+        else Window.Append([], resultSize: 0, entry, state, isUpgrade);
         Signal.Raise();
     }
 

@@ -28,12 +28,15 @@ internal interface INodeTelemetry
 internal static class NodeTelemetryExtensions
 {
     /// <summary>Runs one attempt of a proposal, of this process or of a remote client, and records it in the metrics.</summary>
-    public static Task<RequestOutcome<TResult>> MeasureAttempt<TResult>(
-        this INodeTelemetry? telemetry, Func<Task<RequestOutcome<TResult>>> attempt)
+    public static Task<RequestOutcome<TResult>> MeasureAttempt<TCall, TResult>(
+        this INodeTelemetry? telemetry, TCall call, Func<TCall, Task<RequestOutcome<TResult>>> attempt)
     {
         var sample = telemetry?.ProposalLatency?.Start();
-        var outcome = telemetry is { MeasuresProposals: true } ? telemetry.MeasureProposalAttempt(attempt) : attempt();
+        var outcome = telemetry is { MeasuresProposals: true } ? telemetry.MeasureProposalAttempt(Bind(attempt, call)) : attempt(call);
         sample?.StopAfter(outcome);
         return outcome;
     }
+
+    // A separate method, so that attempts without telemetry allocate no closure.
+    private static Func<T> Bind<TCall, T>(Func<TCall, T> function, TCall call) => () => function(call);
 }

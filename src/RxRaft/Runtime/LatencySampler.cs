@@ -21,8 +21,9 @@ internal sealed class LatencySampler
     private volatile int requestsPerSample = 1;
 
     /// <summary>Called before a request starts. Returns null if it is not measured.</summary>
-    public Sample? Start() =>
-        requestsPerSample is var weight && (weight == 1 || Random.Shared.Next(weight) == 0) ? new(this, weight) : null;
+    /// <param name="count">The number of requests that start and end together.</param>
+    public Sample? Start(int count = 1) =>
+        requestsPerSample is var weight && (weight == 1 || Random.Shared.Next(weight) == 0) ? new(this, weight * count) : null;
 
     public void Record(TimeSpan duration, int weight = 1)
     {

@@ -1,7 +1,5 @@
-using System.Collections.Generic;
 using System.IO;
 using System.Reactive.Concurrency;
-using System.Runtime.InteropServices;
 
 namespace RxRaft;
 
@@ -17,14 +15,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     LatestValueSubject<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
     NodeFeed<TState, TCommand, TResult>? feed)
 {
-    /// <summary>
-    /// This many entries are applied before the first client is answered. Most state machines need only microseconds for that.
-    /// </summary>
-    private const int MaxBatchSize = 16;
-
-    private readonly List<(LogIndex Index, TState State)> appliedStates = new(MaxBatchSize);
-    private readonly List<CommandOutcome<TResult>> outcomes = new(MaxBatchSize);
-    private readonly List<AppliedCommand<TResult>> appliedCommands = new(MaxBatchSize);
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
@@ -59,8 +49,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         for (var i = 0; i < entries.RunCount; i++)
         {
             var run = entries.GetRun(i);
-            for (var first = 0; first < run.Count && stopped is null; first += MaxBatchSize)
-                ApplyBatch(run, first, Math.Min(run.Count, first + MaxBatchSize));
+            for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
         }
 
         var result = (stopped ?? (Input)new Input.Applied(replicatedState.LastApplied), failedCommands, Optional(stateToCheck));
@@ -92,49 +81,27 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
         progress.ElapsedTime = replicatedState.ElapsedTime;
-        states.PublishBatch([(replicatedState.LastApplied, replicatedState.State)]);
+        states.Publish((replicatedState.LastApplied, replicatedState.State));
         feed?.OnRestored(snapshot.LastIncluded, replicatedState.State);
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
 
-    /// <summary>
-    /// Applies some entries, publishes their states, and then answers their clients. In this order, so that an answered client never sees
-    /// an older state.
-    /// </summary>
-    private void ApplyBatch(EntryRun run, int first, int end)
+    /// <summary>Applies an entry, publishes its state, and only then answers its client, who so never sees an older state.</summary>
+    private void ApplyAndAnswer(EntryRun run, int offset)
     {
-        try
-        {
-            for (var i = first; i < end; i++)
-            {
-                progress.OnStarted(StateMachineActivity.Applying, run.First.Index + i);
-                outcomes.Add(ApplyEntry(run, i));
-                if (stopped is not null) break;
-                if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
-                appliedStates.Add((replicatedState.LastApplied, replicatedState.State));
-                if (replicatedState.LastCommand == replicatedState.LastApplied)
-                    appliedCommands.Add(new(replicatedState.LastApplied, run.GetCommandBytes(i), outcomes[^1].Result));
-            }
-        }
-        finally
-        {
-            // Also for the entries before one that cannot be applied.
-            progress.ElapsedTime = replicatedState.ElapsedTime;
-            if (appliedStates.Count > 0) Publish(run.First.Term, isConfiguration: run.First.Payload is Payload.Configure);
-            if (requests.Count > 0)         // followers usually have no waiting clients
-                for (var i = 0; i < appliedStates.Count; i++) AnswerRequest(run, first + i, outcomes[i]);
-            appliedStates.Clear();
-            appliedCommands.Clear();
-            outcomes.Clear();
-        }
-    }
+        var index = run.First.Index + offset;
+        progress.OnStarted(StateMachineActivity.Applying, index);
+        var outcome = ApplyEntry(run, offset);
+        if (stopped is not null) return;
 
-    private void Publish(Term term, bool isConfiguration)
-    {
-        var (index, state) = appliedStates[^1];
-        feed?.OnApplied(CollectionsMarshal.AsSpan(appliedCommands), new(term, index), state, isConfiguration);
-        states.PublishBatch(appliedStates);
+        if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
+        progress.ElapsedTime = replicatedState.ElapsedTime;
+        AppliedCommand<TResult>? command = null;
+        if (replicatedState.LastCommand == replicatedState.LastApplied) command = new(index, run.GetCommandBytes(offset), outcome.Result);
+        feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
+        states.Publish((index, State));
+        if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
     }
 
     private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)

@@ -1,23 +1,19 @@
-using System.Collections.Generic;
-using System.Reactive.Disposables;
 using System.Reactive.Subjects;
-using System.Runtime.InteropServices;
 using System.Threading;
 
 namespace RxRaft;
 
 /// <summary>Publishes values in order. A new observer gets the latest value first, and then every later one.</summary>
 /// <remarks>
-/// Values must be published by one thread at a time. Works like Rx's ReplaySubject with a buffer of one, which takes a lock for each value:
-/// 3 % of the work of a busy cluster. So while there is no observer, only the last value of a batch is published.
+/// Values must be published by one thread at a time. Only simulations and tests subscribe here, so Rx's ReplaySubject, with its locks and
+/// queues, gets no values before the first subscription.
 /// </remarks>
 /// <param name="initialValue">The latest value until the first one is published.</param>
 /// <param name="users">Gets every value, for the observers of users. The observers of this subject run on the publishing thread.</param>
 internal sealed class LatestValueSubject<T>(T initialValue, StateStream<T>? users = null) : IObservable<T>
 {
     private readonly Lock gate = new();
-    private readonly ReplaySubject<T> subject = CreateSubject(initialValue);
-    private int observerCount;
+    private ReplaySubject<T>? subject;
     private T latest = initialValue;
 
     /// <summary>The latest value. Does not wait for observers.</summary>
@@ -27,50 +23,37 @@ internal sealed class LatestValueSubject<T>(T initialValue, StateStream<T>? user
     }
 
     /// <inheritdoc/>
-    public IDisposable Subscribe(IObserver<T> observer)
-    {
-        lock (gate) Interlocked.Increment(ref observerCount);       // from now on every value is published
-        var unsubscribed = Disposable.Create(() => Interlocked.Decrement(ref observerCount));
-        try
-        {
-            return new CompositeDisposable(subject.Subscribe(observer), unsubscribed);
-        }
-        catch (Exception)
-        {
-            unsubscribed.Dispose();     // the observer threw
-            throw;
-        }
-    }
+    public IDisposable Subscribe(IObserver<T> observer) => GetSubject().Subscribe(observer);
 
-    /// <summary>Publishes several values.</summary>
-    /// <param name="values">At least one, in order.</param>
-    public void PublishBatch(List<T> values)
+    public void Publish(T value)
     {
+        ReplaySubject<T>? observed;
         lock (gate)
         {
-            latest = values[^1];
-            users?.Publish(CollectionsMarshal.AsSpan(values));      // within the lock, so that they never get a value before Latest has it
-            if (Volatile.Read(ref observerCount) == 0)
-            {
-                subject.OnNext(values[^1]);     // kept for the next observer
-                return;
-            }
+            latest = value;
+            users?.Publish([value]);        // within the lock, so that they never get a value before Latest has it
+            observed = subject;
         }
 
-        foreach (var value in values) subject.OnNext(value);
+        observed?.OnNext(value);
     }
 
     /// <summary>Completes the observers, or fails them with the reason if there is one.</summary>
     public void Complete(Exception? reason = null)
     {
-        if (reason is null) subject.OnCompleted();
-        else subject.OnError(reason);
+        if (reason is null) GetSubject().OnCompleted();
+        else GetSubject().OnError(reason);
     }
 
-    private static ReplaySubject<T> CreateSubject(T initialValue)
+    private ReplaySubject<T> GetSubject()
     {
-        var subject = new ReplaySubject<T>(bufferSize: 1);
-        subject.OnNext(initialValue);
-        return subject;
+        lock (gate)
+        {
+            if (subject is not null) return subject;
+
+            subject = new(bufferSize: 1);
+            subject.OnNext(latest);
+            return subject;
+        }
     }
 }

@@ -59,6 +59,38 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     [Fact]
+    public async Task Reads_share_a_linearizable_read_only_if_they_arrive_before_it_begins()
+    {
+        Send(5, new() { Read = new() });
+        _ = Connect();
+        await WaitUntil(() => node.RequestCount == 5);
+        Send(1, new() { Read = new() });
+        await WaitUntil(() => node.RequestCount == 6);
+        node.MayAnswer.SetResult();
+        await WaitUntil(() => replies.Count == 6);
+
+        Assert.Equal([5, 1], node.ReadCounts);
+    }
+
+    [Fact]
+    public async Task Each_request_is_overdue_after_its_own_deadline_whatever_their_order()
+    {
+        var (start, ended) = (Environment.TickCount64, new ConcurrentQueue<(long Deadline, long At)>());
+        foreach (var delay in new[] { 3_600_000, 60, 20, 90 })
+        {
+            var (id, deadline) = (client.CreateId(), start + delay);
+            client.Send(id, new() { Read = new() }, new DeadlineReceiver(deadline, () =>
+            {
+                if (client.Remove(id)) ended.Enqueue((deadline, Environment.TickCount64));
+            }));
+        }
+
+        await WaitUntil(() => ended.Count == 3);
+
+        Assert.All(ended, request => Assert.InRange(request.At, request.Deadline, long.MaxValue));
+    }
+
+    [Fact]
     public async Task Connection_that_is_closed_while_the_node_does_not_read_ends()
     {
         var served = Connect();
@@ -163,6 +195,15 @@ public sealed class ClientConnectionTests : IDisposable
         for (var i = 0; i < count; i++) client.Send(request, replies.Enqueue);
     }
 
+    private sealed class DeadlineReceiver(long deadline, Action onOverdue) : IReplyReceiver
+    {
+        public long Deadline => deadline;
+
+        public void OnReply(Reply reply) { }
+
+        public void OnOverdue() => onOverdue();
+    }
+
     private sealed class FakeHandler : IRequestHandler
     {
         private readonly Task never = new TaskCompletionSource().Task;
@@ -171,6 +212,9 @@ public sealed class ClientConnectionTests : IDisposable
         public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ConcurrentQueue<WeakReference> Values { get; } = new();
+
+        /// <summary>For each linearizable read, the number of requests that share it.</summary>
+        public ConcurrentQueue<int> ReadCounts { get; } = new();
 
         public Action? OnQuery { get; set; }
 
@@ -189,11 +233,19 @@ public sealed class ClientConnectionTests : IDisposable
 
         public Reply GetStatus() => new() { Status = new() };
 
-        public async Task<DeferredReply> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)
-        {
-            if (request.Ping is not null) return GetStatus;
+        public async Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken) =>
+            request.Ping is not null ? GetStatus : await AnswerAsync(count: 1, cancellationToken).ConfigureAwait(false);
 
-            Interlocked.Increment(ref requestCount);
+        public async Task<Func<Wire.Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
+        {
+            ReadCounts.Enqueue(count);
+            var createReply = await AnswerAsync(count, cancellationToken).ConfigureAwait(false);
+            return _ => createReply();
+        }
+
+        private async Task<Func<Reply>> AnswerAsync(int count, CancellationToken cancellationToken)
+        {
+            Interlocked.Add(ref requestCount, count);
             await MayAnswer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
             return () =>
             {

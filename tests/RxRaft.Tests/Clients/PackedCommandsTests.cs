@@ -67,22 +67,44 @@ public sealed class PackedCommandsTests
     {
         var entries = CreateEntries(seed, 2_000);
         var bytes = Encode(entries);
-        using var reader = new FrameReader(new MemoryStream(bytes), new(1), int.MaxValue);
-        Seq<Input.Receive> received;
 
-        while (reader.Read(out received) && received.IsEmpty) { }
+        var arrived = Decode(bytes);
 
         Assert.Equal(Encode([.. entries]), bytes);
-        var arrived = Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(received).Message).Entries;
         Assert.Equal(entries, arrived);
         Assert.InRange(arrived.RunCount, 2, 500);
+    }
 
-        static byte[] Encode(LogEntries entries)
+    [Fact]
+    public void Commands_with_keys_arrive_packed_unless_they_have_a_time()
+    {
+        var commands = Enumerable.Range(1, 9).Select(number => new Payload.Command(Request((ulong)number), 1, new byte[number])
         {
-            var buffer = new SendBuffer();
-            new MessageWriter(int.MaxValue).TryWrite(new RaftMessage.AppendEntries(new(1), new(1), default, entries, default), buffer);
-            return buffer.WrittenMemory.ToArray();
-        }
+            Key = new((ulong)number, TimeSpan.FromHours(1), 10),
+            TimeSincePrevious = new(number == 4 ? 1 : 0),
+            WallClock = number == 7 ? 1 : 0,
+        });
+        LogEntries entries = [.. commands.Select((command, i) => new LogEntry(new(new(1), LogIndex.Zero + (i + 1)), command))];
+
+        var arrived = Decode(Encode(entries));
+
+        Assert.Equal(entries, arrived);
+        Assert.Equal(3, arrived.RunCount);
+    }
+
+    [Fact]
+    public void Packed_command_with_a_known_key_is_not_applied()
+    {
+        var machine = new Counter();
+        var builder = ReplicatedState.CreateInitial(machine).ToBuilder();
+        var (first, packed) = Assert.Single(Pack([.. new ulong[] { 7, 8, 7, 8, 9 }.Select((key, i) =>
+            new Payload.Command(new(SessionId.None, (ulong)i), 1, "1"u8.ToArray()) { Key = new(key, TimeSpan.FromHours(1), 10) })])
+            .Select(proposal => ((Payload.Command)proposal.Payload, proposal.Packed!)));
+
+        machine.ApplyEntry(builder, new(new(new(1), new(1)), first));
+        var results = Enumerable.Range(0, packed.Count).Select(i => machine.ApplyPacked(builder, new(1), first, packed, i).GetResult());
+
+        Assert.Equal([2, 1, 2, 3], results.ToList());
     }
 
     [Theory, MemberData(nameof(Seeds))]
@@ -90,9 +112,9 @@ public sealed class PackedCommandsTests
     {
         var entries = CreateEntries(seed, 2_000);
 
-        Assert.Equal(Encode([.. entries]), Encode(entries));
+        Assert.Equal(Write([.. entries]), Write(entries));
 
-        static byte[] Encode(LogEntries entries)
+        static byte[] Write(LogEntries entries)
         {
             var buffer = new StorageByteWriter();
             buffer.WriteChange(new(new(1), None, None, default, default, entries, entries[^1].Position), None);
@@ -133,6 +155,8 @@ public sealed class PackedCommandsTests
             var bytes = new byte[random.Next(100) switch { 0 => 0, 1 => random.Next(3_000, 6_000), _ => random.Next(200) }];
             random.NextBytes(bytes);
             var command = new Payload.Command(Request(++sequence), 1, bytes);
+            if (sequence % 200 > 120)
+                command = command with { Key = new(sequence, TimeSpan.FromHours(1), 10) { CallAge = new(bytes.Length) } };
             return random.Next(100) switch
             {
                 0 => command with { Request = new(new SessionId(2), sequence) },
@@ -166,5 +190,27 @@ public sealed class PackedCommandsTests
             next += proposal.Count;
         }
         return new(runs, count);
+    }
+
+    private static byte[] Encode(LogEntries entries)
+    {
+        var buffer = new SendBuffer();
+        new MessageWriter(int.MaxValue).TryWrite(new RaftMessage.AppendEntries(new(1), new(1), default, entries, default), buffer);
+        return buffer.WrittenMemory.ToArray();
+    }
+
+    private static LogEntries Decode(byte[] bytes)
+    {
+        using var reader = new FrameReader(new MemoryStream(bytes), new(1), int.MaxValue);
+        Seq<Input.Receive> received;
+        while (reader.Read(out received) && received.IsEmpty) { }
+        return Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(received).Message).Entries;
+    }
+
+    private sealed class Counter : JsonStateMachine<int, int, int>
+    {
+        public override int InitialState => 0;
+
+        public override (int State, int Result) Apply(int state, int command, ApplyContext context) => (state + command, state + command);
     }
 }

@@ -13,18 +13,18 @@ public sealed class LatestValueSubjectTests
     [Fact]
     public void Observer_gets_the_latest_value_and_then_every_later_one()
     {
-        subject.PublishBatch([1]);
+        Publish(1);
         var values = Subscribe();
-        subject.PublishBatch([2, 3]);
-        subject.PublishBatch([4]);
+        Publish(2, 3);
+        Publish(4);
 
         Assert.Equal([1, 2, 3, 4], values);
     }
 
     [Fact]
-    public void Last_value_of_an_unobserved_batch_is_the_latest_one_even_after_completion()
+    public void Last_value_without_observers_is_the_latest_one_even_after_completion()
     {
-        subject.PublishBatch([1, 2, 3]);
+        Publish(1, 2, 3);
         Assert.Equal([3], Subscribe());
         subject.Complete();
 
@@ -32,11 +32,11 @@ public sealed class LatestValueSubjectTests
     }
 
     [Fact]
-    public void Observer_that_subscribes_during_a_batch_gets_the_current_value_and_the_rest()
+    public void Observer_that_subscribes_within_a_callback_gets_the_current_value_and_the_rest()
     {
         var values = new List<int>();
         subject.Where(value => value == 2).Subscribe(_ => subject.Subscribe(values.Add));
-        subject.PublishBatch([1, 2, 3, 4]);
+        Publish(1, 2, 3, 4);
 
         Assert.Equal([2, 3, 4], values);
     }
@@ -47,19 +47,19 @@ public sealed class LatestValueSubjectTests
         Assert.Throws<InvalidOperationException>(() =>
             subject.Subscribe(_ => throw new InvalidOperationException("observer")));
 
-        subject.PublishBatch([1, 2]);
+        Publish(1, 2);
 
         Assert.Equal([2], Subscribe());
     }
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
-    public void Observers_miss_no_value_when_they_subscribe_while_batches_are_published()
+    public void Observers_miss_no_value_when_they_subscribe_while_values_are_published()
     {
         var stopped = false;
         var publisher = new Thread(() =>
         {
-            for (var next = 1; !Volatile.Read(ref stopped); next += 3) subject.PublishBatch([next, next + 1, next + 2]);
+            for (var next = 1; !Volatile.Read(ref stopped); next += 3) Publish(next, next + 1, next + 2);
         });
         publisher.IsBackground = true;
         publisher.Start();
@@ -83,5 +83,10 @@ public sealed class LatestValueSubjectTests
         var values = new List<int>();
         subject.Subscribe(values.Add);
         return values;
+    }
+
+    private void Publish(params int[] values)
+    {
+        foreach (var value in values) subject.Publish(value);
     }
 }

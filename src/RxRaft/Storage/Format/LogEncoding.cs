@@ -12,6 +12,8 @@ internal static class LogEncoding
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6,
         OpenOrderedSession = 7, ClockTick = 8;
 
+    private const int MaxStackBytes = 256;
+
     public static void WriteCheckpoint(this StorageByteWriter buffer, LogSummary summary)
     {
         if (summary.Metadata is null) buffer.WriteByte(Checkpoint);
@@ -68,7 +70,7 @@ internal static class LogEncoding
         if (run is not ({ Payload: Payload.Command first }, { } packed)) return;
 
         for (var i = 0; i < packed.Count; i++)
-            buffer.WriteNumber(run.First.Term.Value).WriteKind(Command)
+            buffer.WriteNumber(run.First.Term.Value).WriteCommandKind(TimeSpan.Zero, wallClock: 0, packed.GetKey(i))
                 .Write(PackedCommands.GetRequest(first, i), first.FirstUnanswered, packed[i].Span);
     }
 
@@ -80,7 +82,8 @@ internal static class LogEncoding
             Payload.Noop => buffer.WriteKind(Noop),
             Payload.CheckState => buffer.WriteKind(CheckState),
             Payload.ClockTick(var time) => buffer.WriteKind(ClockTick).WriteNumber((ulong)time.Ticks),
-            Payload.Command command => buffer.Write(command),
+            Payload.Command command => buffer.WriteCommandKind(command.TimeSincePrevious, command.WallClock, command.Key)
+                .Write(command.Request, command.FirstUnanswered, command.Bytes.Span),
             Payload.OpenSession(var request, var maxSessions) open =>
                 buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request)
                     .WriteNumber((ulong)maxSessions).WriteNumber((ulong)open.Lifetime.Ticks),
@@ -89,15 +92,13 @@ internal static class LogEncoding
         };
     }
 
-    private static StorageByteWriter Write(this StorageByteWriter buffer, Payload.Command command)
+    /// <summary>Writes the kind of a command, and the fields that only this kind has.</summary>
+    private static StorageByteWriter WriteCommandKind(this StorageByteWriter buffer, TimeSpan time, long wallClock, IdempotencyKey? key)
     {
-        var (time, wallClock) = ((ulong)command.TimeSincePrevious.Ticks, (ulong)command.WallClock);
-        if (command.Key is { } key)
-            buffer.WriteKind(KeyedCommand).WriteNumber(time).WriteNumber(wallClock).WriteMessage(MetadataEncoding.ToProto(key));
-        else if (time != 0 || wallClock != 0) buffer.WriteKind(TimedCommand).WriteNumber(time).WriteNumber(wallClock);
-        else buffer.WriteKind(Command);
+        if (key is null && time == TimeSpan.Zero && wallClock == 0) return buffer.WriteKind(Command);
 
-        return buffer.Write(command.Request, command.FirstUnanswered, command.Bytes.Span);
+        buffer.WriteKind(key is null ? TimedCommand : KeyedCommand).WriteNumber((ulong)time.Ticks).WriteNumber((ulong)wallClock);
+        return key is null ? buffer : buffer.WriteMessage(MetadataEncoding.ToProto(key.Value));
     }
 
     private static StorageByteWriter Write(
@@ -127,7 +128,9 @@ internal static class LogEncoding
 
     private static StorageByteWriter WriteMessage(this StorageByteWriter buffer, IMessage message)
     {
-        var bytes = message.ToByteArray();
+        var length = message.CalculateSize();
+        var bytes = length <= MaxStackBytes ? stackalloc byte[length] : new byte[length];
+        message.WriteTo(bytes);
         buffer.WriteNumber((ulong)bytes.Length).WriteBytes(bytes);
         return buffer;
     }

@@ -9,7 +9,7 @@ public sealed class LogEncodingTests
         var plain = new Payload.Command(new(new(1), 2), 1, "a"u8.ToArray());
         var timed = plain with { TimeSincePrevious = TimeSpan.FromDays(400) };
         var keyed = timed with { Key = new(UInt128.MaxValue / 7, TimeSpan.FromMinutes(5), MaxKeys: 3) };
-        keyed = keyed with { Key = keyed.Key with { KnownTime = TimeSpan.FromDays(900), CallAge = TimeSpan.FromTicks(7) } };
+        keyed = keyed with { Key = keyed.Key!.Value with { KnownTime = TimeSpan.FromDays(900), CallAge = TimeSpan.FromTicks(7) } };
         var entries = toSeq(Seq(plain, timed, keyed).Map((i, command) => new LogEntry(new(new(1), new((ulong)i + 1)), command))).Strict();
         var buffer = new StorageByteWriter();
 
