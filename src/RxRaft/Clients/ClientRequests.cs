@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -125,4 +126,20 @@ internal sealed class ClientRequests : IRequestChannel
         threads.OnRequestQueued();
         attempt.CancelIfRequested();
     }
+}
+
+/// <summary>The part of a node's threads that carries requests to the node, and answers back to the clients.</summary>
+internal interface IRequestThreads
+{
+    /// <summary>Runs the timers for request timeouts, the pauses between attempts, and the end of the lease.</summary>
+    IScheduler Timers { get; }
+
+    /// <summary>Decides where a client continues after a pause: at once on the timer's thread, or on another.</summary>
+    TaskCreationOptions PauseTaskOptions { get; }
+
+    /// <summary>Flushes the <see cref="RequestQueue"/>, now or soon. Called after each new request.</summary>
+    void OnRequestQueued();
+
+    /// <summary>Runs the code of a client that got its answer.</summary>
+    void RunContinuation(IThreadPoolWorkItem continuation);
 }
