@@ -40,5 +40,6 @@ public abstract record AppendResult
     /// A receipt: the follower has received the round, and its storage is slow. It says nothing about the log. The reply with the
     /// result follows when the writes before it are durable.
     /// </summary>
-    public sealed record Received : AppendResult;
+    /// <param name="WriteTime">The follower's <see cref="StorageStatus.WriteTime"/>.</param>
+    public sealed record Received(TimeSpan WriteTime = default) : AppendResult;
 }

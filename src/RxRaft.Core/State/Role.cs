@@ -115,15 +115,15 @@ public abstract record Role
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
         public Map<NodeId, CatchUpProgress> CatchUps { get; init; } = [];
 
-        /// <summary>The latest round for which each follower has sent a receipt, see <see cref="AppendResult.Received"/>.</summary>
-        public Map<NodeId, Round> Receipts { get; init; } = [];
+        /// <summary>The latest receipt of each follower, see <see cref="AppendResult.Received"/>.</summary>
+        public Map<NodeId, (Round Round, TimeSpan WriteTime)> Receipts { get; init; } = [];
 
         /// <summary>Returns the latest round that a follower is known to have received; zero for a node that is no follower.</summary>
         internal Round GetContactRound(NodeId node)
         {
             if (Followers.Find(node).Case is not FollowerProgress follower) return Round.Zero;
 
-            var received = Receipts.IsEmpty ? Round.Zero : Receipts.Find(node).IfNone(Round.Zero);
+            var received = Receipts.IsEmpty ? Round.Zero : Receipts.Find(node).IfNone((Round.Zero, TimeSpan.Zero)).Round;
             return received > follower.LastAnsweredRound ? received : follower.LastAnsweredRound;
         }
 

@@ -80,7 +80,7 @@ internal static class ControlMessageReader
             WriteTime = ReadWriteTime(proto.WriteTime),
         };
 
-    private static TimeSpan ReadWriteTime(long ticks) => new(Math.Clamp(ticks, 0, StorageStatus.MaxWriteTime.Ticks));
+    public static TimeSpan ReadWriteTime(long ticks) => new(Math.Clamp(ticks, 0, StorageStatus.MaxWriteTime.Ticks));
 
     private static RaftMessage.RequestVoteReply FromProto(Proto.RequestVoteReply proto) =>
         new(new(proto.Term), proto.VoteGranted) { Leases = ReadLeases(proto.Leases) };

@@ -117,7 +117,7 @@ internal sealed class MessageReader
             Result.Conflict => new AppendResult.Conflict(new(new(proto.IndexTerm), new(proto.Index))),
             Result.NeverJoined => new AppendResult.NeverJoined(),
             Result.StaleTerm => new AppendResult.StaleTerm(),
-            Result.Received => new AppendResult.Received(),
+            Result.Received => new AppendResult.Received(ControlMessageReader.ReadWriteTime(proto.WriteTime)),
             _ => null,
         };
         return result is null ? null : new(new Term(proto.Term), new Round(proto.Round), result)
@@ -172,6 +172,7 @@ internal sealed class MessageReader
         appendReply.Term = appendReply.Round = appendReply.Index = appendReply.IndexTerm = appendReply.AwaitedSnapshotIndex = 0;
         appendReply.Result = Result.None;
         appendReply.Shortage = 0;
+        appendReply.WriteTime = 0;
         appendReply.LastApplied = appendReply.StateMachineLoad = 0;
         return appendReply;
     }

@@ -118,6 +118,7 @@ internal sealed class MessageWriter(int maximum)
         appendReply.IndexTerm = term;
         appendReply.Shortage = (uint)message.Shortage;
         appendReply.AwaitedSnapshotIndex = message.AwaitedSnapshotIndex.Value;
+        appendReply.WriteTime = (message.Result as AppendResult.Received)?.WriteTime.Ticks ?? 0;
         appendReply.LastApplied = message.Applied.LastApplied.Value;
         appendReply.StateMachineLoad = (uint)message.Applied.Load;
         return appendReply;

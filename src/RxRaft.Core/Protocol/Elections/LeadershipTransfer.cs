@@ -36,7 +36,7 @@ internal static class LeadershipTransfer
             return state.Reject(
                 request, RejectionCause.ChangeInProgress, $"a leadership transfer to {pending.Target} is already in progress");
 
-        var deadline = state.Now + state.WriteRoundTimeout;
+        var deadline = state.Now + SlowStorage.GetWriteRoundTimeout(state, target);
         var transfer = new PendingTransfer(request, target, deadline, IsTargetNotified: false, HeldProposals: [], HeldSize: 0);
         return WithRequests(state, leader, leader.Requests with { Transfer = transfer })
             .WithReason(new Reason.TransferStarted(state.Self, target))
@@ -49,7 +49,8 @@ internal static class LeadershipTransfer
     public static Transition StartAutomaticTransfer(NodeState state, NodeId target)
     {
         var leader = (Leader)state.Role;
-        var retryTimes = leader.Requests.TransferRetryTimes.AddOrUpdate(target, state.Now + 3 * state.WriteRoundTimeout);
+        var retryAt = state.Now + 3 * SlowStorage.GetWriteRoundTimeout(state, target);
+        var retryTimes = leader.Requests.TransferRetryTimes.AddOrUpdate(target, retryAt);
         return OnTransferLeadership(WithRequests(state, leader, leader.Requests with { TransferRetryTimes = retryTimes }), default, target);
     }
 
@@ -163,7 +164,7 @@ internal static class LeadershipTransfer
     /// </summary>
     private static Transition AbortTransfer(NodeState state, Leader leader, PendingTransfer transfer)
     {
-        var timeout = TextFormat.Milliseconds(state.WriteRoundTimeout);
+        var timeout = TextFormat.Milliseconds(SlowStorage.GetWriteRoundTimeout(state, transfer.Target));
         RequestOutcome outcome = transfer.IsTargetNotified
             ? new RequestOutcome.Unknown()
             : new RequestOutcome.Rejected(RejectionCause.NotCaughtUp, $"{transfer.Target} has not caught up within {timeout}");

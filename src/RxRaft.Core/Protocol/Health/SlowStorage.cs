@@ -23,14 +23,31 @@ internal static class SlowStorage
         if (state.Role is not Follower { LeaderId.Case: NodeId leader } || state.HasNeverJoined) return state.ToTransition();
 
         var hasStopped = state.Now - state.Storage.SlowWriteStart >= state.StorageStallTimeout;
+        var receipt = new AppendResult.Received(state.Storage.WriteTime);
         return state.Storage.IsSlow && !hasStopped
-            ? state.Send(leader, new AppendEntriesReply(state.CurrentTerm, state.LastLeaderRound, new AppendResult.Received()))
+            ? state.Send(leader, new AppendEntriesReply(state.CurrentTerm, state.LastLeaderRound, receipt))
             : state.ToTransition();
     }
 
     /// <summary>Counts a receipt as contact with the follower. Its progress changes only with the reply that follows.</summary>
-    public static Transition OnReceipt(NodeState state, Leader leader, NodeId follower, Round round) =>
+    public static Transition OnReceipt(NodeState state, Leader leader, NodeId follower, Round round, TimeSpan writeTime) =>
         round > leader.GetContactRound(follower)
-            ? LeaderLifecycle.ConfirmLeadership(state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, round) })
+            ? LeaderLifecycle.ConfirmLeadership(
+                state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, (round, writeTime)) })
             : state.ToTransition();
+
+    /// <summary>Returns the <see cref="NodeState.WriteRoundTimeout"/> of a leader for a follower, whose disk may be slower.</summary>
+    public static TimeSpan GetWriteRoundTimeout(NodeState state, NodeId follower)
+    {
+        // A follower that has answered a round without a receipt is fast again.
+        var writeTime = state.Role is Leader leader
+            ? leader.Receipts.Find(follower)
+                .Match(receipt => receipt.Round == leader.GetContactRound(follower) ? receipt.WriteTime : TimeSpan.Zero, TimeSpan.Zero)
+            : TimeSpan.Zero;
+        return Durations.Max(state.WriteRoundTimeout, state.Settings.MaxElectionTimeout + StorageStatus.GetAllowance(writeTime));
+    }
+
+    /// <summary>The same for the slowest of all followers.</summary>
+    public static TimeSpan GetWriteRoundTimeout(NodeState state) => state.Configuration.MemberSet.Fold(
+        state.WriteRoundTimeout, (longest, member) => Durations.Max(longest, GetWriteRoundTimeout(state, member)));
 }

@@ -25,7 +25,7 @@ internal static class FeatureLevels
         var check = leader.Requests.LevelCheck;
         if (FindHigherLevel(state) is not { } raised) return (check is null ? state : WithCheck(null)).ToTransition();
         if (check is null || state.Now > check.Deadline)
-            return WithCheck(new(state.Round, check?.Index ?? state.CommitIndex, state.Now + 2 * state.WriteRoundTimeout))
+            return WithCheck(new(state.Round, check?.Index ?? state.CommitIndex, state.Now + 2 * SlowStorage.GetWriteRoundTimeout(state)))
                 .ToTransition();
 
         var areAllReady = HasApplied(StateMachineStalls.CreateReport(state), check) && leader.Followers.Values.ForAll(follower =>

@@ -123,7 +123,7 @@ internal static class Membership
         Replication.StartRoundWithAll(WithChange(state, leader, change with
         {
             CheckRound = state.Round.Next,
-            Deadline = state.Now + state.WriteRoundTimeout,
+            Deadline = state.Now + SlowStorage.GetWriteRoundTimeout(state),
         }));
 
     /// <summary>
@@ -208,5 +208,5 @@ internal static class Membership
         : None;
 
     // §4.2.1: a change fails if a new member never catches up, so that it does not block later changes.
-    private static MonotonicTime GetCatchUpDeadline(NodeState state) => state.Now + state.WriteRoundTimeout * 10;
+    private static MonotonicTime GetCatchUpDeadline(NodeState state) => state.Now + SlowStorage.GetWriteRoundTimeout(state) * 10;
 }

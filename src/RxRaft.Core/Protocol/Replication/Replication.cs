@@ -76,7 +76,7 @@ internal static class Replication
         if (reply.Result is AppendResult.StaleTerm) return Ignore(IgnoreCause.EarlierTerm);
         if (reply.Round <= follower.LastAnsweredRound) return Ignore(IgnoreCause.EarlierRound);
         if (follower is FollowerProgress.Excluded) return Ignore(IgnoreCause.SenderExcluded);
-        if (reply.Result is AppendResult.Received) return SlowStorage.OnReceipt(state, leader, from, reply.Round);
+        if (reply.Result is AppendResult.Received(var writeTime)) return SlowStorage.OnReceipt(state, leader, from, reply.Round, writeTime);
 
         // The voter has the right disk, and is about to store the first configuration.
         if (reply.Result is AppendResult.NeverJoined && state.Configuration.IsVoter(from)) return state.ToTransition();

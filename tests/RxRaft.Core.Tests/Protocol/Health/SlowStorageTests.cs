@@ -16,7 +16,7 @@ public class SlowStorageTests
 
         var sends = follower.Receive(S2, Messages.Append(3, follower.LastLog, [3], round: 7)).Sends();
 
-        Assert.Equal(new AppendEntriesReply(T(3), R(7), new AppendResult.Received()), sends[0].Message);
+        Assert.Equal(new AppendEntriesReply(T(3), R(7), new AppendResult.Received(WriteTime)), sends[0].Message);
         Assert.Equal([true, false], sends.Select(send => send.DependsOnlyOnTerm));
     }
 

@@ -123,6 +123,48 @@ public sealed class SlowDiskTests
         Assert.IsType<RequestOutcome.Done>(Await(cluster, change));
     }
 
+    [Theory]
+    [InlineData(1.2, 1)]
+    [InlineData(3, 4)]
+    public void Fast_node_with_priority_0_hands_over_to_a_slow_one(double seconds, ulong seed)
+    {
+        using var cluster = Create(seed, options => options with
+        {
+            CustomizeSettings = (node, settings) => settings with { LeaderPriority = node == S1 ? 0 : 1 },
+        });
+        SlowDown(cluster, seconds, [S2, S3]);
+        Assert.True(cluster.Start().RunUntil(HasLease, Seconds(60)));
+
+        ProposeFor(cluster, S1, seconds: 60, interval: 1);
+        var term = cluster.GetState(S1).CurrentTerm;
+        ProposeFor(cluster, S1, seconds: 30, interval: 1);
+
+        Assert.NotEqual(S1, cluster.Leader.Single());
+        Assert.Equal(term, cluster.GetState(S1).CurrentTerm);
+    }
+
+    [Fact]
+    public void Fast_leader_transfers_to_a_slow_voter()
+    {
+        using var cluster = StartWithSlowFollowers();
+        var target = GetFollower(cluster);
+
+        var transfer = cluster[cluster.Leader.Single()].TransferLeadershipAsync(target);
+
+        Assert.IsType<RequestOutcome.Done>(Await(cluster, transfer));
+    }
+
+    [Fact]
+    public void Fast_leader_removes_a_voter_under_load_although_the_other_one_is_slow()
+    {
+        using var cluster = StartWithSlowFollowers();
+
+        var change = cluster[cluster.Leader.Single()].RemoveMemberAsync(GetFollower(cluster));
+        ProposeFor(cluster, cluster.Leader.Single(), seconds: 30, interval: 1);
+
+        Assert.IsType<RequestOutcome.Done>(Await(cluster, change));
+    }
+
     [Fact]
     public void Alarm_names_the_time_of_a_write_and_a_timeout_that_ends_it()
     {
@@ -212,6 +254,14 @@ public sealed class SlowDiskTests
     {
         var cluster = Start(options: options);
         SlowDown(cluster, 3, cluster.Nodes);
+        ProposeFor(cluster, cluster.Leader.Single(), seconds: 15);
+        return cluster;
+    }
+
+    private static SimulatedCluster StartWithSlowFollowers()
+    {
+        var cluster = Start();
+        SlowDown(cluster, 3, cluster.Nodes.Where(node => node != cluster.Leader));
         ProposeFor(cluster, cluster.Leader.Single(), seconds: 15);
         return cluster;
     }

@@ -87,7 +87,7 @@ internal static class GeneratedMessages
         Index.Select(index => (AppendResult)new AppendResult.Overloaded(index)),
         Position.Select(hint => (AppendResult)new AppendResult.Conflict(hint)),
         Gen.Const((AppendResult)new AppendResult.NeverJoined()),
-        Gen.Const((AppendResult)new AppendResult.Received()),
+        Gen.Const((AppendResult)new AppendResult.Received(TimeSpan.FromSeconds(3))),
         Gen.Const((AppendResult)new AppendResult.StaleTerm()));
 
     private static readonly Gen<RequestOutcome> Outcome = Gen.OneOf(
