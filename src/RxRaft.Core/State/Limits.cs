@@ -36,9 +36,10 @@ public sealed record Limits
 
     /// <summary>
     /// The maximum size of the entries that the state machine has not applied yet, in bytes. A follower above this limit
-    /// accepts no entries until its state machine has caught up. Default: 64 MiB.
+    /// accepts no entries until its state machine has caught up. Default: null, which means 1/16 of the memory of the process, and at
+    /// most 64 MiB.
     /// </summary>
-    public long MaxBacklogBytes { get; init; } = 64 << 20;
+    public long? MaxBacklogBytes { get; init; }
 
     /// <summary>The maximum number of pending reads. Default: 16,384.</summary>
     public int MaxPendingReads { get; init; } = 16_384;
@@ -73,19 +74,33 @@ public sealed record Limits
     public int MaxFeedCommands { get; init; } = 250_000;
 
     /// <summary>
-    /// The maximum size of these commands and results, in bytes. The size of results is estimated from samples. Default: 32 MiB.
+    /// The maximum size of these commands and results, in bytes. The size of results is estimated from samples.
+    /// Default: null, which means 1/64 of the memory of the process, and at most 32 MiB.
     /// </summary>
-    public int MaxFeedBytes { get; init; } = 32 << 20;
+    public int? MaxFeedBytes { get; init; }
+
+    /// <summary>The <see cref="MaxBacklogBytes"/> in force.</summary>
+    internal long BacklogLimit => MaxBacklogBytes ?? 64 << 20;
+
+    /// <summary>The <see cref="MaxFeedBytes"/> in force.</summary>
+    internal int FeedLimit => MaxFeedBytes ?? 32 << 20;
+
+    /// <summary>Returns these limits with defaults that fit a process with little memory.</summary>
+    internal Limits FitInto(long memoryBytes) => this with
+    {
+        MaxBacklogBytes = MaxBacklogBytes ?? (memoryBytes / 16 < BacklogLimit ? memoryBytes / 16 : null),
+        MaxFeedBytes = MaxFeedBytes ?? (memoryBytes / 64 < FeedLimit ? (int)(memoryBytes / 64) : null),
+    };
 
     /// <summary>One text for each limit that is not above 0, with its name and value.</summary>
     internal Seq<string> Problems => Seq<(string Name, long Value)>(
             (nameof(MaxAppendBytes), MaxAppendBytes), (nameof(MaxInflightAppends), MaxInflightAppends),
             (nameof(MaxInflightBytes), MaxInflightBytes), (nameof(MaxCommandBytes), MaxCommandBytes),
-            (nameof(MaxPendingProposals), MaxPendingProposals), (nameof(MaxBacklogBytes), MaxBacklogBytes),
+            (nameof(MaxPendingProposals), MaxPendingProposals), (nameof(MaxBacklogBytes), BacklogLimit),
             (nameof(MaxPendingReads), MaxPendingReads), (nameof(SnapshotChunkBytes), SnapshotChunkBytes),
             (nameof(MaxInflightChunks), MaxInflightChunks), (nameof(MaxSessions), MaxSessions),
             (nameof(MaxPromotionLag), MaxPromotionLag), (nameof(MaxIdempotencyKeys), MaxIdempotencyKeys),
-            (nameof(MaxFeedCommands), MaxFeedCommands), (nameof(MaxFeedBytes), MaxFeedBytes))
+            (nameof(MaxFeedCommands), MaxFeedCommands), (nameof(MaxFeedBytes), FeedLimit))
         .Filter(limit => limit.Value <= 0)
         .Map(limit => TextFormat.Invariant($"{limit.Name} is {limit.Value}: it must be above 0")).Strict();
 }

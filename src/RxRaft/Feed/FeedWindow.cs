@@ -14,7 +14,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     private const int MaxPageBytes = 64 << 10;
 
     private readonly Lock gate = new();
-    private readonly CommandRing<TResult> commands = new(limits.MaxFeedCommands, limits.MaxFeedBytes);
+    private readonly CommandRing<TResult> commands = new(limits.MaxFeedCommands, limits.FeedLimit);
 
     /// <summary>For each term from that of <see cref="Floor"/> on, its first known entry.</summary>
     private readonly List<LogPosition> termStarts = [LogPosition.Zero];

@@ -7,15 +7,17 @@ namespace RxRaft;
 internal static class NodeBoot
 {
     /// <summary>Returns the options with a random seed and limits that fit the memory, unless they have their own.</summary>
-    public static RaftNodeOptions WithDefaults(RaftNodeOptions options) => options with
+    public static RaftNodeOptions WithDefaults(RaftNodeOptions options)
     {
-        Settings = options.Settings with
+        var memoryBytes = IsRealRun(options) ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : long.MaxValue;
+        var settings = options.Settings with
         {
             Seed = options.Settings.Seed ?? unchecked((ulong)Random.Shared.NextInt64()),
-            Snapshots = options.Settings.Snapshots.FitInto(
-                IsRealRun(options) ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : long.MaxValue),
-        },
-    };
+            Snapshots = options.Settings.Snapshots.FitInto(memoryBytes),
+            Limits = options.Settings.Limits.FitInto(memoryBytes),
+        };
+        return options with { Settings = settings };
+    }
 
     /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
     /// <remarks>

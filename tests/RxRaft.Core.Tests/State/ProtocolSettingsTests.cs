@@ -57,7 +57,7 @@ public class ProtocolSettingsTests
             (262_144, 64, 4_194_304L, 1_048_576),
             (limits.MaxAppendBytes, limits.MaxInflightAppends, limits.MaxInflightBytes, limits.MaxCommandBytes));
         Assert.Equal(
-            (16_384, 67_108_864L, 16_384), (limits.MaxPendingProposals, limits.MaxBacklogBytes, limits.MaxPendingReads));
+            (16_384, 67_108_864L, 16_384), (limits.MaxPendingProposals, limits.BacklogLimit, limits.MaxPendingReads));
         Assert.Equal(
             (65_536, 256, 1_024, 128),
             (limits.SnapshotChunkBytes, limits.MaxInflightChunks, limits.MaxSessions, limits.MaxPromotionLag));

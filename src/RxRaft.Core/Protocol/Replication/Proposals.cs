@@ -122,7 +122,7 @@ internal static class Proposals
             if (payload.Size > limits.MaxCommandBytes || packed?.Bytes.Length > limits.MaxCommandBytes) return false;
             (size, count) = (size + LogEntry.SizeOf(payload) + (packed?.EntrySize ?? 0), count + proposals[i].Count);
         }
-        return size <= limits.MaxBacklogBytes && count <= limits.MaxPendingProposals;
+        return size <= limits.BacklogLimit && count <= limits.MaxPendingProposals;
     }
 
     /// <summary>Creates the answer to a local client, or to the follower that forwarded the proposal.</summary>
@@ -228,8 +228,8 @@ internal static class Proposals
         proposal.Payload.Size > limits.MaxCommandBytes
             ? new RequestOutcome.Rejected(RejectionCause.TooLarge, TextFormat.Invariant(
                 $"the command has {proposal.Payload.Size} bytes, and {nameof(Limits.MaxCommandBytes)} is {limits.MaxCommandBytes}"))
-        : backlog > limits.MaxBacklogBytes
-            ? AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxBacklogBytes), limits.MaxBacklogBytes)
+        : backlog > limits.BacklogLimit
+            ? AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxBacklogBytes), limits.BacklogLimit)
         : pending >= limits.MaxPendingProposals
             ? AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingProposals), limits.MaxPendingProposals)
         : Option<RequestOutcome>.None;

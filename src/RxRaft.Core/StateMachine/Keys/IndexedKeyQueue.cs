@@ -21,7 +21,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     public IndexedKeyQueue(KeyQueue<TResult> queue) : this(queue.Lifetime, queue.FeatureLevel)
     {
         chunks.AddRange(queue.Chunks);
-        chunks[^1] = [.. chunks[^1]];
+        chunks[^1] = chunks[^1].AsSpan().ToArray();
         first += queue.Start;
         Count = queue.Count;
     }
@@ -32,7 +32,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public int Count { get; private set; }
 
-    public KeyQueue<TResult> ToImmutable() => new(lifetime, featureLevel, [.. chunks], (int)(first % ChunkLength), Count);
+    public KeyQueue<TResult> ToImmutable() => new(lifetime, featureLevel, chunks.ToArray(), (int)(first % ChunkLength), Count);
 
     public bool HasExpiredKey(TimeSpan now) => Count > 0 && GetKey(first).AppliedAt + lifetime < now;
 

@@ -47,7 +47,7 @@ internal static class GoldenOptions
             {
                 MaxAppendBytes = command.ReadOption("max-append-bytes", command.ParseInteger, limits.MaxAppendBytes),
                 MaxInflightAppends = command.ReadOption("max-inflight-appends", command.ParseInteger, limits.MaxInflightAppends),
-                MaxBacklogBytes = command.ReadOption("max-backlog-bytes", command.ParseInteger, (int)limits.MaxBacklogBytes),
+                MaxBacklogBytes = command.ReadOption("max-backlog-bytes", command.ParseInteger, (int)limits.BacklogLimit),
             },
             Snapshots = snapshots with
             {

@@ -42,6 +42,15 @@ public class SnapshotScheduleTests
         Assert.Equal(own, own.FitInto(256 * MiB));
     }
 
+    [Fact]
+    public void Little_memory_also_lowers_the_backlog_and_the_window_of_the_feed()
+    {
+        var (fitted, own) = (new Limits().FitInto(256 * MiB), new Limits { MaxBacklogBytes = 99 * MiB, MaxFeedBytes = 9 << 20 });
+
+        Assert.Equal((16 * MiB, 4 << 20), (fitted.BacklogLimit, fitted.FeedLimit));
+        Assert.Equal(own, own.FitInto(256 * MiB));
+    }
+
     private static NodeState WithSnapshot(long sizeMiB, SnapshotPolicy? policy = null)
     {
         var follower = Given.Follower(settings: Given.Settings with { Snapshots = policy ?? SnapshotPolicy.Default });
