@@ -19,6 +19,8 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
 
     private const int MaxObservations = 4_096, MaxObservationMebibytes = 16;
 
+    private static readonly TimeSpan MinObservationPause = TimeSpan.FromMilliseconds(5);
+
     /// <summary>Half of the shortest <see cref="RemoteClientOptions.SilenceTimeout"/>.</summary>
     private static readonly TimeSpan BusyStatusInterval = TimeSpan.FromMilliseconds(50);
 
@@ -246,15 +248,18 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     private async Task SendChangesAsync(ulong id, Func<Reply> createReply, CancellationToken cancelled)
     {
         var (lastHash, hasEnded) = (System.Array.Empty<byte>(), false);      // not the value: each could fill a frame
+        var pauseEnd = TimeSpan.Zero;
         while (true)
         {
             var (change, start) = (handler.NextState, Stopwatch.GetTimestamp());
             await SendAsync(observationReplies, id, CreateReplyIfChanged, cancelled).ContinueOn(stream.Thread);
             if (hasEnded) return;
 
-            // Under load, an observation uses at most a fifth of the time for which it had to wait for the connection.
-            var pause = (int)Math.Clamp(4 * Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1, 500);
-            await stream.Thread.Delay(TimeSpan.FromMilliseconds(pause), cancelled).ConfigureAwait(false);
+            // Under load, an observation uses at most a fifth of the time for which it had to wait for the connection. Short pauses
+            // are added up, because a timer takes at least a millisecond, for which a waiting lock would be idle.
+            var (now, cost) = (Stopwatch.GetElapsedTime(0), Stopwatch.GetElapsedTime(start).TotalMilliseconds);
+            pauseEnd = Durations.Max(pauseEnd, now) + TimeSpan.FromMilliseconds(Math.Clamp(4 * cost, 0.25, 500));
+            if (pauseEnd - now > MinObservationPause) await stream.Thread.Delay(pauseEnd - now, cancelled).ConfigureAwait(false);
             await change.WaitAsync(cancelled).ContinueOn(stream.Thread);    // unlike WhenAll, it leaves nothing behind when cancelled
         }
 
