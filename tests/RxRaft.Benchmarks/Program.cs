@@ -11,6 +11,9 @@ internal static class Program
         var root = new Cli.RootCommand("Measures RxRaft, and compares it with other programs.")
         {
             CoreThroughput.CreateCommand(),
+            ServiceComparison.CreateCommand(),
+            StateCost.CreateCommand(),
+            MemoryLimit.CreateCommand(),
             ClusterComparison.CreateCommand(),
             Ablation.CreateCommand(),
             new Cli.Command("apply", "The cost of applying commands.").Runs(_ => ApplyCost.Run()),
@@ -28,6 +31,9 @@ internal static class Program
             CreateMicrobenchmark("step"),
             CreateMicrobenchmark("loglength"),
             CreateMicrobenchmark("virtualtime"),
+            ServiceComparison.CreateTurnCommand(),
+            StateCost.CreateTurnCommand(),
+            MemoryLimit.CreateNodeCommand(),
             DotNextProcesses.CreateNodeCommand(),
             TimerDelay.CreateNodeCommand(),
             LockServers.CreateVoterCommand(),

@@ -1,7 +1,9 @@
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.IO;
 using System.Linq;
 using System.Net;
+using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 using DotNext.Net.Cluster.Consensus.Raft;
@@ -14,7 +16,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>DotNext.Net.Cluster with its TCP transport, and its write-ahead log in chunks of 1 MiB.</summary>
 /// <remarks>
 /// "In memory" is a write-ahead log in a file system in memory, because its log in memory does not keep the content of entries. The
-/// state machine does nothing.
+/// state machine does nothing, or is the bank. It takes no snapshots.
 /// </remarks>
 internal sealed class DotNextCluster : IBenchmarkCluster
 {
@@ -25,12 +27,12 @@ internal sealed class DotNextCluster : IBenchmarkCluster
 
     private DotNextCluster(DirectoryInfo directory) => this.directory = directory;
 
-    public static async Task<IBenchmarkCluster> StartAsync(StorageKind storage)
+    public static async Task<IBenchmarkCluster> StartAsync(StorageKind storage, bool appliesDeposits = false)
     {
         var parent  = storage == StorageKind.Memory ? "/dev/shm" : Path.GetTempPath();
         var cluster = new DotNextCluster(Directory.CreateDirectory(Path.Combine(parent, $"dotnext-benchmark-{Guid.NewGuid():N}")));
         var ports   = FreePorts.GetPorts(3);
-        foreach (var port in ports) cluster.AddNode(port, ports);
+        foreach (var port in ports) cluster.AddNode(port, ports, appliesDeposits);
         foreach (var node in cluster.nodes) await node.StartAsync();
 
         await await Task.WhenAny(cluster.nodes.Select(node => node.WaitForLeadershipAsync()));
@@ -39,6 +41,8 @@ internal sealed class DotNextCluster : IBenchmarkCluster
     }
 
     public Task CommitAsync(byte[] command) => leader!.ReplicateAsync(command).AsTask();
+
+    public Task CommitAsync(byte[] command, CancellationToken token) => leader!.ReplicateAsync(command, token: token).AsTask();
 
     public async ValueTask DisposeAsync()
     {
@@ -52,14 +56,15 @@ internal sealed class DotNextCluster : IBenchmarkCluster
         directory.Delete(recursive: true);
     }
 
-    private void AddNode(int port, Seq<int> ports)
+    private void AddNode(int port, Seq<int> ports, bool appliesDeposits)
     {
-        var (node, log) = CreateNode(port, ports, Path.Combine(directory.FullName, $"{port}"), electionMs: 1000);
+        var (node, log) = CreateNode(port, ports, Path.Combine(directory.FullName, $"{port}"), electionMs: 1000, appliesDeposits);
         logs.Add(log);
         nodes.Add(node);
     }
 
-    public static (RaftCluster Node, WriteAheadLog Log) CreateNode(int port, Seq<int> ports, string dataDirectory, int electionMs)
+    public static (RaftCluster Node, WriteAheadLog Log) CreateNode(
+        int port, Seq<int> ports, string dataDirectory, int electionMs, bool appliesDeposits = false)
     {
         var configuration = new RaftCluster.TcpConfiguration(new IPEndPoint(IPAddress.Loopback, port))
         {
@@ -73,16 +78,29 @@ internal sealed class DotNextCluster : IBenchmarkCluster
         foreach (var member in ports) members.Add(new IPEndPoint(IPAddress.Loopback, member));
         members.Build();
 
-        var log = new WriteAheadLog(new WriteAheadLog.Options { Location = dataDirectory, ChunkSize = 1 << 20 }, new EmptyStateMachine());
+        var options = new WriteAheadLog.Options { Location = dataDirectory, ChunkSize = 1 << 20 };
+        var log = new WriteAheadLog(options, new StateMachine(appliesDeposits));
         return (new RaftCluster(configuration) { AuditTrail = log }, log);
     }
 
-    private sealed class EmptyStateMachine : IStateMachine
+    private sealed class StateMachine(bool appliesDeposits) : IStateMachine
     {
+        private readonly Bank bank = new();
+        private ImmutableDictionary<string, long> accounts = ImmutableDictionary<string, long>.Empty;
+
         public ISnapshot? Snapshot => null;
 
         public ValueTask ReclaimGarbageAsync(long watermark, CancellationToken token) => ValueTask.CompletedTask;
 
-        public ValueTask<long> ApplyAsync(DotNextLogEntry entry, CancellationToken token) => new(entry.Index);
+        public ValueTask<long> ApplyAsync(DotNextLogEntry entry, CancellationToken token)
+        {
+            if (appliesDeposits && !entry.IsConfiguration && entry.TryGetPayload(out var payload) && !payload.IsEmpty)
+            {
+                var reader = new Utf8JsonReader(payload);
+                accounts = bank.Apply(accounts, JsonSerializer.Deserialize<Deposit>(ref reader)!, default).State;
+            }
+
+            return new(entry.Index);
+        }
     }
 }

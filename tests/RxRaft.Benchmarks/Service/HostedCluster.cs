@@ -1,0 +1,76 @@
+using System.Diagnostics;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RxRaft.Client;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Three hosts in this process, as the README starts them: TCP, files, and default settings.</summary>
+internal sealed class HostedCluster<TState, TCommand, TResult>(
+    IStateMachine<TState, TCommand, TResult> machine, params RemoteQuery[] queries) : IAsyncDisposable
+{
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-service-");
+    private readonly string[] addresses = ServiceProcess.CreateAddresses();
+    private IHost[] hosts = [];
+
+    public RaftNode<TState, TCommand, TResult> Leader => hosts.Select(GetNode).First(node => node.Status.Role is NodeRole.Leader);
+
+    public static async Task<IHost> StartHostAsync(
+        IStateMachine<TState, TCommand, TResult> machine, int id, string directory, string[] addresses, params RemoteQuery[] queries)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
+        var section = builder.Configuration.GetSection("Raft");
+        section["Cluster"] = "service";
+        section["Id"] = $"{id}";
+        section["Listen"] = addresses[id - 1];
+        section["DataDirectory"] = Path.Combine(directory, $"{id}");
+        foreach (var (index, address) in addresses.Index()) section[$"Peers:{index + 1}"] = address;
+        builder.Services.AddRaft(section, machine).ServeClients(queries);
+
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    public static RaftNode<TState, TCommand, TResult> GetNode(IHost host) =>
+        host.Services.GetRequiredService<RaftNode<TState, TCommand, TResult>>();
+
+    public async Task StartAsync()
+    {
+        hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(StartHostAsync));
+        await Task.WhenAll(hosts.Select(host => GetNode(host).ReadAsync(_ => 0)));
+    }
+
+    public RemoteClient<TState, TCommand, TResult> Connect() =>
+        RemoteClient.Connect(new() { Cluster = new("service"), Addresses = addresses }, machine);
+
+    /// <returns>The time from the start of the follower to its first read.</returns>
+    public async Task<TimeSpan> RestartFollowerAsync()
+    {
+        var index = Leader.Id.Value == 1 ? 1 : 0;
+        await StopAsync(hosts[index]);
+        var clock = Stopwatch.StartNew();
+        hosts[index] = await StartHostAsync(index + 1);
+        await GetNode(hosts[index]).ReadAsync(_ => 0);
+        return clock.Elapsed;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(hosts.Select(StopAsync));
+        directory.Delete(recursive: true);
+    }
+
+    private static async Task StopAsync(IHost host)
+    {
+        await host.StopAsync();
+        host.Dispose();
+    }
+
+    private Task<IHost> StartHostAsync(int id) => StartHostAsync(machine, id, directory.FullName, addresses, queries);
+}

@@ -1,0 +1,162 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Globalization;
+using System.IO;
+using System.Linq;
+using System.Text.Json;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Client;
+using static RxRaft.Benchmarks.CommandOptions;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Measures the README's bank with a token and default settings, beside other libraries that do the same work.</summary>
+/// <remarks>Each turn of a side is a new process. Its lines have a name, a number of callers, calls per second, and bytes.</remarks>
+internal static class ServiceComparison
+{
+    private static readonly int[] Callers = [1, 64, 1_024];
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
+
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of turns of each side (3).");
+    private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
+    private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Leave out DotNext, Kommander and etcd.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("service", "The README's bank, against DotNext, Kommander and etcd.") { RepsOption, SecsOption, OursOption }
+            .RunsAsync(input => CompareAsync(input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(OursOption)));
+
+    public static Cli.Command CreateTurnCommand()
+    {
+        var (side, seconds) = (new Cli.Argument<string>("side"), new Cli.Argument<double>("seconds"));
+        return new Cli.Command("service-turn") { Hidden = true, Arguments = { side, seconds } }.RunsAsync(input =>
+        {
+            ServiceProcess.RequireDefaultCollector();
+            var duration = TimeSpan.FromSeconds(input.GetValue(seconds));
+            return input.GetValue(side) == "dotnext" ? RunDotNextAsync(duration) : RunRxRaftAsync(duration);
+        });
+    }
+
+    private static async Task CompareAsync(int repetitions, double seconds, bool isOursOnly)
+    {
+        var directory = Directory.CreateTempSubdirectory("rxraft-service-");
+        try
+        {
+            var length = seconds.ToString(CultureInfo.InvariantCulture);
+            List<Func<Task<string>>> sides = [() => ServiceProcess.Create("service-turn", "rxraft", length).RunAsync()];
+            if (!isOursOnly)
+            {
+                var kommander = await BuildKommanderAsync(directory.FullName);
+                sides.Add(() => ServiceProcess.Create("service-turn", "dotnext", length).RunAsync());
+                sides.Add(() => Programs.Dotnet([kommander, length, .. FreePorts.GetPorts(3).Select(port => $"{port}")]).RunAsync());
+                sides.Add(() => RunEtcdAsync(TimeSpan.FromSeconds(seconds)));
+            }
+
+            List<string> lines = [];
+            for (var turn = 0; turn < repetitions * sides.Count; turn++) lines.AddRange((await sides[turn % sides.Count]()).Split('\n'));
+            Print(lines, repetitions);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    private static void Print(List<string> lines, int repetitions)
+    {
+        Console.WriteLine($"Medians of {repetitions}\n");
+        Console.WriteLine("| per second | 1 caller | 64 | 1,024 | bytes allocated, 1,024 |\n|---|---|---|---|---|");
+        foreach (var row in lines.Select(line => line.Split(';')).GroupBy(fields => fields[0]))
+        {
+            var speeds = Callers.Select(callers => GetMedian(row, callers, column: 2));
+            Console.WriteLine($"| {row.Key} | {string.Join(" | ", speeds)} | {GetMedian(row, Callers[^1], column: 3)} |");
+        }
+
+        static string GetMedian(IEnumerable<string[]> row, int callers, int column)
+        {
+            var cells = row.Where(fields => fields[1] == $"{callers}" && fields[column] != "").ToList();
+            var values = cells.Select(fields => double.Parse(fields[column], CultureInfo.InvariantCulture)).Order().ToList();
+            return values is [] ? "" : $"{values[values.Count / 2]:N0}";
+        }
+    }
+
+    private static async Task RunRxRaftAsync(TimeSpan duration)
+    {
+        using var stop = new CancellationTokenSource();
+        var token = stop.Token;
+        await using (var counter = new HostedCluster<long, ReadOnlyMemory<byte>, long>(new CountingStateMachine()))
+        {
+            await counter.StartAsync();
+            var (node, bytes) = (counter.Leader, new byte[64]);
+            await MeasureAsync("RxRaft, raw bytes, no token", () => node.ProposeAsync(bytes), duration);
+            await MeasureAsync("RxRaft, raw bytes", () => node.ProposeAsync(bytes, token), duration);
+        }
+
+        var balance = new RemoteQuery<ImmutableDictionary<string, long>, string, long>(
+            "balance", (accounts, name) => accounts.GetValueOrDefault(name));
+        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), balance);
+        await bank.StartAsync();
+        await using var remote = bank.Connect();
+        var leader = bank.Leader;
+        await MeasureAsync("RxRaft, the bank", () => leader.ProposeAsync(DrawDeposit(), token), duration);
+        await MeasureAsync("RxRaft, the bank by RemoteClient", () => remote.ProposeAsync(DrawDeposit(), token), duration);
+        await MeasureAsync("RxRaft, a read by RemoteClient", () => remote.ReadAsync(balance, Deposit.DrawAccount(), token), duration);
+
+        // Last, because the keys stay in the state.
+        await MeasureAsync("RxRaft, the bank with keys", () => leader.ProposeAsync(DrawDeposit(), $"{Guid.NewGuid()}", token), duration);
+    }
+
+    private static async Task RunDotNextAsync(TimeSpan duration)
+    {
+        using var stop = new CancellationTokenSource();
+        await using var cluster = await DotNextCluster.StartAsync(StorageKind.Disk, appliesDeposits: true);
+        var dotNext = (DotNextCluster)cluster;
+        await MeasureAsync(
+            "DotNext, the bank", () => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(DrawDeposit()), stop.Token), duration);
+    }
+
+    private static async Task<string> RunEtcdAsync(TimeSpan duration)
+    {
+        using var etcd = await EtcdCluster.StartAsync();
+        List<string> lines = [];
+        foreach (var test in new[] { "put", "get" })
+            foreach (var callers in Callers)
+            {
+                var sample = await etcd.MeasureAsync(test, callers, duration);
+                lines.Add(FormattableString.Invariant($"etcd, {test};{callers};{sample.PerSecond};"));
+            }
+
+        return string.Join('\n', lines);
+    }
+
+    /// <summary>Builds the driver only now, so that no other build has to download RocksDB.</summary>
+    private static async Task<string> BuildKommanderAsync(string directory)
+    {
+        var source = Path.Combine(directory, "bank.cs");
+        File.Copy(Path.Combine(AppContext.BaseDirectory, "kommander", "bank.cs"), source);
+        await Programs.Dotnet("build", source, "-c", "Release", "-o", Path.Combine(directory, "bin"), "--disable-build-servers")
+            .WithWorkingDirectory(directory).RunAsync();
+        return Path.Combine(directory, "bin", "bank.dll");
+    }
+
+    private static Deposit DrawDeposit() => new(Deposit.DrawAccount(), 1);
+
+    private static async Task MeasureAsync(string name, Func<Task> call, TimeSpan duration)
+    {
+        var target = new CallTarget(call);
+        await CommitSample.CommitAsync(target, callers: 64, WarmUp);
+        foreach (var callers in Callers)
+        {
+            var sample = await CommitSample.MeasureAsync(target, callers, duration);
+            Console.WriteLine(FormattableString.Invariant($"{name};{callers};{sample.PerSecond};{sample.Bytes}"));
+        }
+    }
+}
+
+/// <summary>Lets <see cref="CommitSample"/> measure any call. The call creates its own command.</summary>
+internal sealed class CallTarget(Func<Task> call) : IBenchmarkCluster
+{
+    public Task CommitAsync(byte[] command) => call();
+
+    public ValueTask DisposeAsync() => default;
+}

@@ -1,0 +1,23 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Runtime;
+using CliWrap;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Starts this program again with the garbage collector that a user gets. Other benchmarks use the server collector.</summary>
+internal static class ServiceProcess
+{
+    public static Command Create(params IEnumerable<string> arguments) =>
+        Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments])
+            .WithEnvironmentVariables(variables => variables.Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "1"));
+
+    /// <exception cref="InvalidOperationException">This process was started in another way.</exception>
+    public static void RequireDefaultCollector()
+    {
+        if (GCSettings.IsServerGC || GCSettings.LatencyMode != GCLatencyMode.Interactive)
+            throw new InvalidOperationException("This process must have the concurrent workstation collector");
+    }
+
+    public static string[] CreateAddresses() => [.. FreePorts.GetPorts(3).Select(port => $"127.0.0.1:{port}")];
+}

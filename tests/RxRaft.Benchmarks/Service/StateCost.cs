@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Threading;
+using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Measures how speed, memory and the time of a restart depend on the size of the bank.</summary>
+internal static class StateCost
+{
+    private static readonly Cli.Option<int?> AccountsOption = CreateNumber<int>("--accounts", "Only this size (1,000 to 1,000,000).");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("state", "The README's bank with more and more accounts.") { AccountsOption }.RunsAsync(async input =>
+        {
+            Console.WriteLine("| accounts | per second | p99 | live memory per node | peak | restart |\n|---|---|---|---|---|---|");
+            foreach (var accounts in input.GetValue(AccountsOption) is { } only ? [only] : new[] { 1_000, 100_000, 1_000_000 })
+                Console.WriteLine(await ServiceProcess.Create("state-turn", $"{accounts}").RunAsync());
+        });
+
+    public static Cli.Command CreateTurnCommand()
+    {
+        var accounts = new Cli.Argument<int>("accounts");
+        return new Cli.Command("state-turn") { Hidden = true, Arguments = { accounts } }
+            .RunsAsync(input => MeasureAsync(input.GetValue(accounts)));
+    }
+
+    private static async Task MeasureAsync(int accounts)
+    {
+        ServiceProcess.RequireDefaultCollector();
+        using var stop = new CancellationTokenSource();
+        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
+        await bank.StartAsync();
+        var leader = bank.Leader;
+        await Parallel.ForAsync(
+            0, accounts, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (number, _) => await DepositAsync(number));
+
+        var sample = await CommitSample.MeasureAsync(
+            new CallTarget(() => DepositAsync(Random.Shared.Next(accounts))), callers: 64, TimeSpan.FromSeconds(20));
+        using var process = Process.GetCurrentProcess();
+        var (peak, live) = (process.PeakWorkingSet64 / 3 >> 20, GC.GetTotalMemory(forceFullCollection: true) / 3 >> 20);
+        var restart = await bank.RestartFollowerAsync();
+        Console.WriteLine($"| {accounts:N0} | {sample.PerSecond:N0} | {sample.P99 / 1000:0.0} ms | {live} MB | {peak} MB | "
+            + $"{restart.TotalSeconds:0.0} s |");
+
+        Task DepositAsync(int number) => leader.ProposeAsync(new Deposit($"account-{number}", 1), stop.Token);
+    }
+}
