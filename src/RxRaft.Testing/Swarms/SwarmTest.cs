@@ -158,7 +158,8 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
             faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
-            cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
+            if (plan.SerializerLossProbability == 0)        // otherwise any number of snapshots may fail in a row
+                cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
             RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
