@@ -140,6 +140,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         if ((connection, term, leader) == (route.Connection, route.Term, route.Leader)) return;
 
         (var previous, replaced) = (replaced, new());
+        if (route.Connection is { } used) previous.Token.UnsafeRegister(_ => used.EndOverdueRequests(), state: null);
         route = new(connection, term, leader, replaced.Token);
         Thread.Post(previous.Cancel);       // not within the lock
     }

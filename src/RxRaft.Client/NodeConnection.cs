@@ -103,6 +103,21 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
         lock (gate) return receivers.Remove(id);
     }
 
+    /// <summary>Notifies the receivers whose deadlines have passed. Call it when a deadline has become earlier.</summary>
+    public void EndOverdueRequests()
+    {
+        var (now, overdue) = (Environment.TickCount64, new List<IReplyReceiver>());
+        lock (gate)
+        {
+            nextCheck.Deadline = RequestTimeouts.Never;
+            foreach (var receiver in receivers.Values)
+                if (receiver.Deadline <= now) overdue.Add(receiver);
+                else ScheduleCheck(receiver.Deadline);
+        }
+
+        foreach (var receiver in overdue) receiver.OnOverdue();
+    }
+
     /// <summary>Allows the node to send more messages of a subscription.</summary>
     public void GrantCredit(ulong id, uint messages) => requests.Writer.TryWrite((id, new() { Credit = messages }));
 
@@ -173,20 +188,6 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
         nextCheck.Timer?.Dispose();
         var delay = TimeSpan.FromMilliseconds(Math.Max(1, deadline - Environment.TickCount64));
         nextCheck = (deadline, messages.Thread.Schedule(delay, EndOverdueRequests));
-    }
-
-    private void EndOverdueRequests()
-    {
-        var (now, overdue) = (Environment.TickCount64, new List<IReplyReceiver>());
-        lock (gate)
-        {
-            nextCheck.Deadline = RequestTimeouts.Never;
-            foreach (var receiver in receivers.Values)
-                if (receiver.Deadline <= now) overdue.Add(receiver);
-                else ScheduleCheck(receiver.Deadline);
-        }
-
-        foreach (var receiver in overdue) receiver.OnOverdue();
     }
 
     /// <summary>Counts pings instead of time, so that a pause of this process does not look like silence of the node.</summary>

@@ -35,8 +35,12 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
         };
     }
 
-    public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken) =>
-        sender.SendAsync(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, deadline, isInline, cancellationToken);
+    public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    {
+        var caller = new AwaitedRequest<ClientSession>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
+        sender.Send(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, caller, isInline);
+        return caller.Task;
+    }
 
     public void Send(ClientCommand<TResult> command)
     {

@@ -135,15 +135,15 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     /// <remarks>§6.4. Adds no entry to the log.</remarks>
-    public async Task<T> ReadAsync<TArgument, T>(
+    public Task<T> ReadAsync<TArgument, T>(
         RemoteQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        (await ReadAsync(new() { Read = Encode(query, argument) }, query.ResultSerializer, cancellationToken).ConfigureAwait(false)).Result;
+        ReadAsync(Encode(query, argument), query.ResultSerializer, cancellationToken);
 
     /// <summary>Reads the whole state linearizably. It must fit into a frame, 4 MiB by default; for larger ones, use a query.</summary>
     /// <exception cref="RaftRequestException">The read has timed out, or the state is too large.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
-    public async Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
-        (await ReadAsync(new() { Read = new() }, stateMachine.StateSerializer, cancellationToken).ConfigureAwait(false)).Result;
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
+        ReadAsync(new Wire.Query(), stateMachine.StateSerializer, cancellationToken);
 
     /// <summary>Runs a query on the state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
     /// <returns>The index of the last entry in that state, and the result. A higher index means a newer state.</returns>
@@ -152,7 +152,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
         RemoteQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        ReadAsync(new() { ReadStale = Encode(query, argument) }, query.ResultSerializer, cancellationToken);
+        sender.ReadAsync(
+            new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, query.ResultSerializer), cancellationToken);
 
     /// <summary>Observes the result of a query: its current value, read linearizably, and then its changes, each with its index.</summary>
     /// <remarks>
@@ -242,9 +243,8 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
         return client.Propose(command, idempotencyKey, cancellationToken);
     }
 
-    private Task<(LogIndex Index, T Result)> ReadAsync<T>(Wire.Request read, ISerializer<T> serializer, CancellationToken token) =>
-        sender.Repeat(
-            deadline => sender.SendAsync(read, reply => Decode(reply.Value, serializer), deadline, isInline: false, token), token);
+    private Task<T> ReadAsync<T>(Wire.Query query, ISerializer<T> serializer, CancellationToken cancellationToken) =>
+        sender.ReadAsync(new() { Read = query }, reply => serializer.ReadAnswer(reply.Value.Value_.Memory), cancellationToken);
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using RxRaft.Client.Wire;
 
@@ -67,18 +68,13 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
     {
         var route = pool.Route;
-        if (route.Connection is { } connection) new Attempt<T>(this, connection, request, decode, caller, isInline).Start(route.Replaced);
+        if (route.Connection is not null) new Attempt<T>(this, route, request, decode, caller, isInline).Start();
         else caller.OnOutcome(new RequestOutcome<T>.NotLeader(Leader: default));
     }
 
-    /// <summary>Like <see cref="Send"/>, for a caller that awaits the outcome.</summary>
-    public Task<RequestOutcome<T>> SendAsync<T>(
-        Request request, Func<Reply, T> decode, long deadline, bool isInline, CancellationToken cancellationToken)
-    {
-        var caller = new AwaitedRequest<T>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
-        Send(request, decode, caller, isInline);
-        return caller.Task;
-    }
+    /// <summary>Repeats a read until it succeeds, is rejected or times out. Continues on the thread pool.</summary>
+    public Task<T> ReadAsync<T>(Request request, Func<Reply, T> decode, CancellationToken cancellationToken) =>
+        new Read<T>(this, request, decode) { Deadline = CreateDeadline(), CancellationToken = cancellationToken }.Start();
 
     /// <summary>Passes the values of an observation to a function, across connections, until the client is disposed.</summary>
     /// <exception cref="RaftRequestException">The query is rejected, no node serves clients, or a value cannot be decoded.</exception>
@@ -163,27 +159,76 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         };
     }
 
-    /// <summary>A request on one route. Of its reply, its deadline and its two tokens, only the first one ends it.</summary>
+    /// <summary>One call of <see cref="ReadAsync"/>. A loop in an async method would cost a tenth of the throughput.</summary>
+    private sealed class Read<T>(RequestSender sender, Request request, Func<Reply, T> decode) : PendingRequest<T>
+    {
+        private AsyncTaskMethodBuilder<T> completion;
+        private int failures;
+
+        public Task<T> Start()
+        {
+            var result = completion.Task;
+            Send();
+            return result;
+        }
+
+        public override void OnOutcome(CommandOutcome<T> outcome)
+        {
+            if (outcome.HasResult) completion.SetResult(outcome.GetResult());
+            else if (outcome.Other is RequestOutcome<T>.Rejected) OnFailure(outcome.ToException());
+            else _ = RetryAsync();
+        }
+
+        public override void OnFailure(Exception failure) => completion.SetException(failure);
+
+        private void Send()
+        {
+            try
+            {
+                sender.ThrowIfClosed(CancellationToken);
+                sender.Send(request, decode, this, isInline: false);
+            }
+            catch (Exception failure)
+            {
+                OnFailure(failure);
+            }
+        }
+
+        private async Task RetryAsync()
+        {
+            try
+            {
+                await sender.WaitBeforeRetry(Deadline, ++failures, CancellationToken).ConfigureAwait(false);
+                Send();
+            }
+            catch (Exception failure)
+            {
+                OnFailure(failure);
+            }
+        }
+    }
+
+    /// <summary>A request on a route with a connection. The first of its reply, its deadline and its cancellation ends it.</summary>
     private sealed class Attempt<T>(
-        RequestSender sender, NodeConnection connection, Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
+        RequestSender sender, Route route, Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
         : IReplyReceiver, IThreadPoolWorkItem
     {
-        private readonly ulong id = connection.CreateId();
-        private CancellationTokenRegistration onReplaced, onCancelled;
+        private readonly ulong id = route.Connection!.CreateId();
+        private readonly long deadline = caller.Deadline;
+        private CancellationTokenRegistration cancellation;
         private Reply? answer;
 
-        public long Deadline { get; } = caller.Deadline;
+        /// <remarks>It passes when the route is replaced, which also happens when the client is disposed.</remarks>
+        public long Deadline => route.Replaced.IsCancellationRequested ? 0 : deadline;
 
-        /// <param name="replaced">That of the route. It is also cancelled when the client is disposed.</param>
-        public void Start(CancellationToken replaced)
+        public void Start()
         {
-            var cancelled = caller.CancellationToken;
-            onReplaced = replaced.UnsafeRegister(GiveUp, this);
-            onCancelled = cancelled.UnsafeRegister(GiveUp, this);
-            connection.Send(id, request, this);
+            var token = caller.CancellationToken;
+            cancellation = token.UnsafeRegister(static attempt => ((Attempt<T>)attempt!).End(reply: null), this);
+            route.Connection!.Send(id, request, this);
 
-            // Until now, the callbacks could not end the attempt.
-            if (replaced.IsCancellationRequested || cancelled.IsCancellationRequested) End(reply: null);
+            // Until now, neither of the two could end the attempt.
+            if (token.IsCancellationRequested || route.Replaced.IsCancellationRequested) End(reply: null);
         }
 
         public void OnReply(Reply reply) => End(reply);
@@ -206,14 +251,11 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             caller.OnOutcome(outcome);
         }
 
-        private static void GiveUp(object? attempt) => ((Attempt<T>)attempt!).End(reply: null);
-
         private void End(Reply? reply)
         {
-            if (!connection.Remove(id)) return;
+            if (!route.Connection!.Remove(id)) return;
 
-            onReplaced.Unregister();
-            onCancelled.Unregister();
+            cancellation.Unregister();
             answer = reply;
             if (isInline) Execute();
             else sender.RunContinuation(this);
