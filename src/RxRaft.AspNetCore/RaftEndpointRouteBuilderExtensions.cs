@@ -16,21 +16,38 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>Adds the endpoints for operators, the feed for browsers, and the answers to requests that the cluster cannot serve.</summary>
 public static class RaftEndpointRouteBuilderExtensions
 {
+    /// <summary>The key of the group of RxRaft.Orleans.</summary>
+    private const string SiloGroup = "orleans";
+
     /// <summary>What protects the status of each node. Its dashboard shows the same, and must not be open by mistake.</summary>
     private static readonly ConditionalWeakTable<RaftOperations, IEndpointFilter> StatusFilters = [];
 
     /// <summary>Likewise, what <c>RequireAuthorization</c> has added to the status or to a group around it.</summary>
     private static readonly ConditionalWeakTable<RaftOperations, EndpointMetadataCollection> StatusMetadata = [];
 
+    /// <summary>Lets the endpoints of <see cref="MapRaft"/> and the dashboard answer while hosted services start.</summary>
+    /// <param name="builder">An application on Kestrel. Call this after <c>UseKestrel</c>, if you use that.</param>
+    /// <remarks>
+    /// An operator needs that when a hosted service waits for a quorum, as an Orleans silo does. The web server then starts before all
+    /// hosted services, so your middleware and policies must work without them. Other requests get 503 until the server's usual turn.
+    /// </remarks>
+    public static WebApplicationBuilder UseRaftEarlyStart(this WebApplicationBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        EarlyStart.AddTo(builder.Services);
+        return builder;
+    }
+
     /// <summary>Adds <c>GET /raft</c> for the status, and below it the endpoints for members, leadership, snapshots and backups.</summary>
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>).</param>
     /// <param name="options">Without an <see cref="RaftEndpointOptions.OperatorPolicy"/>, only the status works.</param>
     /// <returns>Applies conventions, such as rate limits, to all these endpoints.</returns>
-    /// <exception cref="InvalidOperationException">There is no node, or a named policy does not exist.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// There is no node, a named policy does not exist, or the node is that of a silo without <see cref="UseRaftEarlyStart"/>.
+    /// </exception>
     /// <remarks>
     /// Every member serves every request: it authorizes the caller itself, and passes changes to the leader over the Raft connection.
-    /// Failures are problem details (RFC 9457). The endpoints appear in the application's OpenAPI document. In a
-    /// <c>WebApplication</c> on Kestrel they also answer while a hosted service delays the start, for example because it needs a quorum.
+    /// Failures are problem details (RFC 9457). The endpoints appear in the application's OpenAPI document.
     /// </remarks>
     public static IEndpointConventionBuilder MapRaft(this IEndpointRouteBuilder app, RaftEndpointOptions? options = null)
     {
@@ -39,11 +56,14 @@ public static class RaftEndpointRouteBuilderExtensions
         if (FindNodeServices(app, options, nameof(MapRaft)) is not { } node) return app.MapGroup(options.Path);
 
         var operations = node.GetRequiredService<RaftOperations>();
-        app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path);
         var endpoints = new RaftEndpoints(operations);
         var prefix = options.Group is null ? "" : options.Group + ".";      // the names of endpoints must be unique in an application
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
+        if (app.ServiceProvider.GetService<EarlyStart>() is { } earlyStart) earlyStart.Allow(options.Path, all);
+        else if (node == app.ServiceProvider.GetKeyedService<RaftGroup>(SiloGroup)?.NodeServices)
+            throw new InvalidOperationException(
+                $"A silo starts only with a quorum, and the tool must reach it before that: call builder.{nameof(UseRaftEarlyStart)}()");
 
         var status = all.MapGet("", endpoints.GetStatus)
             .Describe(prefix + "GetRaftStatus", "Describes this node, the leader and all members.");
@@ -101,7 +121,7 @@ public static class RaftEndpointRouteBuilderExtensions
         if (FindNodeServices(app, options, nameof(MapRaftDashboard)) is not { } node) return app.MapGroup(options.Path);
 
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
-        app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path);
+        app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path, all);
         var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
         var operations = node.GetRequiredService<RaftOperations>();
         all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method

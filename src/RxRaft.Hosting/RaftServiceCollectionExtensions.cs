@@ -180,7 +180,6 @@ public static class RaftServiceCollectionExtensions
             throw new InvalidOperationException("AddRaft was called twice: an application can have only one Raft node");
 
         services.AddMetrics();
-        WebIntegration.AddTo(services);
         configureOptions(services.AddOptions<RaftOptions>().ValidateOnStart());
         services.TryAddSingleton(new HostName(Environment.MachineName));
         services.AddSingleton<IValidateOptions<RaftOptions>>(provider =>

@@ -60,6 +60,10 @@ public sealed class HostingExamples
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
 
         // example
+        builder.UseRaftEarlyStart();
+        // end
+
+        // example
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireRole("operator"));
         var app = builder.Build();
         app.MapRaft(new() { OperatorPolicy = "operators" });

@@ -3,6 +3,7 @@ using System.Net.Http;
 using System.Threading;
 using FeatureFlags;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -27,18 +28,19 @@ public sealed class SlowStartTests
             "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:DataDirectory={directory.FullName}",
             $"Raft:Peers:1=127.0.0.1:{ports[1]}", $"Raft:Peers:2=127.0.0.1:{ports[2]}",
         ]);
-        if (isGroup) AddGroup(new Flags());
+        if (isGroup) AddGroup(builder, "flags", new Flags(), directory.FullName, ports.Tail);
         else builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
         builder.Services.AddHostedService(_ => service).AddAuthorizationBuilder().AddPolicy("all", all => all.RequireAssertion(_ => true));
-        await using var app = builder.Build();
+        await using var app = builder.UseRaftEarlyStart().Build();
         app.MapGroup("/admin").MapRaft(new() { OperatorPolicy = "all" });
-        app.MapGet("/own", () => "own");
+        app.MapGet("/own/{*rest}", () => "own");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         var start = app.StartAsync();
         await Replicas.WaitUntil(async () => (await Run("status")).Output.Contains("no leader", StringComparison.Ordinal));
         (await Run("snapshot")).Fails(ExitCode.Refused, "Rejected");
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync($"{url}/own")).StatusCode);
+        foreach (var path in new[] { "own", "own/raft/1", "unknown" })
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync($"{url}/{path}")).StatusCode);
 
         service.Quorum.SetResult();
         await start;
@@ -47,21 +49,67 @@ public sealed class SlowStartTests
         directory.Delete(recursive: true);
 
         Task<ToolRun> Run(string command) => ToolRun.Run(command, "--url", $"{url}/admin/raft");
-
-        void AddGroup<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> machine) => builder.Services
-            .AddRaftGroup<RaftGroupOptions, TState, TCommand, TResult>("flags", machine, (node, _) => node.ServeClients())
-            .Configure(options => options.ReadFrom(new ConfigurationBuilder().AddCommandLine(
-            [
-                "Cluster=flags", "Name=a", $"DataDirectory={directory.FullName}", "Voters:1:Name=a", "Voters:2:Name=b",
-                $"Voters:1:Address=127.0.0.1:{ports[1]}", $"Voters:2:Address=127.0.0.1:{ports[2]}",
-            ]).Build()));
     }
+
+    [Fact]
+    public async Task Early_requests_pass_the_middleware_and_the_policies_also_before_the_node_starts()
+    {
+        var (ports, service) = (FreePorts.GetPorts(2), new WaitingService());
+        var url = $"http://127.0.0.1:{ports[0]}";
+        var builder = WebApplication.CreateSlimBuilder(
+        [
+            $"Urls={url}", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None", "Raft:Cluster=flags",
+            "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:Peers:1=127.0.0.1:{ports[1]}",
+        ]).UseRaftEarlyStart();
+        builder.Services.AddHostedService(_ => service).AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
+        builder.Services.AddAuthorizationBuilder().AddPolicy("nobody", nobody => nobody.RequireAssertion(_ => false));
+        await using var app = builder.Build();
+        app.Use((context, next) => context.Request.QueryString.HasValue ? Results.StatusCode(418).ExecuteAsync(context) : next(context));
+        app.MapRaft(new() { OperatorPolicy = "nobody" });
+        app.MapRaftDashboard();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        var start = app.StartAsync();
+        await service.Started.Task;
+
+        foreach (var (path, status) in new[] { ("", 503), ("/dashboard", 503), ("/backup", 403), ("?blocked", 418) })
+            Assert.Equal((path, status), (path, (int)(await http.GetAsync($"{url}/raft{path}")).StatusCode));
+        service.Quorum.SetResult();
+        await start;
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task Silo_whose_endpoints_would_wait_for_a_quorum_is_refused()
+    {
+        var builder = WebApplication.CreateSlimBuilder(["hostBuilder:reloadConfigOnChange=false"]);
+        AddGroup(builder, "orleans", new Flags(), "never-opened", FreePorts.GetPorts(2));
+        await using var app = builder.Build();
+
+        Assert.Contains("builder.UseRaftEarlyStart()", Assert.Throws<InvalidOperationException>(() => app.MapRaft()).Message);
+    }
+
+    private static void AddGroup<TState, TCommand, TResult>(
+        WebApplicationBuilder builder, string key, IStateMachine<TState, TCommand, TResult> machine, string directory,
+        LanguageExt.Seq<int> ports) => builder.Services
+        .AddRaftGroup<RaftGroupOptions, TState, TCommand, TResult>(key, machine, (node, _) => node.ServeClients())
+        .Configure(options => options.ReadFrom(new ConfigurationBuilder().AddCommandLine(
+        [
+            "Cluster=flags", "Name=a", $"DataDirectory={directory}", "Voters:1:Name=a", "Voters:2:Name=b",
+            $"Voters:1:Address=127.0.0.1:{ports[0]}", $"Voters:2:Address=127.0.0.1:{ports[1]}",
+        ]).Build()));
 
     private sealed class WaitingService : IHostedService
     {
         public TaskCompletionSource Quorum { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task StartAsync(CancellationToken cancellationToken) => Quorum.Task.WaitAsync(cancellationToken);
+        public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            Started.SetResult();
+            return Quorum.Task.WaitAsync(cancellationToken);
+        }
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }

@@ -14,7 +14,7 @@ internal sealed class StartOnceServer(IServer server) : IServer
 
     public bool HasBegun => start is not null;
 
-    /// <remarks><see cref="EarlyStart"/> lets only one caller at a time get here.</remarks>
+    /// <remarks>The first call comes before the hosted services start, and the second one after it.</remarks>
     public Task StartAsync<TContext>(IHttpApplication<TContext> application, CancellationToken cancellationToken)
         where TContext : notnull => start ??= server.StartAsync(application, cancellationToken);
 

@@ -18,7 +18,6 @@ internal static class RaftGroupRegistration
             throw new InvalidOperationException($"RxRaft was added twice for {key}: remove one of the calls");
 
         services.AddMetrics();
-        WebIntegration.AddTo(services);
         services.AddSingleton<IValidateOptions<TOptions>>(new Validator<TOptions>(key));
         services.AddKeyedSingleton(key, (provider, _) => new RaftGroup(
             key, provider.GetRequiredService<IOptions<TOptions>>().Value, ClientVersion.Of(stateMachine), provider,
