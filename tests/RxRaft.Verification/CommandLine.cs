@@ -11,6 +11,7 @@ internal static class CommandLine
         SwarmCommand.Create(),
         DeployCommand.Create(),
         OrdersCommand.Create(),
+        DrillsCommand.Create(),
         FuzzCommand.Create(),
         DefectsCommand.Create(),
         WriteStorageCommand.Create(),

@@ -7,7 +7,8 @@ namespace RxRaft.Verification;
 /// <summary>The subcommand <c>deploy</c>: runs the <see cref="DeployScenario"/> with real processes, disks and connections.</summary>
 internal static class DeployCommand
 {
-    private const string ServiceName = "RxRaft.Verification.Service";
+    public const string ServiceFolder = "tests/RxRaft.Verification.Service";
+
     private const string Description = """
         Starts three processes of a web service, and replaces them one by one by version 2 under load. Then sends a command
         that throws, freezes the leader's state machine, and silently blocks a connection. Fails if a write is lost or applied
@@ -28,7 +29,7 @@ internal static class DeployCommand
     {
         try
         {
-            var program = PrepareProgram(Path.Combine("tests", ServiceName), build);
+            var program = PrepareProgram(ServiceFolder, build);
             return RunScenarioAsync(program).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
         }
         catch (DeployException failure)
@@ -59,9 +60,8 @@ internal static class DeployCommand
     private static async Task<bool> RunScenarioAsync(string program)
     {
         var directory = Directory.CreateTempSubdirectory("rxraft-deploy-").FullName;
-        var nodes = FreePorts.GetPorts(6).Chunk(2)
-            .Select((ports, i) => new ServiceNode(i + 1, (ports[0], ports[1]), program, directory)).ToList();
-        var (clients, hasPassed) = (new LedgerClients(nodes), false);
+        var nodes = Enumerable.Range(1, 3).Select(id => new ServiceNode(id, program, directory)).ToList();
+        var (clients, hasPassed) = (new LedgerClients(nodes, TimeSpan.FromMilliseconds(20), maxRetryTime: MaxAnswerTime * 2), false);
         LedgerAudit audit;
         try
         {

@@ -15,11 +15,13 @@ internal sealed record ServiceAnswer(int Status, string Text);
 
 /// <summary>One node of the service: its ports, directory and log, and the process that currently runs it.</summary>
 /// <param name="id">From 1.</param>
-/// <param name="ports">Free ports on the loopback address.</param>
 /// <param name="program">The assembly of the service.</param>
 /// <param name="directory">Gets the node's data directory and its log.</param>
-internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string program, string directory) : IDisposable
+internal sealed class ServiceNode(int id, string program, string directory) : IDisposable
 {
+    /// <summary>The bearer token of the operators.</summary>
+    public const string Token = "secret";
+
     /// <summary>Short enough that a client has time to try another node. All timeouts of the algorithm have their defaults.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
@@ -27,7 +29,7 @@ internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string pro
     private readonly Dictionary<ServiceNode, Relay> relays = [];
     private readonly HttpClient client = new(new SocketsHttpHandler { UseProxy = false })
     {
-        BaseAddress = new($"http://127.0.0.1:{ports.Http}"),
+        BaseAddress = new($"http://127.0.0.1:{FreePorts.GetEndPoint().Port}"),
         Timeout = RequestTimeout * 1.5,
     };
 
@@ -37,25 +39,41 @@ internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string pro
     /// <summary>Null while the process runs.</summary>
     public int? ExitCode => processes is [.., { Exited: { IsCompleted: true } exit }] ? exit.Result : null;
 
-    private int Id => id;
+    public bool IsRunning => processes is [.., { Exited.IsCompleted: false }];
 
-    private IPEndPoint RaftEndPoint => new(IPAddress.Loopback, ports.Raft);
+    public int Id => id;
+
+    public IPEndPoint RaftEndPoint { get; } = FreePorts.GetEndPoint();
+
+    /// <summary>The host and port of the web server.</summary>
+    public string Url => client.BaseAddress!.Authority;
+
+    public string DataDirectory => Path.Combine(directory, $"{this}");
 
     /// <summary>Returns the relay through which this node connects to another one.</summary>
     public Relay GetRelayTo(ServiceNode peer) => relays.GetValueOrDefault(peer) ?? (relays[peer] = new(peer.RaftEndPoint));
 
-    public void Start(int version, IEnumerable<ServiceNode> cluster)
-    {
-        string[] arguments =
-        [
-            program, $"--Version={version}", $"--urls={client.BaseAddress}", "--shutdownTimeoutSeconds=4",
-            "--Raft:Cluster=ledger", $"--Raft:Id={id}", $"--Raft:Listen={RaftEndPoint}", $"--Raft:RequestTimeout={RequestTimeout}",
-            $"--Raft:DataDirectory={Path.Combine(directory, $"{this}")}",
-            "--Raft:Snapshots:Entries=300",                 // so that version 2 starts from snapshots of version 1
-            .. cluster.Select(peer => $"--Raft:Peers:{peer.Id}={GetRelayTo(peer).Address}"),
-        ];
-        processes.Add(new(Programs.Dotnet(arguments).WithWorkingDirectory(Path.GetDirectoryName(program)!)));
-    }
+    /// <summary>Starts the ledger.</summary>
+    /// <param name="getAddress">Returns the address at which this node reaches another one.</param>
+    /// <param name="settings">Further options of the node, as Name=value.</param>
+    public void Start(int version, IEnumerable<ServiceNode> peers, Func<ServiceNode, EndPoint> getAddress, params string[] settings) => Run(
+    [
+        $"Version={version}", "Raft:Cluster=ledger", $"Raft:Id={id}", $"Raft:Listen={RaftEndPoint}",
+        $"Raft:RequestTimeout={RequestTimeout}", $"Raft:DataDirectory={DataDirectory}",
+        .. peers.Select(peer => $"Raft:Peers:{peer.Id}={getAddress(peer)}"), .. settings.Select(setting => $"Raft:{setting}"),
+    ]);
+
+    /// <summary>Starts a silo with a name such as <c>staging-1</c>.</summary>
+    public void StartSilo(string cluster, IEnumerable<ServiceNode> voters) => Run(
+    [
+        $"Orleans:Name={cluster}-{id}", $"SiloPort={FreePorts.GetEndPoint().Port}", $"RxRaft:Cluster={cluster}",
+        $"RxRaft:DataDirectory={DataDirectory}",
+        .. voters.Select(voter => $"RxRaft:Voters:{voter.Id}:Name={cluster}-{voter.Id}"),
+        .. voters.Select(voter => $"RxRaft:Voters:{voter.Id}:Address={voter.RaftEndPoint}"),
+    ]);
+
+    /// <summary>Kills the process, and waits for its end.</summary>
+    public void Kill() => processes[^1].Dispose();
 
     public void BeginShutdown() => processes[^1].CloseInput();
 
@@ -90,6 +108,17 @@ internal sealed class ServiceNode(int id, (int Raft, int Http) ports, string pro
         foreach (var process in processes) process.Dispose();
         client.Dispose();
         foreach (var relay in relays.Values) relay.Dispose();
+        Directory.CreateDirectory(directory);
         File.WriteAllLines(Path.Combine(directory, $"{this}.log"), Log);
+    }
+
+    private void Run(IEnumerable<string> settings)
+    {
+        string[] arguments =
+        [
+            program, $"--urls={client.BaseAddress}", "--shutdownTimeoutSeconds=4", $"--Token={Token}",
+            .. settings.Select(setting => $"--{setting}"),
+        ];
+        processes.Add(new(Programs.Dotnet(arguments).WithWorkingDirectory(Path.GetDirectoryName(program)!)));
     }
 }
