@@ -116,10 +116,12 @@ internal static class ReasonText
             + "the cluster that you do not want to keep. After 'rxraft recover' or 'rxraft restore' at one node, all other nodes must "
             + "start with empty directories, if that node's cluster is the one to keep",
         SenderRejectionCause.OtherDisk =>
-            "its storage was wiped or restored, or a second node has its id; make sure that only one runs, then remove it and add it again",
+            "its storage was wiped or restored, or a second node has its id; make sure that only one runs, then remove it and add it again "
+            + "('rxraft replace')",
         SenderRejectionCause.EarlierStart or SenderRejectionCause.LostEntries =>
-            "its storage is a copy or was restored from a backup, and may lack acknowledged entries; remove it and add it again",
-        SenderRejectionCause.Removed => "it was removed from the cluster, and returns only if an operator adds it",
+            "its storage is a copy or was restored from a backup, and may lack acknowledged entries; remove it and add it again "
+            + "with an empty directory ('rxraft replace')",
+        SenderRejectionCause.Removed => "it was removed from the cluster, and returns only if an operator adds it ('rxraft add')",
         SenderRejectionCause.AddressInUse =>
             "it announces the address of another member: correct its id or its own entry in Peers, or remove that member",
         SenderRejectionCause.OldVersion =>

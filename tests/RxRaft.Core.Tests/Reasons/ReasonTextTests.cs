@@ -25,7 +25,7 @@ public class ReasonTextTests
         { new WaitingToJoin("no answer from S3"), "Waiting to join a cluster: no answer from S3" },
         {
             new NodeRejected(S2, SenderRejectionCause.Removed),
-            "S2 rejected: it was removed from the cluster, and returns only if an operator adds it"
+            "S2 rejected: it was removed from the cluster, and returns only if an operator adds it ('rxraft add')"
         },
         { new LibraryLevelRaised(2), "Library level raised to 2" },
         { new FeatureLevelRaised(2), "Feature level raised to 2" },
