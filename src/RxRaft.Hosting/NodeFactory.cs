@@ -11,13 +11,14 @@ internal sealed class NodeFactory(
 {
     /// <summary>Starts a node. If anything fails, everything that was opened is closed again.</summary>
     /// <param name="stopNode">Stops the node when the application disposes it.</param>
+    /// <param name="willServeClients">Whether the caller lets the node serve remote clients after this call.</param>
     /// <exception cref="ArgumentException">Options are invalid. The message lists all problems.</exception>
     /// <exception cref="StorageUnusableException">The data directory cannot be used by this node.</exception>
     /// <exception cref="StorageCorruptionException">The stored data is damaged.</exception>
     /// <exception cref="StorageFailureException">The storage cannot be read or prepared.</exception>
     /// <exception cref="System.IO.IOException">The journal directory cannot be used, or another journal uses it.</exception>
     /// <exception cref="System.Net.Sockets.SocketException">The transport cannot listen at its address.</exception>
-    public RunningNode StartNode(RaftOptions options, NodeStarter startNode, Func<Task> stopNode)
+    public RunningNode StartNode(RaftOptions options, NodeStarter startNode, Func<Task> stopNode, bool willServeClients)
     {
         var resolved = ResolvedRaftOptions.Resolve(options, host.Name).Match(
             valid => valid, problems => throw new ArgumentException($"Raft: {string.Join("; ", problems)}"));
@@ -27,6 +28,8 @@ internal sealed class NodeFactory(
             loggerFactory.CreateExceptionSafeLogger(LogMessages.TransportCategory));
 
         var resources = environment.Open(options, resolved, eventLogger);
+        if (resources.Transport is TcpTransport tcp) tcp.Clients.IsHandlerPromised = willServeClients;
+
         RaftNode? node = null;
         try
         {

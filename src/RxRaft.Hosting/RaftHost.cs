@@ -79,7 +79,7 @@ internal sealed class RaftHost(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask());
+        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), serveClients is not null);
         Running = running;
         Operators = new(running.Node, new(running, options.Value, history, Time), logger);
         running.Resources.Peers.Serve(Operators.ReplyAsync);

@@ -431,6 +431,17 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
+    public async Task Node_whose_host_will_serve_clients_gives_no_advice_however_long_it_starts()
+    {
+        await using var cluster = new ServingCluster(1);
+        await using var transport = TcpTransport.Start(new(Name, S1, cluster.Addresses[S1]));
+        transport.Clients.StartDeadline = 0;
+        transport.Clients.IsHandlerPromised = true;
+
+        Assert.EndsWith("S1 is starting", await GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Subscriptions_fail_if_no_node_serves_clients()
     {
         await using var cluster = new ServingCluster(2) { ServesClients = false }.StartAll();

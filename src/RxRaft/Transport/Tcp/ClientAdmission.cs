@@ -26,6 +26,9 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
     /// <remarks>The transport listens before its node exists, and only a node can serve clients.</remarks>
     public long StartDeadline { get; set; } = long.MaxValue;
 
+    /// <summary>Whether a host will set the <see cref="Handler"/>. Then no start takes too long.</summary>
+    public bool IsHandlerPromised { get; set; }
+
     /// <summary>Returns how the requests of a client are rejected at the moment because of its version; null if they are served.</summary>
     public Func<ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = _ => null;
 
@@ -62,7 +65,7 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
         if (result is HandshakeResult.Rejected(var reason, var detail)) throw Handshake.SendRejection(stream, reason, detail);
         if (stream is TlsStream tls && NodeCertificate.FindClientProblem(tls.PeerChain!.Certificates[0], options.Cluster) is { } problem)
             throw Handshake.SendRejection(stream, ConnectionRejectionReason.WrongCertificate, problem);
-        if (Handler is null && Environment.TickCount64 < StartDeadline)
+        if (Handler is null && (IsHandlerPromised || Environment.TickCount64 < StartDeadline))
             throw Handshake.SendRejection(stream, ConnectionRejectionReason.NodeStarting, $"{options.NodeId} is starting");
         if (Handler is not { } serve)
             throw Handshake.SendRejection(
