@@ -32,10 +32,14 @@ internal static class StatusCommands
         var contents = DataDirectory.Inspect(directory, output.TrackBytes("Reading"), cancellationToken);
         print(contents);
         return contents.Report.Damage is { } damage
-            ? throw new ToolException(ExitCode.Damaged,
-                $"{damage.Message.TrimEnd('.')}. Replace this node (rxraft replace), or restore a backup")
+            ? throw new ToolException(ExitCode.Damaged, $"{damage.Message.TrimEnd('.')}. {DescribeRemedy(damage)}")
             : ExitCode.Success;
     }
+
+    private static string DescribeRemedy(StorageDamage damage) => StorageFileNames.ParseSnapshotNumber(Path.GetFileName(damage.File)).IsSome
+        ? "If the other members have a quorum, start this node: it gets the leader's snapshot. If it does not start, replace it "
+            + "(rxraft replace). Without a quorum, recover from another node, or restore a backup"
+        : "Replace this node (rxraft replace), or restore a backup";
 
     private static Command Create(
         string name, string description, Func<NodeAnswers, Output, ExitCode> printRunning,
