@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace RxRaft.Tool;
 
-/// <summary>When <c>rxraft add</c> repeats its request. The endpoints refuse the first attempt, and accept the second.</summary>
+/// <summary>When <c>rxraft add</c> and <c>replace</c> repeat a request. The first attempt fails, and the second succeeds.</summary>
 public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<SingleReplica>
 {
     private const RejectionCause TooSlow = RejectionCause.NotCaughtUp;
@@ -28,5 +28,20 @@ public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<Singl
         await app.StartAsync();
 
         Assert.Contains(expected, $"{await ToolRun.Run("add", "4", "--url", app.Urls.Single())}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0.1, "nothing was done")]
+    [InlineData(60.0, "S4 does not answer at db-4:7000")]
+    public async Task Replacement_asks_again_only_if_the_leader_hears_from_the_node(double silence, string expected)
+    {
+        var status = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>();
+        var attempts = 0;
+        await using var app = WebApplication.Create(
+            ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);
+        app.MapGet("/raft", () => status with { Members = [new(4, "db-4:7000", true, 0, silence, attempts++ == 0 ? null : status.Node)] });
+        await app.StartAsync();
+
+        Assert.Contains(expected, $"{await ToolRun.Run("replace", "4", "--url", app.Urls.Single())}", StringComparison.Ordinal);
     }
 }

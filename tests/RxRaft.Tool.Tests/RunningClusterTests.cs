@@ -77,7 +77,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         var (asked, lost) = (replicas.Followers[0], replicas.Followers[1]);
         await replicas.SetFlag(asked, "a");
         await replicas.Wipe(lost);
-        (await Replace()).Fails(ExitCode.Refused, "start it with an empty directory first");
+        (await Replace("--timeout", "1")).Fails(ExitCode.Refused, "start it with an empty directory first");
 
         await replicas.Start(lost);
         await Replicas.WaitUntil(async () => await Replace() is { Code: ExitCode.Success } run && run.Succeeds("is replaced") == run);

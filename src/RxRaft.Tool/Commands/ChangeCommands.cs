@@ -119,12 +119,27 @@ internal static class ChangeCommands
             return ExitCode.Success;
         });
 
+    /// <summary>Asks for the status until it has the member's report, or the member is silent. A busy node can miss one request.</summary>
+    private static async Task<(RaftStatus Status, RaftMemberStatus? Member)> WaitForReportAsync(
+        ClusterClient client, NodeId id, CancellationToken cancellationToken)
+    {
+        var elapsed = Stopwatch.StartNew();
+        while (true)
+        {
+            var status = (await client.AskAllAsync(cancellationToken)).Best;
+            var member = status.Members.FirstOrDefault(candidate => candidate.Id == id.Value);
+            var isBusy = member is { IsVoter: true, Node: null, LastContactSeconds: <= MaxSilenceSeconds };
+            if (!isBusy || elapsed.Elapsed > client.MaxWait) return (status, member);
+
+            await Task.Delay(ProgressInterval / 4, cancellationToken);
+        }
+    }
+
     /// <summary>Decides by the status alone which steps are left, so that it continues after an interruption at any point.</summary>
     private static async Task<(RaftStatus Status, string Result)> ReplaceAsync(
         ClusterClient client, NodeId old, NodeId id, string? address, Output output, CancellationToken cancellationToken)
     {
-        var status = (await client.AskAllAsync(cancellationToken)).Best;
-        var member = status.Members.FirstOrDefault(candidate => candidate.Id == old.Value);
+        var (status, member) = await WaitForReportAsync(client, old, cancellationToken);
         var body = new { Address = address };
         if (id != old)
         {
