@@ -48,7 +48,7 @@ internal static class Address
     };
 
     /// <summary>Formats the addresses of a cluster, such as <c>1=127.0.0.1:7001,2=127.0.0.1:7002</c>.</summary>
-    public static string FormatCluster(Map<NodeId, EndPoint> addresses) =>
+    public static string FormatCluster(NodeAddresses addresses) =>
         string.Join(',', addresses.AsEnumerable().Select(node => $"{node.Key.Value}={Format(node.Value)}"));
 
     public static bool IsLoopback(EndPoint address) => address is IPEndPoint ip && IPAddress.IsLoopback(ip.Address);

@@ -70,16 +70,16 @@ internal static class NodeOptionParser
 
     /// <summary>Parses the addresses of nodes, such as <c>1=127.0.0.1:7001,2=127.0.0.1:7002</c>.</summary>
     /// <param name="option">The name of the option.</param>
-    public static Either<string, Map<NodeId, EndPoint>> ParseAddresses(string option, string text)
+    public static Either<string, NodeAddresses> ParseAddresses(string option, string text)
     {
-        var addresses = Map<NodeId, EndPoint>();
+        var addresses = new NodeAddresses();
         foreach (var item in text.Split(','))
         {
             if (Address.ParseNodeAddress(item).Case is not (NodeId node, EndPoint address))
                 return $"{option} must be id=host:port,id=host:port and so on; '{item}' is not id={Address.ExpectedFormat}";
             if (addresses.ContainsKey(node)) return $"{option} has node {node.Value} twice: '{text}'";
             if (addresses.Values.Contains(address)) return $"{option} has {Address.Format(address)} twice: '{text}'";
-            addresses = addresses.Add(node, address);
+            addresses.Add(node, address);
         }
 
         return addresses;
@@ -89,7 +89,7 @@ internal static class NodeOptionParser
     /// Checks that plain text stays on this host: on a network, an attacker could read and change it.
     /// </summary>
     /// <returns>The problem in one line, if an address is not a loopback address.</returns>
-    public static Option<string> FindUnprotectedAddress(IPEndPoint listen, Map<NodeId, EndPoint> cluster)
+    public static Option<string> FindUnprotectedAddress(IPEndPoint listen, NodeAddresses cluster)
     {
         const string Solution = "use TLS (--tls-cert, --tls-key and --tls-ca), or --allow-plaintext";
         if (!Address.IsLoopback(listen)) return $"{listen} is not a loopback address: {Solution}";

@@ -7,11 +7,7 @@ namespace RxRaft.Samples;
 /// </summary>
 internal static class Program
 {
-    private static int Main(string[] args)
-    {
-        LanguageExtStartup.SkipTypeScan();
-        return Run(args, Console.Out, Console.Error, () => TerminalScreen.IsSupported);
-    }
+    private static int Main(string[] args) => Run(args, Console.Out, Console.Error, () => TerminalScreen.IsSupported);
 
     /// <param name="isTerminal">Whether the program can show a live view.</param>
     /// <returns>The exit code: 0 for success, 1 for a failure, 2 for invalid arguments.</returns>

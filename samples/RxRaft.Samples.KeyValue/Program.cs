@@ -13,7 +13,6 @@ internal static class Program
 
     private static int Main(string[] args)
     {
-        LanguageExtStartup.SkipTypeScan();
         Environment.SetEnvironmentVariable(InlineCompletionsVariable, "1");
         return Run(
             args, Environment.GetEnvironmentVariable(CommandLine.PasswordVariable), Environment.MachineName,

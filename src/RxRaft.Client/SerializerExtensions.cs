@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -7,6 +8,7 @@ using Google.Protobuf;
 namespace RxRaft.Client;
 
 /// <summary>Converts a client's values to and from the messages of client.proto.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal static class SerializerExtensions
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> TolerantOptions = [];

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RxRaft.Client;
@@ -17,7 +18,8 @@ public class RaftBuilder
     /// <typeparam name="T">
     /// Resolved anew for each run, in its own scope. Registered as scoped unless the application has registered it before.
     /// </typeparam>
-    public RaftBuilder AddLeaderService<T>() where T : class, ILeaderService
+    public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>()
+        where T : class, ILeaderService
     {
         Services.TryAddScoped<T>();
         Services.AddHostedService<LeaderServiceHost<T>>();
@@ -65,7 +67,8 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     /// An item that keeps failing raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
     /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
     /// </remarks>
-    public RaftBuilder<TState, TCommand, TResult> AddOutbox<TItem, THandler>(
+    public RaftBuilder<TState, TCommand, TResult> AddOutbox<
+        TItem, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done) where THandler : class, IOutboxHandler<TItem>
     {
         ArgumentNullException.ThrowIfNull(pending);
@@ -78,7 +81,8 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     }
 
     /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>
-    public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<T>() where T : class, ILeaderService
+    public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>() where T : class, ILeaderService
     {
         base.AddLeaderService<T>();
         return this;

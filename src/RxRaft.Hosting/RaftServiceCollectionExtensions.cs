@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -89,7 +90,8 @@ public static class RaftServiceCollectionExtensions
     /// <returns>The options, which the caller still has to configure. The host does not start if one is wrong.</returns>
     /// <exception cref="ArgumentException">The key is empty.</exception>
     /// <exception cref="InvalidOperationException">The services already contain a group with this key.</exception>
-    public static OptionsBuilder<TOptions> AddRaftGroup<TOptions, TState, TCommand, TResult>(
+    public static OptionsBuilder<TOptions> AddRaftGroup<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions, TState, TCommand, TResult>(
         this IServiceCollection services, string key, IStateMachine<TState, TCommand, TResult> stateMachine,
         Action<RaftBuilder, IServiceProvider> configureNode) where TOptions : RaftGroupOptions
     {

@@ -10,7 +10,11 @@ namespace RxRaft;
 /// </remarks>
 public sealed record NodeStatus
 {
-    private static readonly IReadOnlyDictionary<NodeId, LogIndex> NoMatchIndexes = Map<NodeId, LogIndex>().ToValueDictionary();
+    private static readonly IReadOnlyDictionary<NodeId, LogIndex> NoMatchIndexes = NodeMap.Empty<LogIndex>().ToValueDictionary();
+
+    // Not stored as options, whose equality would start LanguageExt's scan of all types.
+    private readonly NodeId? leader;
+    private readonly int? failureTolerance;
 
     /// <summary>The node's own id.</summary>
     public required NodeId Id { get; init; }
@@ -22,7 +26,7 @@ public sealed record NodeStatus
     public Term Term { get; init; }
 
     /// <summary>The leader of that term; none while the node has received no message from it.</summary>
-    public Option<NodeId> Leader { get; init; }
+    public Option<NodeId> Leader { get => leader.ToOption(); init => leader = value.ToNullable(); }
 
     /// <summary>The voters and learners, possibly before they are committed (§4.1). Empty until the node has joined a cluster.</summary>
     public required ClusterConfiguration Configuration { get; init; }
@@ -35,7 +39,7 @@ public sealed record NodeStatus
     /// Voters that are silent, wiped, behind, stalled, stopping or short of disk space count as failed, and so does this node if it cannot
     /// reach another voter or its log is damaged. A new failure shows after about the maximum election timeout.
     /// </remarks>
-    public Option<int> FailureTolerance { get; init; }
+    public Option<int> FailureTolerance { get => failureTolerance.ToOption(); init => failureTolerance = value.ToNullable(); }
 
     /// <summary>A random number that distinguishes clusters with the same name; 0 until the node has joined a cluster.</summary>
     public ulong ClusterIdentity { get; init; }

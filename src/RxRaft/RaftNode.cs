@@ -106,7 +106,8 @@ public class RaftNode : IAsyncDisposable
     /// <see cref="WhileLeader"/> for work that only one node may do. A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 never
     /// holds the lease.
     /// </remarks>
-    public IObservable<Option<Term>> Lease => Runtime.Observers.ObserveLease((state, isHeld) => isHeld ? Some(state.CurrentTerm) : None);
+    public IObservable<Option<Term>> Lease => Runtime.Observers.ObserveLease(
+        (state, isHeld) => isHeld ? Some(state.CurrentTerm) : None, EqualityComparer<Option<Term>>.Create(OptionEquality.IsSameAs));
 
     /// <summary>The leader and term according to this node: the current value and every change.</summary>
     /// <remarks>The node names itself only while it holds its <see cref="Lease"/>, and a loss is delivered in the same way.</remarks>

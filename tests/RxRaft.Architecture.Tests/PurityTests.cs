@@ -48,10 +48,11 @@ public sealed class PurityTests
 
     /// <remarks>
     /// The analyzer for banned symbols finds calls. This test also finds types that are only mentioned, and lock statements.
+    /// A type class of LanguageExt, as <c>Ascending</c>, must also return its results as completed tasks.
     /// </remarks>
     [Fact]
     public void Core_mentions_no_banned_type() => Findings.None(
-        GetMentionedTypes(Core).Where(type => GetBannedNames()
+        GetMentionedTypes(Core).Except([typeof(System.Threading.Tasks.Task<>).FullName!]).Where(type => GetBannedNames()
             .Any(ban => type == ban || type.StartsWith(ban + ".", StringComparison.Ordinal))));
 
     [Fact]

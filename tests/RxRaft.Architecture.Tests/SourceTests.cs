@@ -116,7 +116,7 @@ public sealed class SourceTests
     }
 
     private static bool IsCompletedByGenerator(SourceFile file) =>
-        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\])", RegexOptions.Multiline);
+        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\]|JsonSerializable\()", RegexOptions.Multiline);
 
     private static IEnumerable<string> FindTooWide(SourceFile file) =>
         from line in file.Lines

@@ -10,7 +10,7 @@ public sealed class AddressRecipeTests : IDisposable
     private static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3), S4 = new(4);
 
     private readonly MovableHosts hosts = new();
-    private readonly Map<NodeId, string> first = Map((S1, CreateAddress()), (S2, CreateAddress()), (S3, CreateAddress()));
+    private readonly NodeMap<string> first = Map((S1, CreateAddress()), (S2, CreateAddress()), (S3, CreateAddress()));
     private readonly string address = CreateAddress();
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         cluster.Network.Connect(S4);
-        var none = Set<NodeId>();
+        var none = NodeSet.Empty;
         var all = cluster.Leader.State.Configuration.Members;
 
         Assert.Equal("S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.TransferLeadershipAsync(new NodeId(9))));
@@ -60,7 +60,7 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var leader = cluster.Leader;
-        var leaderOnly = new MembershipChange.Replace(Set(leader.Id), Set<NodeId>());
+        var leaderOnly = new MembershipChange.Replace(Set(leader.Id), NodeSet.Empty);
         Assert.Equal(Done, cluster.GetResult(leader.ChangeMembershipAsync(leaderOnly)));
 
         Assert.Equal("a cluster needs at least one voter", GetReason(cluster, leader.RemoveMemberAsync(leader.Id)));

@@ -2,9 +2,5 @@ namespace RxRaft.Verification;
 
 internal static class Program
 {
-    private static int Main(string[] args)
-    {
-        LanguageExtStartup.SkipTypeScan();
-        return CommandLine.Run(args, Console.Out, Console.Error);
-    }
+    private static int Main(string[] args) => CommandLine.Run(args, Console.Out, Console.Error);
 }

@@ -60,7 +60,7 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
         }
 
         var knownAddresses = addedPeers.Fold(
-            localNode.Options.Cluster, (known, peer) => known.Add(peer.Node, peer.Address));
+            localNode.Options.Cluster, (known, peer) => known.With(peer.Node, peer.Address));
         var lastPort = toSeq(knownAddresses.Values).Map(known => ((IPEndPoint)known).Port).Max();   // may be free after a crash
         var address  = new IPEndPoint(IPAddress.Loopback, findPort(lastPort + 1));
         var newPeer  = new NodeCommand.SetPeerAddress(id, address);
@@ -73,7 +73,7 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
             Self = id,
             Listen = address,
             Data = ClusterDirectory.GetSiblingPath(localNode.Options.Data, id),
-            Cluster = knownAddresses.Add(id, address),
+            Cluster = knownAddresses.With(id, address),
             Join = true,
             Journal = localNode.Options.Journal.Map(directory => ClusterDirectory.GetSiblingPath(directory, id)),
         });

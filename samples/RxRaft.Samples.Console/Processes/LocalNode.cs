@@ -25,7 +25,7 @@ internal sealed class LocalNode : IAsyncDisposable
     private readonly CancellationTokenSource stopping = new();
     private readonly Seq<EventLine> firstEvents;
     private LatestStep? latestStep;
-    private Map<NodeId, PeerConnection> connections = Map<NodeId, PeerConnection>();
+    private NodeMap<PeerConnection> connections = NodeMap.Empty<PeerConnection>();
     private long count;
 
     private sealed record LatestStep(NodeState State, TimeSpan At);
@@ -76,7 +76,7 @@ internal sealed class LocalNode : IAsyncDisposable
             journal = options.Journal.Map(directory => Journal.Open(directory)).IfNoneUnsafe((Journal?)null);
             transport = TcpTransport.Start(new TcpTransportOptions(options.Name, options.Self, options.Listen)
             {
-                Peers          = options.Cluster.Remove(options.Self).AsEnumerable().ToDictionary(),
+                Peers          = options.Cluster.Where(node => node.Key != options.Self).ToDictionary(),
                 Tls            = tls,
                 AllowPlaintext = options.AllowPlaintext,
             });

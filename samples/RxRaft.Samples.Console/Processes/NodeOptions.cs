@@ -6,7 +6,7 @@ namespace RxRaft.Samples;
 /// <param name="Cluster">The addresses of all nodes, this one included. A blank node bootstraps or joins their cluster.</param>
 /// <param name="Listen">The local address of this node.</param>
 /// <param name="Data">The directory of the node's storage.</param>
-internal sealed record NodeOptions(NodeId Self, Map<NodeId, EndPoint> Cluster, IPEndPoint Listen, string Data)
+internal sealed record NodeOptions(NodeId Self, NodeAddresses Cluster, IPEndPoint Listen, string Data)
 {
     public static readonly ClusterId DefaultName = new("console");
 

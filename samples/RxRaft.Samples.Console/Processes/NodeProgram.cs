@@ -23,7 +23,7 @@ internal static class NodeProgram
     {
         if (ClusterDirectory.FindProblem(options.Data, options.Processes).Case is string problem)
             return Fail(errors, problem, exitCode: 2);
-        if (FindAddresses(options).Case is not Map<NodeId, EndPoint> addresses)
+        if (FindAddresses(options).Case is not NodeAddresses addresses)
             return Fail(errors, DescribePortsInUse(options), exitCode: 1);
 
         var nodes = addresses.AsEnumerable().Select(node => new NodeOptions(
@@ -49,16 +49,14 @@ internal static class NodeProgram
         showLiveView ? LiveNodeProgram.Run(cluster, errors) : PlainNodeProgram.Run(cluster, output, errors);
 
     /// <summary>Returns addresses with the requested ports, or with any free ports; none if a requested port is in use.</summary>
-    private static Option<Map<NodeId, EndPoint>> FindAddresses(ClusterOptions options)
+    private static Option<NodeAddresses> FindAddresses(ClusterOptions options)
     {
         var ports = options.Port.Case is int firstPort
             ? Enumerable.Range(firstPort, options.Processes).Where(IsFree)
             : FindFreePorts(DefaultFirstPort).Take(options.Processes);
-        var freePorts = toSeq(ports).Strict();
-        return freePorts.Count == options.Processes
-            ? toMap(freePorts.Map((i, port) =>
-                (new NodeId((ulong)i + 1), (EndPoint)new IPEndPoint(IPAddress.Loopback, port))))
-            : None;
+        var addresses = new NodeAddresses();
+        foreach (var port in ports) addresses.Add(new((ulong)addresses.Count + 1), new IPEndPoint(IPAddress.Loopback, port));
+        return addresses.Count == options.Processes ? addresses : None;
     }
 
     private static string DescribePortsInUse(ClusterOptions options)

@@ -31,7 +31,7 @@ internal static class ProcessArguments
 
     private static readonly Cli.Option<NodeId> Id = Create("--id number", "Number of this node. Required.", NodeOptionParser.ParseId);
 
-    private static readonly Cli.Option<Map<NodeId, EndPoint>> Addresses = Create(
+    private static readonly Cli.Option<NodeAddresses> Addresses = Create(
         "--cluster list",
         "Addresses of all nodes: 1=host:port,2=host:port and so on. With a new data directory these are the first members, so give "
         + "the same list to all of them. Required.",

@@ -18,6 +18,9 @@ internal static class NodeHost
     /// <param name="shutdownRequested">The host stops when this task completes.</param>
     public static IHost Build(StoreOptions options, Task shutdownRequested)
     {
+        // The collections of the store make LanguageExt scan all types once, for 0.6 s. The first command must not wait for that.
+        LanguageExt.ClassInstances.ClassInstancesAssembly.Initialise();
+
         var builder  = Host.CreateEmptyApplicationBuilder(new());       // all configuration comes from the command line
         var services = builder.Services;
 

@@ -9,7 +9,7 @@ namespace RxRaft.Samples.KeyValue;
 /// <param name="ClientAddresses">Addresses at which clients reach the nodes.</param>
 /// <param name="DataDirectory">Directory of this node's log and snapshots.</param>
 internal sealed record StoreOptions(
-    NodeId NodeId, Map<NodeId, EndPoint> RaftAddresses, Map<NodeId, EndPoint> ClientAddresses, string DataDirectory)
+    NodeId NodeId, NodeAddresses RaftAddresses, NodeAddresses ClientAddresses, string DataDirectory)
 {
     public const long DefaultMaxClientMemoryBytes = 128 << 20;
 

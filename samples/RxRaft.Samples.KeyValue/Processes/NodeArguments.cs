@@ -44,12 +44,12 @@ internal static class NodeArguments
     private static readonly Cli.Option<bool> IdFromHostName =
         CreateFlag("--id-from-host-name", "One node: its id is the number at the end of the host name, plus 1: kv-0 is node 1.");
 
-    private static readonly Cli.Option<Map<NodeId, EndPoint>> RaftAddresses = CreateAddresses(
+    private static readonly Cli.Option<NodeAddresses> RaftAddresses = CreateAddresses(
         "--cluster",
         "One node: addresses of the nodes for each other: 1=host:port,2=host:port and so on. On new disks these are the first members, "
         + "and every node must have the same list. Required.");
 
-    private static readonly Cli.Option<Map<NodeId, EndPoint>> ClientAddresses =
+    private static readonly Cli.Option<NodeAddresses> ClientAddresses =
         CreateAddresses("--clients", "One node: addresses of the nodes for clients, in the same form. Required.");
 
     private static readonly Cli.Option<IPEndPoint> RaftListen =
@@ -93,7 +93,7 @@ internal static class NodeArguments
         if (error.Message.Case is string missing) return missing;
 
         var settings = input.Find(ElectionTimeout).IfNone(StoreOptions.DefaultSettings);
-        var node = new StoreOptions(nodeId, raftAddresses, clientAddresses, dataDirectory!)
+        var node = new StoreOptions(nodeId, raftAddresses!, clientAddresses!, dataDirectory!)
         {
             RaftEndPoint    = error.Unwrap(GetEndPoint(input, RaftAddresses, RaftListen, nodeId))!,
             ClientEndPoint  = error.Unwrap(GetEndPoint(input, ClientAddresses, ClientListen, nodeId))!,
@@ -113,7 +113,7 @@ internal static class NodeArguments
             : new Command.Node(node);
     }
 
-    private static Cli.Option<Map<NodeId, EndPoint>> CreateAddresses(string name, string description) =>
+    private static Cli.Option<NodeAddresses> CreateAddresses(string name, string description) =>
         Create($"{name} list", description, text => NodeOptionParser.ParseAddresses(name, text));
 
     private static Cli.Option<IPEndPoint> CreateListenAddress(string name, string description) =>
@@ -127,9 +127,9 @@ internal static class NodeArguments
 
     /// <summary>Returns where this node listens: the value of an option, or else the node's own address in a list.</summary>
     private static Either<string, IPEndPoint> GetEndPoint(
-        Cli.ParseResult input, Cli.Option<Map<NodeId, EndPoint>> list, Cli.Option<IPEndPoint> listen, NodeId nodeId)
+        Cli.ParseResult input, Cli.Option<NodeAddresses> list, Cli.Option<IPEndPoint> listen, NodeId nodeId)
     {
-        var addresses = input.GetValue(list);
+        var addresses = input.GetValue(list)!;
         if (addresses.Find(nodeId).Case is not EndPoint ownAddress)
             return $"--id is {nodeId.Value}, which is not in {list.Name} {Address.FormatCluster(addresses)}";
         return input.GetValue(listen) ?? NodeOptionParser.GetDefaultListenAddress(listen.Name, list.Name, ownAddress);

@@ -30,8 +30,6 @@ public sealed class Simulation : ITimeline
     private readonly List<TimedCommand> commands = [];
     private readonly List<(Moment Moment, int Actions, int Commands)> moments = [];
 
-    static Simulation() => LanguageExtStartup.SkipTypeScan();
-
     /// <summary>Creates the cluster of a lesson or of the playground, and starts its nodes.</summary>
     internal Simulation(Lesson? lesson, ulong seed, Func<NodeState, Input, Transition>? step = null)
     {

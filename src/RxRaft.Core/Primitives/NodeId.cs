@@ -22,14 +22,3 @@ public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
     /// <summary>Whether the left id is higher or equal.</summary>
     public static bool operator >=(NodeId left, NodeId right) => left.Value >= right.Value;
 }
-
-/// <summary>Comparisons of optional node ids without boxing. The general ones of <see cref="Option{A}"/> box.</summary>
-internal static class NodeIdExtensions
-{
-    /// <summary>Whether the optional id is this id.</summary>
-    public static bool Is(this Option<NodeId> option, NodeId node) => option.IsSome && option.IfNone(default(NodeId)) == node;
-
-    /// <summary>Whether both options hold the same id, or both are none.</summary>
-    public static bool IsSameAs(this Option<NodeId> left, Option<NodeId> right) =>
-        left.IsSome == right.IsSome && left.IfNone(default(NodeId)) == right.IfNone(default(NodeId));
-}

@@ -45,5 +45,5 @@ internal static class ValueListExtensions
         items.IsEmpty ? ValueList<T>.Empty : ToValueList(items.AsEnumerable());
 
     /// <summary>Copies the ids in ascending order, each once.</summary>
-    public static IReadOnlyList<NodeId> ToSortedIds(this IEnumerable<NodeId> ids) => Set<NodeId>().AddOrUpdateRange(ids).ToValueList();
+    public static IReadOnlyList<NodeId> ToSortedIds(this IEnumerable<NodeId> ids) => NodeSet.From(ids).ToValueList();
 }

@@ -14,13 +14,13 @@ public abstract record ClusterConfiguration
     /// Members that receive the log but do not vote (§4.2.1, non-voting members). No node is both voter and learner.
     /// </param>
     [Experimental("RXRAFT001")]
-    public sealed record Simple(Set<NodeId> Voters, Set<NodeId> Learners) : ClusterConfiguration
+    public sealed record Simple(NodeSet Voters, NodeSet Learners) : ClusterConfiguration
     {
         /// <summary>The voters as the set that the algorithm uses.</summary>
-        public new Set<NodeId> Voters { get; init; } = Voters;
+        public new NodeSet Voters { get; init; } = Voters;
 
         /// <summary>The learners as the set that the algorithm uses.</summary>
-        public new Set<NodeId> Learners { get; init; } = Learners;
+        public new NodeSet Learners { get; init; } = Learners;
     }
 
     /// <summary>
@@ -32,16 +32,16 @@ public abstract record ClusterConfiguration
     /// <param name="Learners">The learners of the new configuration. They may be old voters, but not new voters.</param>
     /// <remarks>§4.3.</remarks>
     [Experimental("RXRAFT001")]
-    public sealed record Joint(Set<NodeId> OldVoters, Set<NodeId> NewVoters, Set<NodeId> Learners) : ClusterConfiguration
+    public sealed record Joint(NodeSet OldVoters, NodeSet NewVoters, NodeSet Learners) : ClusterConfiguration
     {
         /// <summary>The learners of the new configuration, also those that are old voters.</summary>
-        public new Set<NodeId> Learners { get; init; } = Learners;
+        public new NodeSet Learners { get; init; } = Learners;
     }
 
     /// <summary>
     /// The configuration of a node that has not joined a cluster yet. The node waits for a leader and does not vote.
     /// </summary>
-    public static readonly ClusterConfiguration Empty = new Simple(Set<NodeId>(), Set<NodeId>());
+    public static readonly ClusterConfiguration Empty = new Simple(NodeSet.Empty, NodeSet.Empty);
 
     /// <summary>What the cluster has agreed on besides its members. Equality ignores it; storage and transports must keep it.</summary>
     [Experimental("RXRAFT001")]
@@ -68,7 +68,7 @@ public abstract record ClusterConfiguration
     public static ClusterConfiguration OfNodes(IEnumerable<NodeId> voters, IEnumerable<NodeId>? learners = null)
     {
         ArgumentNullException.ThrowIfNull(voters);
-        return new Simple(voters.Fold(Set<NodeId>(), AddDistinct), Set<NodeId>().AddOrUpdateRange(learners ?? []));
+        return new Simple(voters.Fold(NodeSet.Empty, AddDistinct), NodeSet.From(learners ?? []));
     }
 
     /// <summary>Whether the node is a voter: its vote counts, and it can become leader.</summary>
@@ -97,7 +97,7 @@ public abstract record ClusterConfiguration
     });
 
     /// <summary><see cref="Members"/> for the algorithm, without a copy.</summary>
-    internal Set<NodeId> MemberSet => this switch
+    internal NodeSet MemberSet => this switch
     {
         Simple simple => simple.Voters.Union(simple.Learners),
         Joint joint => joint.OldVoters.Union(joint.NewVoters).Union(joint.Learners),
@@ -109,7 +109,7 @@ public abstract record ClusterConfiguration
     /// For each node that has answered, whether it granted its vote. Votes of nodes that are not voters are ignored.
     /// </param>
     [Experimental("RXRAFT001")]
-    public VoteResult CountVotes(Map<NodeId, bool> votes) => this switch
+    public VoteResult CountVotes(NodeMap<bool> votes) => this switch
     {
         Simple simple => Quorum.CountVotes(simple.Voters, votes),
         Joint joint => Quorum.Combine(Quorum.CountVotes(joint.OldVoters, votes), Quorum.CountVotes(joint.NewVoters, votes)),
@@ -144,11 +144,11 @@ public abstract record ClusterConfiguration
         _ => throw Unreachable.Case(this),
     };
 
-    private static Set<NodeId> AddDistinct(Set<NodeId> voters, NodeId voter) =>
+    private static NodeSet AddDistinct(NodeSet voters, NodeId voter) =>
         voters.Contains(voter)
             ? throw new ArgumentException($"The voters contain {voter} twice: each node must have its own id", nameof(voters))
             : voters.Add(voter);
 
-    private static string FormatLearners(Set<NodeId> learners) =>
+    private static string FormatLearners(NodeSet learners) =>
         learners.IsEmpty ? "" : $", learners {TextFormat.Nodes(learners)}";
 }

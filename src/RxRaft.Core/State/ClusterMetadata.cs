@@ -12,7 +12,7 @@ namespace RxRaft.Protocol;
 /// </param>
 [Experimental("RXRAFT001")]
 public sealed record ClusterMetadata(
-    int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<NodeId, DiskId> Disks, Set<NodeId> Removed)
+    int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, NodeMap<DiskId> Disks, NodeSet Removed)
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
     /// <remarks>
@@ -28,10 +28,10 @@ public sealed record ClusterMetadata(
     public int FeatureLevel { get; init; } = 1;
 
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
-    public Map<NodeId, string> Addresses { get; init; } = [];
+    public NodeMap<string> Addresses { get; init; } = [];
 
     /// <summary>The members whose address has changed, or was set by an operator.</summary>
-    public Map<NodeId, AddressChange> AddressChanges { get; init; } = [];
+    public NodeMap<AddressChange> AddressChanges { get; init; } = [];
 
     /// <summary>What waits since a restore or recovery.</summary>
     public ClusterPauses Pauses { get; init; }
@@ -47,8 +47,8 @@ public sealed record ClusterMetadata(
 
     /// <summary>The approximate size in bytes.</summary>
     internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count
-        + Addresses.Fold(0, static (size, address) => size + 16 + address.Length)
-        + AddressChanges.Fold(0, static (size, change) => size + 16 + change.Previous.Length + change.Announced.Length);
+        + Addresses.Fold(0, static (size, _, address) => size + 16 + address.Length)
+        + AddressChanges.Fold(0, static (size, _, change) => size + 16 + change.Previous.Length + change.Announced.Length);
 
     /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>
     internal bool IsPaused(ClusterPauses pause) => (Pauses & pause) != 0;

@@ -18,7 +18,7 @@ internal static class ConfigurationFactory
                 ? $"Learners {TextFormat.Nodes(learners)} without voters: a cluster needs at least one voter"
                 : None)
         .Match<Either<string, ClusterConfiguration>>(
-            problem => problem, () => new ClusterConfiguration.Simple(ToSet(voters), ToSet(learners)));
+            problem => problem, () => new ClusterConfiguration.Simple(NodeSet.From(voters), NodeSet.From(learners)));
 
     /// <summary>Creates a joint configuration.</summary>
     /// <returns>The configuration, or a text that describes the first problem and names the ids.</returns>
@@ -32,7 +32,8 @@ internal static class ConfigurationFactory
                     + "a joint configuration needs at least one of each"
                 : None)
         .Match<Either<string, ClusterConfiguration>>(
-            problem => problem, () => new ClusterConfiguration.Joint(ToSet(oldVoters), ToSet(newVoters), ToSet(learners)));
+            problem => problem,
+            () => new ClusterConfiguration.Joint(NodeSet.From(oldVoters), NodeSet.From(newVoters), NodeSet.From(learners)));
 
     private static Option<string> FindFirstProblem(params ReadOnlySpan<Option<string>> problems)
     {
@@ -43,7 +44,7 @@ internal static class ConfigurationFactory
 
     private static Option<string> FindDuplicate(string name, Seq<NodeId> nodes)
     {
-        var seen = Set<NodeId>();
+        var seen = NodeSet.Empty;
         foreach (var node in nodes)
         {
             if (seen.Contains(node)) return $"{name} contain {node} twice";
@@ -57,10 +58,7 @@ internal static class ConfigurationFactory
     {
         if (learners.IsEmpty) return None;
 
-        var voterSet = ToSet(voters);
+        var voterSet = NodeSet.From(voters);
         return learners.Find(voterSet.Contains).Map(node => $"{node} is both voter and learner");
     }
-
-    private static Set<NodeId> ToSet(Seq<NodeId> nodes) =>
-        nodes.Fold(Set<NodeId>(), static (set, node) => set.AddOrUpdate(node));
 }

@@ -6,6 +6,12 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public sealed record DamagedFiles(Option<(LogPosition LastIncluded, string Problem)> Snapshot, Option<string> Log)
 {
+    /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
+    public bool Equals(DamagedFiles? other) => other is not null && Snapshot.IsSameAs(other.Snapshot) && Log.IsSameAs(other.Log);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Snapshot.IsSome ? 1 : 0;
+
     /// <summary>No damage.</summary>
     public static readonly DamagedFiles Intact = new(None, None);
 }

@@ -12,7 +12,7 @@ namespace RxRaft.Protocol;
 /// <remarks>All of them end when the leader changes.</remarks>
 [Experimental("RXRAFT001")]
 public sealed record ForwardedRequests(
-    Map<RequestId, MonotonicTime> Proposals,
+    Map<Ascending<RequestId>, RequestId, MonotonicTime> Proposals,
     Option<(Round Round, MonotonicTime Deadline)> ActiveReadRound,
     Seq<RequestId> ActiveReads,
     Seq<RequestId> QueuedReads,

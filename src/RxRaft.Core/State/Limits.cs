@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RxRaft;
 
 /// <summary>
@@ -93,14 +95,12 @@ public sealed record Limits
     };
 
     /// <summary>One text for each limit that is not above 0, with its name and value.</summary>
-    internal Seq<string> Problems => Seq<(string Name, long Value)>(
-            (nameof(MaxAppendBytes), MaxAppendBytes), (nameof(MaxInflightAppends), MaxInflightAppends),
-            (nameof(MaxInflightBytes), MaxInflightBytes), (nameof(MaxCommandBytes), MaxCommandBytes),
-            (nameof(MaxPendingProposals), MaxPendingProposals), (nameof(MaxBacklogBytes), BacklogLimit),
-            (nameof(MaxPendingReads), MaxPendingReads), (nameof(SnapshotChunkBytes), SnapshotChunkBytes),
-            (nameof(MaxInflightChunks), MaxInflightChunks), (nameof(MaxSessions), MaxSessions),
-            (nameof(MaxPromotionLag), MaxPromotionLag), (nameof(MaxIdempotencyKeys), MaxIdempotencyKeys),
-            (nameof(MaxFeedCommands), MaxFeedCommands), (nameof(MaxFeedBytes), FeedLimit))
-        .Filter(limit => limit.Value <= 0)
-        .Map(limit => TextFormat.Invariant($"{limit.Name} is {limit.Value}: it must be above 0")).Strict();
+    internal Seq<string> Problems => ProblemList.Of(
+        Check(MaxAppendBytes), Check(MaxInflightAppends), Check(MaxInflightBytes), Check(MaxCommandBytes),
+        Check(MaxPendingProposals), Check(BacklogLimit, nameof(MaxBacklogBytes)), Check(MaxPendingReads), Check(SnapshotChunkBytes),
+        Check(MaxInflightChunks), Check(MaxSessions), Check(MaxPromotionLag), Check(MaxIdempotencyKeys),
+        Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)));
+
+    private static (bool, string) Check(long limit, [CallerArgumentExpression(nameof(limit))] string name = "") =>
+        (limit <= 0, TextFormat.Invariant($"{name} is {limit}: it must be above 0"));
 }

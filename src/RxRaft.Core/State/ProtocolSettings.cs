@@ -157,7 +157,7 @@ public sealed record ProtocolSettings(
     /// <summary>Checks these settings for any node, for example one that will join a cluster later.</summary>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
     internal Seq<string> FindProblems() =>
-        Seq<(bool IsInvalid, string Text)>(
+        ProblemList.Of(
             (MinElectionTimeout <= TimeSpan.Zero,
                 $"{Describe(nameof(MinElectionTimeout), MinElectionTimeout)}: it must be above 0 ms"),
             (MaxElectionTimeout <= MinElectionTimeout,
@@ -187,7 +187,6 @@ public sealed record ProtocolSettings(
                 $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"),
             (DeferredReplicationThreshold < TimeSpan.Zero,
                 $"{Describe(nameof(DeferredReplicationThreshold), DeferredReplicationThreshold)}: it must be at least 0 ms"))
-            .Filter(problem => problem.IsInvalid).Map(problem => problem.Text)
             .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>
@@ -217,10 +216,10 @@ public sealed record ProtocolSettings(
         _ => throw Unreachable.Case(configuration),
     };
 
-    private static Seq<string> CheckNotEmpty(string name, Set<NodeId> voters) =>
+    private static Seq<string> CheckNotEmpty(string name, NodeSet voters) =>
         voters.IsEmpty ? Seq1($"{name} is empty: a cluster needs at least one voter") : [];
 
-    private static Seq<string> CheckDisjoint(string name, Set<NodeId> voters, Set<NodeId> learners) =>
+    private static Seq<string> CheckDisjoint(string name, NodeSet voters, NodeSet learners) =>
         voters.Intersect(learners) is { IsEmpty: false } overlap
             ? Seq1($"{name} and Learners both contain {TextFormat.Nodes(overlap)}: a node is either voter or learner")
             : [];

@@ -9,7 +9,7 @@ internal static class Quorum
     /// <summary>Counts the votes of one set of voters.</summary>
     /// <param name="voters">The voters.</param>
     /// <param name="votes">For each node that has answered, whether it granted its vote. It may contain other nodes.</param>
-    public static VoteResult CountVotes(Set<NodeId> voters, Map<NodeId, bool> votes)
+    public static VoteResult CountVotes(NodeSet voters, NodeMap<bool> votes)
     {
         var granted = 0;
         var rejected = 0;
@@ -34,15 +34,11 @@ internal static class Quorum
     };
 
     /// <summary>Returns the largest value that a majority of the voters has reached.</summary>
-    public static T GetQuorumValue<TArgument, T>(Set<NodeId> voters, Func<NodeId, TArgument, T> getValue, TArgument argument)
+    public static T GetQuorumValue<TArgument, T>(NodeSet voters, Func<NodeId, TArgument, T> getValue, TArgument argument)
         where T : struct, IComparable<T>
     {
-        var (values, _, _, _) = voters.Fold((new T[voters.Count], 0, getValue, argument), static (accumulator, voter) =>
-        {
-            var (values, count, getValue, argument) = accumulator;
-            values[count] = getValue(voter, argument);
-            return (values, count + 1, getValue, argument);
-        });
+        var (values, count) = (new T[voters.Count], 0);
+        foreach (var voter in voters) values[count++] = getValue(voter, argument);
         values.AsSpan().Sort();
         return values[^Majority(values.Length)];
     }

@@ -28,7 +28,7 @@ public abstract record Role
     /// <param name="Round">The round of the pre-vote. Replies to earlier rounds do not count.</param>
     /// <param name="Votes">For each node that has answered, whether it would grant its vote.</param>
     /// <param name="CampaignStart">When the pre-vote started.</param>
-    public sealed record PreCandidate(Round Round, Map<NodeId, bool> Votes, MonotonicTime CampaignStart) : Role
+    public sealed record PreCandidate(Round Round, NodeMap<bool> Votes, MonotonicTime CampaignStart) : Role
     {
         /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
         public bool IsEarly { get; init; }
@@ -50,7 +50,7 @@ public abstract record Role
     /// The round of the leader's <see cref="RaftMessage.TimeoutNow"/>, if a leadership transfer started this election (§3.10).
     /// </param>
     public sealed record Candidate(
-        Map<NodeId, bool> Votes, MonotonicTime CampaignStart, MonotonicTime RetryDeadline, Option<Round> TransferRound = default) : Role
+        NodeMap<bool> Votes, MonotonicTime CampaignStart, MonotonicTime RetryDeadline, Option<Round> TransferRound = default) : Role
     {
         /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
         public bool IsEarly { get; init; }
@@ -72,7 +72,7 @@ public abstract record Role
     /// </param>
     /// <param name="Requests">The pending requests of clients and operators.</param>
     public sealed record Leader(
-        Map<NodeId, FollowerProgress> Followers,
+        NodeMap<FollowerProgress> Followers,
         Seq<(Round Round, MonotonicTime StartTime)> PendingRounds,
         MonotonicTime LastQuorumContact,
         bool IsConfirmed,
@@ -99,7 +99,7 @@ public abstract record Role
         public MonotonicTime DeferralDeadline { get; init; } = MonotonicTime.Never;
 
         /// <summary>The time of the latest <see cref="Input.LinkBusy"/> for each follower that has had one.</summary>
-        public Map<NodeId, MonotonicTime> LinksBusyAt { get; init; } = [];
+        public NodeMap<MonotonicTime> LinksBusyAt { get; init; } = [];
 
         /// <summary>
         /// The latest time since which each voter of a quorum has answered or had a busy link. It delays the step-down, but is no lease.
@@ -107,16 +107,16 @@ public abstract record Role
         public MonotonicTime LastQuorumProgress { get; init; }
 
         /// <summary>The followers whose last reply said that they have no room for more commands.</summary>
-        public Map<NodeId, Shortage> FollowersShortOfSpace { get; init; } = [];
+        public NodeMap<Shortage> FollowersShortOfSpace { get; init; } = [];
 
         /// <summary>The health of the followers at the last heartbeat. Empty before the first one after the election.</summary>
-        public Map<NodeId, FollowerHealth> Health { get; init; } = [];
+        public NodeMap<FollowerHealth> Health { get; init; } = [];
 
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
-        public Map<NodeId, CatchUpProgress> CatchUps { get; init; } = [];
+        public NodeMap<CatchUpProgress> CatchUps { get; init; } = [];
 
         /// <summary>The latest receipt of each follower, see <see cref="AppendResult.Received"/>.</summary>
-        public Map<NodeId, (Round Round, TimeSpan WriteTime)> Receipts { get; init; } = [];
+        public NodeMap<(Round Round, TimeSpan WriteTime)> Receipts { get; init; } = [];
 
         /// <summary>Returns the latest round that a follower is known to have received; zero for a node that is no follower.</summary>
         internal Round GetContactRound(NodeId node)
@@ -128,10 +128,12 @@ public abstract record Role
         }
 
         /// <summary>Whether a condition holds for the progress of any follower.</summary>
-        /// <remarks>The argument is passed through the fold, because a closure would be allocated in nearly every step.</remarks>
-        internal bool AnyFollower<T>(T argument, Func<T, FollowerProgress, bool> condition) => Followers.Fold(
-            (Argument: argument, Condition: condition, IsFound: false),
-            static (search, _, progress) =>
-                search with { IsFound = search.IsFound || search.Condition(search.Argument, progress) }).IsFound;
+        /// <remarks>It takes an argument, because a closure would be allocated in nearly every step.</remarks>
+        internal bool AnyFollower<T>(T argument, Func<T, FollowerProgress, bool> condition)
+        {
+            foreach (var (_, progress) in Followers)
+                if (condition(argument, progress)) return true;
+            return false;
+        }
     }
 }

@@ -9,6 +9,13 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated, Option<StalledWork> Stall)
 {
+    /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
+    public bool Equals(StateMachineStatus? other) =>
+        other is not null && Load == other.Load && IsSaturated == other.IsSaturated && Stall.IsSameAs(other.Stall);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Load.GetHashCode();
+
     /// <summary>The status after a start.</summary>
     public static readonly StateMachineStatus Initial = new(StateMachineLoad.Low, IsSaturated: false, None);
 }

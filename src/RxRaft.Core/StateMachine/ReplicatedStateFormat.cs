@@ -91,7 +91,7 @@ internal static class ReplicatedStateFormat
         for (var count = ReadNumber(ref bytes); count > 0; count--)
             keyed = keyed with { Queues = keyed.Queues.Add(ReadKeys(outcomes, ref bytes)) };
 
-        var sessions = Map<SessionId, Session<TResult>>();
+        var sessions = SessionTable<TResult>.Empty.ById;
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
             var id = new SessionId(ReadNumber(ref bytes));

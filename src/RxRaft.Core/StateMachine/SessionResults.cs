@@ -23,7 +23,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     public ulong FirstUnanswered { get; private init; }
 
     /// <summary>All stored outcomes. Each access creates a new map.</summary>
-    public Map<ulong, RequestOutcome<TResult>> BySequence => toMap(ToSortedArray());
+    public Map<Ascending<ulong>, ulong, RequestOutcome<TResult>> BySequence => new(ToSortedArray());
 
     /// <summary>Finds the stored outcome of a command.</summary>
     /// <returns>None if the command has not been applied, or the client has already received the answer.</returns>
@@ -61,7 +61,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
 
     /// <inheritdoc/>
     public bool Equals(SessionResults<TResult> other) =>
-        FirstUnanswered == other.FirstUnanswered && BySequence == other.BySequence;
+        FirstUnanswered == other.FirstUnanswered && ToSortedArray().AsSpan().SequenceEqual(other.ToSortedArray());
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is SessionResults<TResult> other && Equals(other);
@@ -89,12 +89,12 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     /// <param name="InOrder">Those that are in order among themselves.</param>
     /// <param name="Unordered">The rest. All numbers are below the last one in <paramref name="InOrder"/>.</param>
     private sealed record OutOfOrderResults(
-        SequenceWindow<RequestOutcome<TResult>> InOrder, Map<ulong, RequestOutcome<TResult>> Unordered)
+        SequenceWindow<RequestOutcome<TResult>> InOrder, Map<Ascending<ulong>, ulong, RequestOutcome<TResult>> Unordered)
     {
-        public static readonly OutOfOrderResults Empty = new(default, []);
+        public static readonly OutOfOrderResults Empty = new(default, default);
 
         public Seq<(ulong Number, RequestOutcome<TResult> Value)> All =>
-            InOrder.All.Concat(toSeq(Unordered.Pairs.Map(pair => (pair.Item1, pair.Item2)))).Strict();
+            InOrder.All.Concat(toSeq(Unordered.AsEnumerable())).Strict();
 
         public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
             sequence > InOrder.Last ? Option<RequestOutcome<TResult>>.None

@@ -32,10 +32,10 @@ public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionRe
 /// if it is in the log several times.
 /// </remarks>
 [Experimental("RXRAFT001")]
-public sealed record SessionTable<TResult>(Map<SessionId, Session<TResult>> ById)
+public sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, Session<TResult>> ById)
 {
     /// <summary>No sessions.</summary>
-    public static readonly SessionTable<TResult> Empty = new(Map<SessionId, Session<TResult>>());
+    public static readonly SessionTable<TResult> Empty = new(Map<Ascending<SessionId>, SessionId, Session<TResult>>());
 
     /// <summary>Opens a session. If there are too many, the least recently used ones are removed.</summary>
     /// <param name="index">The index of the entry that opens the session. It becomes the session id.</param>
@@ -62,7 +62,7 @@ public sealed record SessionTable<TResult>(Map<SessionId, Session<TResult>> ById
     /// <summary>Replaces a session.</summary>
     internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session) => new(ById.SetItem(id, session));
 
-    private static SessionId FindLeastRecentlyUsed(Map<SessionId, Session<TResult>> sessions)
+    private static SessionId FindLeastRecentlyUsed(Map<Ascending<SessionId>, SessionId, Session<TResult>> sessions)
     {
         var (leastRecentlyUsed, lowestIndex) = (SessionId.None, new LogIndex(ulong.MaxValue));
         foreach (var (id, session) in sessions)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -10,7 +11,8 @@ namespace RxRaft.Hosting;
 internal static class RaftGroupRegistration
 {
     /// <summary>See <see cref="RaftServiceCollectionExtensions.AddRaftGroup"/>.</summary>
-    public static OptionsBuilder<TOptions> Add<TOptions, TState, TCommand, TResult>(
+    public static OptionsBuilder<TOptions> Add<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions, TState, TCommand, TResult>(
         IServiceCollection services, string key, IStateMachine<TState, TCommand, TResult> stateMachine,
         Action<RaftBuilder, IServiceProvider> configureNode) where TOptions : RaftGroupOptions
     {

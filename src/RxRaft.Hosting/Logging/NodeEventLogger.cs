@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger transportLogger)
 {
     /// <summary>For each excluded follower, the last term in which a warning was logged.</summary>
-    private Map<NodeId, Term> loggedExclusions = [];
+    private NodeMap<Term> loggedExclusions = [];
 
     private (string Text, MonotonicTime At) loggedQuorumLoss = ("", MonotonicTime.Zero);
 
@@ -46,7 +46,7 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
     private bool IsAlreadyLogged(Reason reason, Term term)
     {
         if (reason is not Reason.FollowerExcluded(var follower, _)) return false;
-        if (loggedExclusions.Find(follower) == term) return true;
+        if (loggedExclusions.Find(follower).Is(term)) return true;
 
         loggedExclusions = loggedExclusions.AddOrUpdate(follower, term);
         return false;

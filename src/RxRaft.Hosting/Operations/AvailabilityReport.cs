@@ -27,13 +27,13 @@ internal sealed record AvailabilityReport(ulong[][] VoterGroups, Dictionary<ulon
 
         var tolerance = new FailureTolerance(
             toSeq(assessment.VoterGroups).Map(ToNodes).Strict(),
-            toMap(assessment.Problems.Select(voter => (new NodeId(voter.Key), voter.Value))));
+            NodeMap.From(assessment.Problems.Select(voter => (new NodeId(voter.Key), voter.Value))));
         foreach (var voter in assessment.VoterGroups.SelectMany(group => group).Select(id => new NodeId(id)))
         {
             var reply = replies.FirstOrDefault(candidate => candidate.Status!.Node.Id == voter.Value);
             if (FindProblem(voter, reply) is { } problem && (problem != VoterProblem.Behind || tolerance.IsAvailable(voter)))
                 tolerance = tolerance.WithProblem(voter, problem);
-            if (reply?.Status!.Leader != leaderId) tolerance = tolerance.WithMissingLinks(voter, Set(new NodeId(leaderId)));
+            if (reply?.Status!.Leader != leaderId) tolerance = tolerance.WithMissingLinks(voter, NodeSet.Of(new NodeId(leaderId)));
         }
 
         // Leaving out a voter that reaches few others may be enough for all of them.
@@ -49,7 +49,7 @@ internal sealed record AvailabilityReport(ulong[][] VoterGroups, Dictionary<ulon
         : reply.Availability?.Problems.TryGetValue(voter.Value, out var own) == true ? own
         : null;
 
-    private static ulong[] ToNumbers(Set<NodeId> nodes) => [.. nodes.AsEnumerable().Select(node => node.Value)];
+    private static ulong[] ToNumbers(NodeSet nodes) => [.. nodes.AsEnumerable().Select(node => node.Value)];
 
-    private static Set<NodeId> ToNodes(ulong[] ids) => toSet(ids.Select(id => new NodeId(id)));
+    private static NodeSet ToNodes(ulong[] ids) => NodeSet.From(ids.Select(id => new NodeId(id)));
 }

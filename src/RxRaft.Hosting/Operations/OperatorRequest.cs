@@ -19,9 +19,9 @@ internal sealed record OperatorRequest(
     /// <inheritdoc cref="OperatorChannel.RequestAsync"/>
     public async Task<OperatorReply?> SendAsync(IPeerRequests peers, NodeId to, CancellationToken cancellationToken)
     {
-        var request = JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
+        var request = JsonSerializer.SerializeToUtf8Bytes(this, OperatorJson.Default.OperatorRequest);
         return await peers.RequestAsync(to, request, cancellationToken).ConfigureAwait(false) is { } reply
-            ? JsonSerializer.Deserialize<OperatorReply>(reply, JsonSerializerOptions.Web)
+            ? JsonSerializer.Deserialize(reply, OperatorJson.Default.OperatorReply)
             : null;
     }
 

@@ -15,11 +15,11 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
     /// <summary>Answers a request that arrived from a peer.</summary>
     public async Task<byte[]> ReplyAsync(NodeId from, byte[] body)
     {
-        var request = JsonSerializer.Deserialize<OperatorRequest>(body, JsonSerializerOptions.Web) ?? throw new JsonException("It is null");
+        var request = JsonSerializer.Deserialize(body, OperatorJson.Default.OperatorRequest) ?? throw new JsonException("It is null");
         var reply = request.Operation == OperatorRequest.Status
             ? status.CreateReply(request)
             : await ExecuteAsync(from, request).ConfigureAwait(false);
-        return JsonSerializer.SerializeToUtf8Bytes(reply, JsonSerializerOptions.Web);
+        return JsonSerializer.SerializeToUtf8Bytes(reply, OperatorJson.Default.OperatorReply);
     }
 
     /// <summary>Executes a change, if this node is the leader of the request's term.</summary>

@@ -66,19 +66,19 @@ internal sealed record ResolvedRaftOptions(
                 $"{nameof(options.Id)} is missing: set it or {nameof(options.IdFromHostName)}"),
         };
 
-    private static Validation<string, Map<NodeId, EndPoint>> ParsePeers(RaftOptions options)
+    private static Validation<string, NodeMap<EndPoint>> ParsePeers(RaftOptions options)
     {
         if (options.Peers.Count == 0)
-            return Fail<string, Map<NodeId, EndPoint>>(
+            return Fail<string, NodeMap<EndPoint>>(
                 $"{nameof(options.Peers)} is empty: it must have the address of every node, including this one");
 
-        return toSeq(options.Peers).Fold(Success<string, Map<NodeId, EndPoint>>([]), (parsed, peer) =>
+        return toSeq(options.Peers).Fold(Success<string, NodeMap<EndPoint>>([]), (parsed, peer) =>
             (parsed, OptionParsing.ParseId(peer.Key), OptionParsing.ParseAddress($"{nameof(options.Peers)}:{peer.Key}", peer.Value))
             .Apply((addresses, id, address) => (Addresses: addresses, Id: id, Address: address))
             .Bind(next => next.Addresses.ContainsKey(next.Id)
-                ? Fail<string, Map<NodeId, EndPoint>>(
+                ? Fail<string, NodeMap<EndPoint>>(
                     $"{nameof(options.Peers)} has {next.Id} twice, also as '{peer.Key}'")
-                : Success<string, Map<NodeId, EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
+                : Success<string, NodeMap<EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
     }
 
     public static Validation<string, Option<TlsOptions>> LoadTls(RaftOptions options)

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
@@ -8,6 +9,8 @@ namespace RxRaft.Hosting;
 /// <summary>
 /// Binds a configuration section to <see cref="RaftOptions"/>, and detects mistakes that the .NET binder ignores or misinterprets.
 /// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
 internal static class StrictOptionsBinder
 {
     private const BindingFlags PropertyLookup = BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase;

@@ -171,7 +171,7 @@ internal sealed class IndexedRun
         }
 
         var checksum = failure is null ? Some(JournalStateEncoding.ComputeChecksum(transition.State)) : None;
-        if (record is not null && (record.StateAfter is { IsVariant: true } || checksum != record.StateChecksum))
+        if (record is not null && (record.StateAfter is { IsVariant: true } || !record.StateChecksum.IsSameAs(checksum)))
         {
             if (record.StateAfter is not { IsVariant: true }) Report(position, failure ?? "the checksum of the state differs");
             if (record.StateAfter is not null) transition = transition with { State = LoadSavedState(position) ?? transition.State };
@@ -212,7 +212,7 @@ internal sealed class IndexedRun
                 return sum.TruncateAfter(new(kept)).Append(entries.Slice(compacted, entries.Count - compacted));
             });
             state = state with { Log = log.WithSnapshot(state.Log.Snapshot, state.Log.Base) };
-            if (Decode(position)!.StateChecksum != JournalStateEncoding.ComputeChecksum(state))
+            if (!Decode(position)!.StateChecksum.Is(JournalStateEncoding.ComputeChecksum(state)))
                 Report(position, "the checksum of the saved state differs");
             return state;
         }

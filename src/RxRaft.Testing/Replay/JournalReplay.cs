@@ -110,7 +110,7 @@ public static class JournalReplay
                 var transition = step(before, recordedStep.Input);
                 var checksum   = JournalStateEncoding.ComputeChecksum(transition.State);
                 state = transition.State;
-                if (recordedStep.StateChecksum == checksum)
+                if (recordedStep.StateChecksum.Is(checksum))
                     return new ReplayEvent.Stepped(stepNumber, file, recordedStep.Offset, before, recordedStep.Input, transition);
 
                 state = null;

@@ -43,7 +43,7 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
     /// recover if too many of them are missing.
     /// </summary>
     private static bool HasQuorum(ScheduleRunner runner, ClusterConfiguration configuration) =>
-        configuration.IsEmpty || configuration.CountVotes(toMap(
+        configuration.IsEmpty || configuration.CountVotes(NodeMap.From(
             runner.Nodes.Filter(node => !runner.HasLostStorage(node)).Map(node => (node, true)))) is VoteResult.Won;
 
     /// <summary>Delivers all messages, then completes the timers, writes and state machine work of every node.</summary>

@@ -28,11 +28,12 @@ internal sealed class RunRecorder
         ? throw new InvalidOperationException(NotAttached)
         : hasMissedStep ? throw new InvalidOperationException("The cluster does not use the algorithm that WrapAlgorithm returned")
         : new(
-            toSeq(observed.Nodes), toMap(observed.Nodes.Map(node => (node, observed.GetClockRate(node)))), observed.Seed,
+            toSeq(observed.Nodes), NodeMap.From(observed.Nodes.Map(node => (node, observed.GetClockRate(node)))), observed.Seed,
             toSeq(scheduleEvents).Strict())
         {
             FirstStarts = toSeq(scheduleEvents.OfType<ScheduleEvent.NodeStart>()).Fold(
-                Map<NodeId, ScheduleEvent.NodeStart>(), (starts, start) => starts.TryAdd(start.Node, start)),
+                NodeMap.Empty<ScheduleEvent.NodeStart>(),
+                (starts, start) => starts.ContainsKey(start.Node) ? starts : starts.Add(start.Node, start)),
         };
 
     /// <summary>Returns an algorithm that records each input, and then calls the given one.</summary>

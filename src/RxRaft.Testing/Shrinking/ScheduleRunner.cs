@@ -8,14 +8,14 @@ internal sealed class ScheduleRunner : IClusterView
 {
     private readonly RecordedRun schedule;
     private readonly ManualScheduler scheduler = new();
-    private readonly Map<NodeId, ScheduledNode> nodes;
+    private readonly NodeMap<ScheduledNode> nodes;
     private readonly Dictionary<MessageOrigin, (NodeId From, NodeId To, RaftMessage Message)> sentMessages = [];
     private readonly ClusterProperties properties;
     private readonly Func<SimulationEvent, Option<string>> additionalProperty;
     private readonly List<SimulationEvent> events = [];
     private readonly List<(ScheduleEvent Event, int FirstResult)> appliedEvents = [];
     private readonly Dictionary<NodeId, ScheduleEvent.NodeStart> lastStarts = [];
-    private Set<NodeId> nodesWithLostStorage = [];
+    private NodeSet nodesWithLostStorage = [];
     private List<(MessageOrigin Origin, NodeId From, NodeId To)> undeliveredMessages = [];
     private int lastEventNumber;
 
@@ -24,7 +24,7 @@ internal sealed class ScheduleRunner : IClusterView
     {
         (this.schedule, this.additionalProperty) = (schedule, additionalProperty);
         properties = new ClusterProperties(this);
-        nodes = toMap(schedule.Nodes.Map(node => (node, new ScheduledNode(
+        nodes = NodeMap.From(schedule.Nodes.Map(node => (node, new ScheduledNode(
             node, schedule.ClockRates[node], step, () => Now, scheduler, RecordEvent,
             (origin, to, message) => RecordSentMessage(origin, node, to, message)))).Strict());
         foreach (var (node, start) in schedule.FirstStarts) nodes[node].KeepBootstrapOf(start);
@@ -116,7 +116,7 @@ internal sealed class ScheduleRunner : IClusterView
         appliedEvents.Add((scheduleEvent, firstResult));
         if (scheduleEvent is not ScheduleEvent.NodeStart start) return true;
 
-        if (IsRestartWithLostStorage(start)) nodesWithLostStorage = nodesWithLostStorage.AddOrUpdate(start.Node);
+        if (IsRestartWithLostStorage(start)) nodesWithLostStorage = nodesWithLostStorage.Add(start.Node);
         lastStarts[start.Node] = start;
         return true;
     }

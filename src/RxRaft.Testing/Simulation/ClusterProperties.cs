@@ -9,11 +9,11 @@ namespace RxRaft.Testing;
 /// </remarks>
 internal sealed class ClusterProperties(IClusterView cluster)
 {
-    private Map<Term, NodeId> leaders = [];
+    private Map<Ascending<Term>, Term, NodeId> leaders;
     private Term lastTakeover;          // the latest term whose leader has stopped waiting for old leases, or never had to
     private Term lastCommitTerm;        // the latest term whose leader has committed entries
-    private Map<(NodeId, Term), NodeId> votes = [];
-    private Set<(NodeId, Term)> candidates = [];
+    private Map<Ascending<(NodeId, Term)>, (NodeId, Term), NodeId> votes;
+    private Set<Ascending<(NodeId, Term)>, (NodeId, Term)> candidates;
     private readonly Dictionary<NodeId, NodeInfo> lastSenders = [];
     private readonly Dictionary<LogPosition, (LogPosition Previous, Payload Payload)> entries = [];
     private readonly Dictionary<LogIndex, LogPosition> committed = [];
@@ -46,7 +46,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 if (transition.State.Role is Role.Leader && before.Role is not Role.Leader) CheckNewLeader(transition.State);
                 if (HasTakenOver(transition.State) && !HasTakenOver(before)) CheckLeaseSafety(transition.State);
                 if (before.Role is Role.Leader && transition.State.CommitIndex > before.CommitIndex) CheckLeaseReads(transition.State);
-                if (!transition.State.LeaseEnd.Equals(before.LeaseEnd)) CheckLeaseExtension(transition.State);
+                if (!transition.State.LeaseEnd.IsSameAs(before.LeaseEnd)) CheckLeaseExtension(transition.State);
                 break;
 
             case SimulationEvent.Sent(_, var from, var to, var message):
@@ -93,7 +93,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
     private void CheckVoteIsStable(NodeState before, NodeState voter)
     {
         var sameTerm = voter.CurrentTerm == before.CurrentTerm;
-        if (sameTerm && voter.VotedFor.Equals(before.VotedFor)) return;
+        if (sameTerm && voter.VotedFor.IsSameAs(before.VotedFor)) return;
 
         Require("One vote per term", !sameTerm || before.VotedFor.IsNone,
             () => $"{voter.Self} changed its vote in {voter.CurrentTerm} from {before.VotedFor} to {voter.VotedFor}");

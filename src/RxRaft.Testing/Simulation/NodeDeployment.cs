@@ -31,7 +31,8 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
     {
         if (options.Origin is not ClusterOrigin.Bootstrapped || options.NewMembers.Contains(id) || state.Metadata is not null) return state;
 
-        var nodes = toMap(toSeq(options.Configuration.Members).Map(node => (node, new NodeDeployment(node, options).PredictFirstStart())));
+        var nodes = NodeMap.From(
+            toSeq(options.Configuration.Members).Map(node => (node, new NodeDeployment(node, options).PredictFirstStart())));
         var first = Bootstrap.CreateFirstConfiguration(options.Configuration, nodes, options.Seed);
         var members = nodes.Map(node => node with { Cluster = first.Metadata.Identity });
         var snapshot = state.Log.Snapshot;

@@ -19,7 +19,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     private readonly IScheduler scheduler;
     private readonly SimulatedClusterOptions options;
     private readonly IStopwatch stopwatch;
-    private readonly Map<NodeId, SimulatedNode> nodesById;
+    private readonly NodeMap<SimulatedNode> nodesById;
     private readonly Subject<SimulationEvent> events = new();
     private readonly Subject<(NodeId Node, Effect Effect)> startingEffects = new();
     private readonly ClusterProperties properties;
@@ -40,7 +40,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), options.Network, toSeq(Nodes), PublishEvent);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         if (options.ChecksDeterminism) options = new DeterminismChecks(properties).AddTo(options);
-        nodesById = toMap(Nodes.Select(id =>
+        nodesById = NodeMap.From(Nodes.Select(id =>
             (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).ToList());
         Hosts = options.CreateHosts?.Invoke(this);
     }
@@ -65,7 +65,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         Nodes.Where(node => nodesById[node] is { Node: not null, State.Role: Role.Leader }).ToValueList();
 
     /// <summary>The running leader with the latest term, if there is a leader.</summary>
-    public Option<NodeId> Leader => nodesById.Fold(Option<NodeState>.None, (latest, node) =>
+    public Option<NodeId> Leader => nodesById.Fold(Option<NodeState>.None, (latest, _, node) =>
         node is { Node: not null, State.Role: Role.Leader }
         && latest.ForAll(other => other.CurrentTerm < node.State.CurrentTerm) ? node.State : latest)
         .Map(leader => leader.Self);

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -10,12 +12,12 @@ public sealed class SimulatedNetwork
     private readonly IScheduler scheduler;
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random;
-    private readonly Map<NodeId, Subject<Input.Receive>> inboxes;
-    private readonly Map<NodeId, Subject<NodeId>> refusals, busyLinks;
+    private readonly NodeMap<Subject<Input.Receive>> inboxes;
+    private readonly NodeMap<Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
-    private Set<(NodeId From, NodeId To)> cutLinks = [];
-    private Set<NodeId> isolatedNodes = [];
-    private Map<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
+    private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
+    private NodeSet isolatedNodes = [];
+    private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
 
     internal SimulatedNetwork(
         IScheduler scheduler, IStopwatch stopwatch, SeededRandom random, NetworkFaults faults, Seq<NodeId> nodes,
@@ -23,9 +25,9 @@ public sealed class SimulatedNetwork
     {
         (this.scheduler, this.stopwatch, this.random, this.publishEvent) = (scheduler, stopwatch, random, publishEvent);
         Faults = faults;
-        inboxes = toMap(nodes.Map(node => (node, new Subject<Input.Receive>())).Strict());
-        refusals = toMap(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
-        busyLinks = toMap(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
+        inboxes = NodeMap.From(nodes.Map(node => (node, new Subject<Input.Receive>())).Strict());
+        refusals = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
+        busyLinks = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
     }
 
     /// <summary>Latency and random faults. A change applies to messages that are sent after it.</summary>
@@ -43,14 +45,14 @@ public sealed class SimulatedNetwork
 
     /// <summary>Cuts one direction of a link. Messages in flight are lost too.</summary>
     public void CutLink(NodeId from, NodeId to) =>
-        UpdateLinks(cutLinks.AddOrUpdate((from, to)), isolatedNodes, $"link from {from} to {to} cut");
+        UpdateLinks(cutLinks.Add((from, to)), isolatedNodes, $"link from {from} to {to} cut");
 
     /// <summary>Restores one direction of a link. No message passes while either node is isolated.</summary>
     public void HealLink(NodeId from, NodeId to) =>
         UpdateLinks(cutLinks.Remove((from, to)), isolatedNodes, $"link from {from} to {to} restored");
 
     /// <summary>Isolates a node from all others, in both directions. Messages in flight are lost too.</summary>
-    public void IsolateNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.AddOrUpdate(node), $"{node} isolated");
+    public void IsolateNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.Add(node), $"{node} isolated");
 
     /// <summary>Ends the isolation of a node. Links that were cut by <see cref="CutLink"/> stay cut.</summary>
     public void ReconnectNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.Remove(node), $"{node} reconnected");
@@ -64,7 +66,7 @@ public sealed class SimulatedNetwork
     public void RefuseConnection(NodeId from, NodeId to)
     {
         var latency = random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
-        var untilLastMessage = lastArrivals.Find((to, from)).IfNone(TimeSpan.Zero) - stopwatch.Elapsed;
+        var untilLastMessage = lastArrivals.GetValueOrDefault((to, from)) - stopwatch.Elapsed;
         scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals[from].OnNext(to));
     }
 
@@ -79,9 +81,9 @@ public sealed class SimulatedNetwork
     internal ITransport CreateTransport(NodeId node, IObservable<Unit>? processEnded = null) =>
         new NodeTransport(this, node, processEnded);
 
-    private void UpdateLinks(Set<(NodeId, NodeId)> links, Set<NodeId> nodes, string description)
+    private void UpdateLinks(ImmutableHashSet<(NodeId, NodeId)> links, NodeSet nodes, string description)
     {
-        if (links.Equals(cutLinks) && nodes.Equals(isolatedNodes)) return;
+        if (links.SetEquals(cutLinks) && nodes.Equals(isolatedNodes)) return;
 
         (cutLinks, isolatedNodes) = (links, nodes);
         publishEvent(new SimulationEvent.LinksChanged(stopwatch.Elapsed, description));
@@ -109,9 +111,9 @@ public sealed class SimulatedNetwork
         if (mayBeReordered) arrival += random.NextBetween(TimeSpan.Zero, Faults.MaxReorderingDelay);
         else
         {
-            var previousArrival = lastArrivals.Find((from, to)).IfNone(TimeSpan.Zero);
+            var previousArrival = lastArrivals.GetValueOrDefault((from, to));
             arrival = arrival < previousArrival ? previousArrival : arrival;
-            lastArrivals = lastArrivals.AddOrUpdate((from, to), arrival);
+            lastArrivals[(from, to)] = arrival;
         }
 
         scheduler.Schedule(arrival - stopwatch.Elapsed, () => DeliverOrDrop(from, to, message));

@@ -144,8 +144,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         };
     }
 
-    private static Set<NodeId> CreateNewMembers(int size, int count) =>
-        toSet(Range(size + 1, count).Map(id => new NodeId((ulong)id)));
+    private static NodeSet CreateNewMembers(int size, int count) =>
+        NodeSet.From(Range(size + 1, count).Map(id => new NodeId((ulong)id)));
 
     private static FaultKinds ChooseFaultKinds(SeededRandom random) => new()
     {

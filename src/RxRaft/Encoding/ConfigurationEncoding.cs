@@ -6,10 +6,10 @@ namespace RxRaft.Transport;
 internal static class ConfigurationEncoding
 {
     /// <summary>Returns the members of a configuration. Only a joint configuration has next voters.</summary>
-    private static (Set<NodeId> Voters, Set<NodeId> NextVoters, Set<NodeId> Learners) GetMembers(
+    private static (NodeSet Voters, NodeSet NextVoters, NodeSet Learners) GetMembers(
         ClusterConfiguration configuration) => configuration switch
         {
-            ClusterConfiguration.Simple(var voters, var learners) => (voters, Set<NodeId>(), learners),
+            ClusterConfiguration.Simple(var voters, var learners) => (voters, NodeSet.Empty, learners),
             ClusterConfiguration.Joint(var oldVoters, var nextVoters, var learners) => (oldVoters, nextVoters, learners),
             _ => throw Unreachable.Case(configuration),
         };
@@ -23,13 +23,13 @@ internal static class ConfigurationEncoding
         .Match(configuration => configuration, problem => throw new InvalidFrameException($"Invalid configuration: {problem}"));
 
     /// <summary>Appends the ids of some nodes, in ascending order.</summary>
-    public static void WriteNodes(RepeatedField<ulong> destination, Set<NodeId> nodes)
+    public static void WriteNodes(RepeatedField<ulong> destination, NodeSet nodes)
     {
         foreach (var node in nodes) destination.Add(node.Value);
     }
 
     /// <summary>Reads a set of node ids. Ignores duplicates.</summary>
-    public static Set<NodeId> ReadSet(RepeatedField<ulong> source) => source.Fold(Set<NodeId>(), (nodes, id) => nodes.AddOrUpdate(new(id)));
+    public static NodeSet ReadSet(RepeatedField<ulong> source) => source.Fold(NodeSet.Empty, (nodes, id) => nodes.Add(new(id)));
 
     /// <summary>Converts a configuration with its metadata.</summary>
     public static Proto.Configuration ToProto(ClusterConfiguration configuration)

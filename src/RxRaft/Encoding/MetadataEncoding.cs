@@ -58,14 +58,14 @@ internal static class MetadataEncoding
         ? ClusterMetadata.Empty
         : new(
             ReadLevel(proto.LibraryLevel), new(proto.Identity), FromProto(proto.Timeouts),
-            toMap(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))),
+            NodeMap.From(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))),
             ConfigurationEncoding.ReadSet(proto.Removed))
         {
             FeatureLevel = Math.Max(1, proto.FeatureLevel),
             Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex = new(proto.RestoreIndex),
-            Addresses    = toMap(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
-            AddressChanges = toMap(proto.AddressChanges.Select(change =>
+            Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
+            AddressChanges = NodeMap.From(proto.AddressChanges.Select(change =>
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),
         };
 
@@ -105,7 +105,7 @@ internal static class MetadataEncoding
     }
 
     public static NodeMetadata FromProto(Proto.NodeMetadata proto) => new(
-        FromProto(proto.Info), toMap(proto.Peers.Select(peer => (new NodeId(peer.Key), FromProto(peer.Value)))),
+        FromProto(proto.Info), NodeMap.From(proto.Peers.Select(peer => (new NodeId(peer.Key), FromProto(peer.Value)))),
         new(proto.PromisedTimeout), ConfigurationEncoding.FromProto(proto.FirstConfiguration))
     {
         AbandonedDisk = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,

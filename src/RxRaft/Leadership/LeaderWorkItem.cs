@@ -84,7 +84,7 @@ internal sealed class LeaderWorkItem(
     private async Task RunAfter(Task previousRun, Lease lease, CancellationToken leaseLost)
     {
         await previousRun.ContinueInline();
-        if (leaseLost.IsCancellationRequested || finishedTerm == lease.Term) return;
+        if (leaseLost.IsCancellationRequested || finishedTerm.Is(lease.Term)) return;
 
         try
         {

@@ -8,6 +8,12 @@ namespace RxRaft;
 /// <param name="Term">The node's current term.</param>
 public readonly record struct Leadership(Option<NodeId> Leader, Term Term)
 {
+    /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
+    public bool Equals(Leadership other) => Leader.IsSameAs(other.Leader) && Term == other.Term;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Term.GetHashCode();
+
     /// <summary>Returns, for example, "S3 leads T4" or "no leader in T4".</summary>
     public override string ToString() => Leader.Case is NodeId leader ? $"{leader} leads {Term}" : $"no leader in {Term}";
 }

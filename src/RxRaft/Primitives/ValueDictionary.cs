@@ -6,8 +6,10 @@ using System.Linq;
 namespace RxRaft;
 
 /// <summary>Shows a map as a dictionary of .NET, in the order of its keys. It is compared by value.</summary>
-internal sealed class ValueDictionary<TKey, TValue>(Map<TKey, TValue> map) : IReadOnlyDictionary<TKey, TValue>
+internal sealed class ValueDictionary<TKey, TValue>(IEnumerable<(TKey, TValue)> pairs) : IReadOnlyDictionary<TKey, TValue>
 {
+    private readonly Map<Ascending<TKey>, TKey, TValue> map = new(pairs);
+
     public int Count => map.Count;
 
     public IEnumerable<TKey> Keys => map.Keys;
@@ -35,7 +37,7 @@ internal sealed class ValueDictionary<TKey, TValue>(Map<TKey, TValue> map) : IRe
     public override bool Equals(object? obj) =>
         obj is ValueDictionary<TKey, TValue> other && Keys.SequenceEqual(other.Keys) && Values.SequenceEqual(other.Values);
 
-    public override int GetHashCode() => map.GetHashCode();
+    public override int GetHashCode() => Count;
 
     public override string ToString() => $"[{string.Join(", ", this.Select(pair => $"{pair.Key}: {pair.Value}"))}]";
 }
@@ -43,9 +45,8 @@ internal sealed class ValueDictionary<TKey, TValue>(Map<TKey, TValue> map) : IRe
 /// <summary>Creates a <see cref="ValueDictionary{TKey, TValue}"/>.</summary>
 internal static class ValueDictionaryExtensions
 {
-    public static IReadOnlyDictionary<TKey, TValue> ToValueDictionary<TKey, TValue>(this Map<TKey, TValue> map) =>
-        new ValueDictionary<TKey, TValue>(map);
+    public static IReadOnlyDictionary<NodeId, T> ToValueDictionary<T>(this NodeMap<T> map) => new ValueDictionary<NodeId, T>(map);
 
     public static IReadOnlyDictionary<TKey, TValue> ToValueDictionary<TKey, TValue>(this IReadOnlyDictionary<TKey, TValue> pairs) =>
-        pairs as ValueDictionary<TKey, TValue> ?? new(toMap(pairs.Select(pair => (pair.Key, pair.Value))));
+        pairs as ValueDictionary<TKey, TValue> ?? new(pairs.Select(pair => (pair.Key, pair.Value)));
 }

@@ -38,12 +38,12 @@ internal static class MemberProbe
     }
 
     private static IEnumerable<(NodeId Node, string Address)> GetTargets(
-        IReadOnlyDictionary<ulong, string> given, params Map<NodeId, string>[] known) =>
+        IReadOnlyDictionary<ulong, string> given, params NodeMap<string>[] known) =>
         given.Select(target => (new NodeId(target.Key), target.Value))
             .Concat(known.SelectMany(addresses => addresses.AsEnumerable())).Distinct();
 
     private static async Task<Seq<string>> RequireSilenceAsync(
-        Set<NodeId> members, (NodeId Node, string Address)[] targets, ProbeOptions options, string advice,
+        NodeSet members, (NodeId Node, string Address)[] targets, ProbeOptions options, string advice,
         CancellationToken cancellationToken)
     {
         var warnings = await Task.WhenAll(

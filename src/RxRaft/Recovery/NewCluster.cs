@@ -25,7 +25,7 @@ internal static class NewCluster
         var (identity, disk) = (ClusterIdentity.FromRandom(drawRandom()), new DiskId(drawRandom()));
         var latest   = old.Configuration.Metadata;
         var timeouts = latest.Timeouts;
-        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, Map((self, disk)), []);
+        var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, NodeMap.Of((self, disk)), []);
 
         var snapshot = old.Snapshot with { Configuration = Replace(old.Snapshot.Configuration) };
         LogEntry[] entries = [.. old.EntriesAfter(old.Base.Index)];

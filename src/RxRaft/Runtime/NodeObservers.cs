@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -60,9 +61,11 @@ internal sealed class NodeObservers
         Guard(standings.Select(moment => select(moment.State)).DistinctUntilChanged(), name);
 
     /// <summary>Observes a value that also depends on whether the node holds its lease. That is checked again at the delivery.</summary>
-    public IObservable<T> ObserveLease<T>(Func<NodeState, bool, T> select, [CallerMemberName] string name = "")
+    public IObservable<T> ObserveLease<T>(
+        Func<NodeState, bool, T> select, IEqualityComparer<T>? comparer = null, [CallerMemberName] string name = "")
     {
-        var values = standings.Select(moment => select(moment.State, HoldsLease(moment))).DistinctUntilChanged();
+        var values = standings.Select(moment => select(moment.State, HoldsLease(moment)))
+            .DistinctUntilChanged(comparer ?? EqualityComparer<T>.Default);
         return Guard(Observable.Using(KeepTimerRunning, _ => values), name);
     }
 
@@ -122,9 +125,9 @@ internal sealed class NodeObservers
     private static bool HasSameStanding(NodeState before, NodeState after) =>
         before.CurrentTerm == after.CurrentTerm
         && before.Role.GetType() == after.Role.GetType()
-        && (after.Role is not Role.Follower || ReferenceEquals(before.Role, after.Role) || before.LeaderId == after.LeaderId)
+        && (after.Role is not Role.Follower || ReferenceEquals(before.Role, after.Role) || before.LeaderId.IsSameAs(after.LeaderId))
         && ReferenceEquals(before.Configuration, after.Configuration)
-        && ((before.Alarms.IsEmpty && after.Alarms.IsEmpty) || before.Alarms == after.Alarms);
+        && ((before.Alarms.IsEmpty && after.Alarms.IsEmpty) || before.Alarms.Equals<Ascending<Alarm>>(after.Alarms));
 
     private bool HoldsLease(NodeMoment moment) =>
         moment is { Lease: { } lease, State.Role: Role.Leader } && lease.Term == moment.State.CurrentTerm && Leases.IsHeld(lease);

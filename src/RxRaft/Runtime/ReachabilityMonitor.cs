@@ -16,8 +16,8 @@ internal sealed class ReachabilityMonitor(ITransport transport, Func<NodeState> 
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(500);
 
-    private Map<NodeId, int> failedSamples = [];
-    private Set<NodeId> reported = [];
+    private NodeMap<int> failedSamples = [];
+    private NodeSet reported = [];
     private string? alarm;
 
     /// <summary>Emits an input for each change. Subscribe only once.</summary>
@@ -33,9 +33,9 @@ internal sealed class ReachabilityMonitor(ITransport transport, Func<NodeState> 
         var state = getState();
         var failed = toSeq(state.Configuration.MemberSet.Remove(state.Self))
             .Filter(member => !transport.IsKnownNode(member) || !transport.IsReachable(member));
-        failedSamples = toMap(failed.Map(member => (member, Math.Min(AlarmSamples, failedSamples.Find(member).IfNone(0) + 1))).Strict());
+        failedSamples = NodeMap.From(failed.Map(member => (member, Math.Min(AlarmSamples, failedSamples.Find(member).IfNone(0) + 1))));
 
-        var unreachable = toSet(FindFailedFor(ReportSamples));
+        var unreachable = NodeSet.From(FindFailedFor(ReportSamples));
         if (!unreachable.Equals(reported)) observer.OnNext(new Input.ReachabilityChanged(unreachable));
         reported = unreachable;
 

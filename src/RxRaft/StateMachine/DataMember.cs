@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -11,6 +12,8 @@ namespace RxRaft;
 /// <param name="Name">Its name in the source code; that of its property if it has one.</param>
 /// <param name="Field">The field.</param>
 /// <param name="Property">The property that exposes the field, judged by its name; null if there is none.</param>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.UsedMembers)]
 internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Property)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;

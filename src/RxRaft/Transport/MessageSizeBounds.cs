@@ -31,12 +31,15 @@ internal static class MessageSizeBounds
 
     /// <summary>Returns an error message for each limit that allows larger messages than the transport can send.</summary>
     /// <param name="maxMessageBytes">The transport's <see cref="ITransport.MaxMessageBytes"/>.</param>
-    public static Seq<string> FindProblems(Limits limits, long maxMessageBytes) =>
-        Seq<(string Name, int Value, long Bytes)>(
-            (nameof(Limits.MaxAppendBytes), limits.MaxAppendBytes, ForAppend(limits.MaxAppendBytes)),
-            (nameof(Limits.MaxCommandBytes), limits.MaxCommandBytes, ForSinglePayload(limits.MaxCommandBytes)),
-            (nameof(Limits.SnapshotChunkBytes), limits.SnapshotChunkBytes, ForSinglePayload(limits.SnapshotChunkBytes)))
-        .Filter(limit => limit.Bytes > maxMessageBytes)
-        .Map(limit => TextFormat.Invariant($"{limit.Name} is {limit.Value}: its messages may have {limit.Bytes} bytes, but ")
-            + TextFormat.Invariant($"the transport's {nameof(ITransport.MaxMessageBytes)} is {maxMessageBytes}")).Strict();
+    public static Seq<string> FindProblems(Limits limits, long maxMessageBytes)
+    {
+        return ProblemList.Of(
+            Check(nameof(Limits.MaxAppendBytes), limits.MaxAppendBytes, ForAppend(limits.MaxAppendBytes)),
+            Check(nameof(Limits.MaxCommandBytes), limits.MaxCommandBytes, ForSinglePayload(limits.MaxCommandBytes)),
+            Check(nameof(Limits.SnapshotChunkBytes), limits.SnapshotChunkBytes, ForSinglePayload(limits.SnapshotChunkBytes)));
+
+        (bool, string) Check(string name, int value, long bytes) => (bytes > maxMessageBytes,
+            TextFormat.Invariant($"{name} is {value}: its messages may have {bytes} bytes, but ")
+            + TextFormat.Invariant($"the transport's {nameof(ITransport.MaxMessageBytes)} is {maxMessageBytes}"));
+    }
 }

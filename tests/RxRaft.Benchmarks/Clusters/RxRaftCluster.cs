@@ -98,7 +98,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
     }
 
     private void AddNode(
-        NodeId id, IPEndPoint endPoint, Map<NodeId, EndPoint> peers, StorageKind storage, string? journalDirectory,
+        NodeId id, IPEndPoint endPoint, NodeMap<EndPoint> peers, StorageKind storage, string? journalDirectory,
         bool allowSynchronousContinuations)
     {
         var transport = TcpTransport.Start(

@@ -51,7 +51,7 @@ public class ConfigurationFactoryTests
     public void Valid_member_lists_become_a_configuration()
     {
         Assert.Equal(ClusterConfiguration.Empty, ConfigurationFactory.CreateSimple([], []));
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S1, S3), Set<NodeId>()), ConfigurationFactory.CreateSimple(Ids("3 1"), []));
+        Assert.Equal(new ClusterConfiguration.Simple(Set(S1, S3), NodeSet.Empty), ConfigurationFactory.CreateSimple(Ids("3 1"), []));
         Assert.Equal(WithLearners(2, S3, S4), ConfigurationFactory.CreateSimple(Ids("2 1"), Ids("4 3")));
         Assert.Equal(
             new ClusterConfiguration.Joint(Set(S1, S2), Set(S2, S3), Set(S1, S4)),

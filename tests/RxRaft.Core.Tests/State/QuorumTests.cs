@@ -138,6 +138,6 @@ public class QuorumTests
                select values.Append((ulong)value).ToArray(),
         ]);
 
-    private static Map<NodeId, bool> ToMap((NodeId Voter, bool? Vote)[] votes) =>
+    private static NodeMap<bool> ToMap((NodeId Voter, bool? Vote)[] votes) =>
         toMap(votes.Where(ballot => ballot.Vote is not null).Select(ballot => (ballot.Voter, ballot.Vote == true)));
 }

@@ -30,7 +30,7 @@ public class RejectionCauseTests
 
     [Fact]
     public void Cluster_without_voters_is_an_invalid_request() =>
-        HasCause(RejectionCause.InvalidRequest, Leader().ChangeMembership(new MembershipChange.Replace(Set<NodeId>(), Set(S1))));
+        HasCause(RejectionCause.InvalidRequest, Leader().ChangeMembership(new MembershipChange.Replace(NodeSet.Empty, Set(S1))));
 
     [Fact]
     public void Transfer_to_a_node_outside_the_cluster_has_no_voter() =>

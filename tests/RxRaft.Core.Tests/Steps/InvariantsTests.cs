@@ -136,5 +136,5 @@ public class InvariantsTests
     }
 
     private static Payload.Configure Without(NodeId node) =>
-        new(new ClusterConfiguration.Simple(ClusterOf(3).MemberSet.Remove(node), Set<NodeId>()));
+        new(new ClusterConfiguration.Simple(ClusterOf(3).MemberSet.Remove(node), NodeSet.Empty));
 }

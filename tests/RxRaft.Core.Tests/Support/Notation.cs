@@ -38,7 +38,7 @@ internal static class Notation
         Founded(new ClusterConfiguration.Simple(Set(S2, S3), Set(S1)));
 
     public static ClusterConfiguration Joint(NodeId[] old, NodeId[] @new) =>
-        Founded(new ClusterConfiguration.Joint(toSet(old), toSet(@new), Set<NodeId>()));
+        Founded(new ClusterConfiguration.Joint(toSet(old), toSet(@new), NodeSet.Empty));
 
     /// <summary>These members with the metadata of the cluster, as in a log.</summary>
     public static ClusterConfiguration Founded(ClusterConfiguration members) => FoundedCluster.AddMetadata(members, Given.Settings);

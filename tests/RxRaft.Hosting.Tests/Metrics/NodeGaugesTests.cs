@@ -101,7 +101,7 @@ public sealed class NodeGaugesTests : IDisposable
                         Request, new NodeId(2), MonotonicTime.Zero, IsTargetNotified: false,
                         Repeat((Option<NodeId>.None, new Proposal(new Payload.Noop())), 2), 0), Round.Zero)),
             ForwardedRequests = new ForwardedRequests(
-                Map((Request, MonotonicTime.Zero)), None, Seq1(Request), Repeat(Request, 2), Seq1((LogIndex.Zero, Repeat(Request, 3)))),
+                new([(Request, MonotonicTime.Zero)]), None, Seq1(Request), Repeat(Request, 2), Seq1((LogIndex.Zero, Repeat(Request, 3)))),
         };
     }
 

@@ -17,8 +17,9 @@ public sealed class TransportMetricsTests
         using var meter = new Meter("transport metrics");
         var counters = new TransportCounters(
             1, 2, 3, 4, 5, 6, 7, 8,
-            Map((ConnectionRejectionReason.UnknownNode, 9L), (ConnectionRejectionReason.TooManyHandshakes, 10L)).ToValueDictionary());
-        var queueSizes = Map((new NodeId(2), new SendQueueSize(11, 12)), (new NodeId(3), new SendQueueSize(13, 14)));
+            new ValueDictionary<ConnectionRejectionReason, long>(
+                [(ConnectionRejectionReason.UnknownNode, 9L), (ConnectionRejectionReason.TooManyHandshakes, 10L)]));
+        var queueSizes = NodeMap.Of((new NodeId(2), new SendQueueSize(11, 12)), (new NodeId(3), new SendQueueSize(13, 14)));
         TransportMetrics.Add(meter, () => counters, () => [.. queueSizes.ToValueDictionary()]);
 
         Assert.Equal("network.io.direction=receive 3, network.io.direction=transmit 1", Format(meter, "rxraft.transport.messages"));

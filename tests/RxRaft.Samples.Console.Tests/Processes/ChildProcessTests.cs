@@ -13,7 +13,7 @@ public sealed class ChildProcessTests : IDisposable
     public async Task Description_is_readable_while_the_process_is_killed_and_restarted()
     {
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.GetPorts(1)[0]);
-        var cluster = Map((new NodeId(1), (EndPoint)address));
+        var cluster = new NodeAddresses { [new(1)] = address };
         var child = new ChildProcess(new(new NodeId(1), cluster, address, root), report: (_, _) => { });
         var isDone = false;
         var reader = Task.Factory.StartNew(

@@ -111,7 +111,7 @@ public sealed class NodeProgramTests : IDisposable
     public void Node_that_cannot_start_releases_its_port_and_its_directory()
     {
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.GetPorts(1)[0]);
-        var options = new NodeOptions(new NodeId(1), Map((new NodeId(1), (EndPoint)address)), address, root)
+        var options = new NodeOptions(new NodeId(1), new() { [new(1)] = address }, address, root)
         {
             Settings = ProtocolSettings.Paper with { HeartbeatInterval = TimeSpan.Zero },
         };

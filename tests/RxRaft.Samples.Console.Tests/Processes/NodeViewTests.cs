@@ -101,7 +101,7 @@ public sealed class NodeViewTests
     private static string[] GetLines(NodeStatus status, int width, int height, string? processList = null)
     {
         var self    = status.State.Self;
-        var options = new NodeOptions(self, Map<NodeId, EndPoint>(), new IPEndPoint(IPAddress.Loopback, 7001), "data/1");
+        var options = new NodeOptions(self, [], new IPEndPoint(IPAddress.Loopback, 7001), "data/1");
         var view    = new NodeView(options, status, MessageRate: 20, Events: [], self, Optional(processList));
         return ScreenText.GetLines(view.Draw(width, height), width);
     }

@@ -10,7 +10,7 @@ public sealed class PeerConnectionTests
     {
         var peer = new NodeId(2);
         var address = new IPEndPoint(IPAddress.Loopback, 7002);
-        var initial = Map<NodeId, PeerConnection>();
+        var initial = NodeMap.Empty<PeerConnection>();
         var outbound = PeerConnection.Update(
             initial, new TransportEvent.Connected(peer, ConnectionDirection.Outbound, address, ProtocolVersion: 1));
         var both = PeerConnection.Update(

@@ -56,5 +56,5 @@ public sealed class StoreRequestsTests
     private static ClusterConfiguration CreateConfiguration(ulong[] voters, ulong[] learners) =>
         new ClusterConfiguration.Simple(CreateIds(voters), CreateIds(learners));
 
-    private static Set<NodeId> CreateIds(ulong[] ids) => toSet(ids.Select(id => new NodeId(id)));
+    private static NodeSet CreateIds(ulong[] ids) => toSet(ids.Select(id => new NodeId(id)));
 }

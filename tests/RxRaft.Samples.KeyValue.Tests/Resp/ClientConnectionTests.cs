@@ -200,7 +200,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime
     private static ClientSession CreateSession(string? password, string? operatorPassword = null)
     {
         var (nodeId, endPoint) = (new NodeId(1), new IPEndPoint(IPAddress.Loopback, 1));
-        var addresses = Map((nodeId, (EndPoint)endPoint));
+        var addresses = new NodeAddresses { [nodeId] = endPoint };
         var options   = new StoreOptions(nodeId, addresses, addresses, "none")
         {
             RaftEndPoint   = endPoint,

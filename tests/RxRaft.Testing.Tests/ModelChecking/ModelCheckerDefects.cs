@@ -71,7 +71,7 @@ internal static class ModelCheckerDefects
         if (input is not Input.ChangeMembership || state.Role is not Role.Leader || state.Configuration is not ClusterConfiguration.Simple)
             return Raft.Step(state, input);
 
-        var leaderOnly = new ClusterConfiguration.Simple(Set(state.Self), Set<NodeId>());
+        var leaderOnly = new ClusterConfiguration.Simple(Set(state.Self), NodeSet.Empty);
         var entry = new LogEntry(new(state.CurrentTerm, state.Log.LastIndex.Next), new Payload.Configure(leaderOnly));
         return ReplaceState(state, state with { Log = state.Log.Append(Seq1(entry)) }, state.ToTransition());
     }

@@ -9,7 +9,7 @@ internal sealed class TestJournals : IDisposable
     public static readonly SnapshotPolicy FrequentSnapshots = new() { Entries = 20, TrailingEntries = 5 };
 
     private readonly DirectoryInfo root = Directory.CreateTempSubdirectory("journals-");
-    private readonly Map<NodeId, Journal> journals;
+    private readonly NodeMap<Journal> journals;
 
     /// <summary>Opens a journal for each of the nodes.</summary>
     public TestJournals(Seq<NodeId> nodes) => journals = toMap(nodes.Map(node => (node, Journal.Open(GetPath(node)))).Strict());
@@ -35,7 +35,7 @@ internal sealed class TestJournals : IDisposable
     /// Records a simulated cluster of S1 to S3 with elections, commands, a crash and the new member S4. Then closes the journals.
     /// </summary>
     /// <returns>The last state of each node that has a journal.</returns>
-    public Map<NodeId, NodeState> RecordCluster(ulong seed)
+    public NodeMap<NodeState> RecordCluster(ulong seed)
     {
         var lastStates = RunCluster(seed);
         Close();
@@ -48,7 +48,7 @@ internal sealed class TestJournals : IDisposable
         root.Delete(recursive: true);
     }
 
-    private Map<NodeId, NodeState> RunCluster(ulong seed)
+    private NodeMap<NodeState> RunCluster(ulong seed)
     {
         using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed) with
         {

@@ -157,7 +157,7 @@ public sealed class QuorumRecoveryTests
     public async Task Address_without_a_port_is_refused() => Assert.StartsWith(
         "The address of S2", await Refuse(OldCluster.Create(), TwoLost with { Addresses = new Dictionary<ulong, string> { [2] = "kv" } }));
 
-    private static Set<NodeId> Ids(params ulong[] ids) => ClusterConfiguration.Of(ids).MemberSet;
+    private static NodeSet Ids(params ulong[] ids) => ClusterConfiguration.Of(ids).MemberSet;
 
     private static Task<NewClusterReport> Recover(SimulatedFileSystem files, RecoveryOptions options, params StoppedStorage[] others) =>
         QuorumRecovery.RecoverAsync(files, toSeq(others), options, default);

@@ -8,7 +8,7 @@ internal static class GeneratedInputs
 {
     private static readonly Gen<NodeId> Node = GeneratedMessages.Number.Select(id => new NodeId(id));
 
-    private static readonly Gen<Set<NodeId>> Nodes = Node.HashSet[0, 4].Select(nodes => toSet(nodes));
+    private static readonly Gen<NodeSet> Nodes = Node.HashSet[0, 4].Select(nodes => NodeSet.From(nodes));
 
     private static readonly Gen<Proposal> Proposal =
         Gen.OneOf(GeneratedMessages.Command, GeneratedMessages.Command, GeneratedMessages.Register)
@@ -46,7 +46,7 @@ internal static class GeneratedInputs
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ConnectionRefused(new(peer))),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.LinkBusy(new(peer))),
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
-        Gen.ULong[1, 9].Array[0, 3].Select(ids => (Input)new Input.ReachabilityChanged(toSet(ids.Distinct().Select(id => new NodeId(id))))),
+        Gen.ULong[1, 9].Array[0, 3].Select(ids => (Input)new Input.ReachabilityChanged(NodeSet.From(ids.Select(id => new NodeId(id))))),
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
         Gen.Const((Input)new Input.CompareWallClocks()),
         Gen.Const((Input)new Input.ProbeStorage()),

@@ -71,7 +71,7 @@ public sealed class MessageSizeBoundsTests
     private static ClusterConfiguration CreateJointConfiguration(int nodeCount)
     {
         var voters = toSet(Enumerable.Range(0, nodeCount).Select(n => new NodeId(Huge - (ulong)n)));
-        return new ClusterConfiguration.Joint(voters, voters, Set<NodeId>());
+        return new ClusterConfiguration.Joint(voters, voters, NodeSet.Empty);
     }
 
     /// <summary>Returns all subsets except the empty one.</summary>

@@ -111,7 +111,7 @@ internal static class CheckArguments
         ClusterConfiguration.OfNodes(toSeq(Range(1, nodes)).Map(id => new NodeId((ulong)id)));
 
     /// <summary>Creates the states of (b) in Figure 8, for three nodes.</summary>
-    private static Map<NodeId, PersistentState> CreateFigure8States() => Map(
+    private static NodeMap<PersistentState> CreateFigure8States() => Map(
         (new NodeId(1), CreateState(3, None, 1, 2)),
         (new NodeId(2), CreateState(3, new NodeId(3), 1)),
         (new NodeId(3), CreateState(3, new NodeId(3), 1, 3)));

@@ -126,7 +126,8 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
         : forwarded with
         {
             Proposals = forwarded.Proposals.Keys.Fold(
-                Map<RequestId, MonotonicTime>(), (deadlines, request) => deadlines.Add(request, electionDeadline)),
+                Map<Ascending<RequestId>, RequestId, MonotonicTime>(),
+                (deadlines, request) => deadlines.Add(request, electionDeadline)),
             ActiveReadRound = forwarded.ActiveReadRound.Map(active => (active.Round, electionDeadline)),
         };
 }

@@ -7,7 +7,7 @@ internal static class IdentityFingerprint
     /// <param name="identity">A state from <see cref="ClockAbstraction.Normalize(NodeState)"/>.</param>
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, IdentityState identity) => fingerprint
         .Add(identity.Stored).Add(identity.Discovery.ListedMembers).AddWord(identity.Discovery.Deadline == MonotonicTime.Never)
-        .AddUnordered(identity.Discovery.Nodes.AsEnumerable(), static (builder, node) =>
+        .AddUnordered(identity.Discovery.Nodes, static (builder, node) =>
             builder.AddNode(node.Key).Add(node.Value.Info).AddWord(node.Value.IsBlank).Add(node.Value.ListedMembers));
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeMetadata? stored) => stored is null
@@ -15,7 +15,7 @@ internal static class IdentityFingerprint
         : fingerprint.Add(stored.Info).AddWord(stored.PromisedTimeout.Ticks).Add(stored.FirstConfiguration)
             .AddStartId(stored.AbandonedDisk.Match(disk => disk.Value, () => 0UL))
             .AddOrdered(stored.ReplacedDisks, static (builder, disk) => builder.AddStartId(disk.Value))
-            .AddUnordered(stored.Peers.AsEnumerable(), static (builder, peer) => builder.AddNode(peer.Key).Add(peer.Value));
+            .AddUnordered(stored.Peers, static (builder, peer) => builder.AddNode(peer.Key).Add(peer.Value));
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeInfo? info) => info is null
         ? fingerprint.AddWord(0UL)
@@ -26,7 +26,7 @@ internal static class IdentityFingerprint
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, ClusterMetadata metadata) => fingerprint
         .AddWord(metadata.Identity.Value).AddWord(metadata.LibraryLevel).AddWord(metadata.FeatureLevel).Add(metadata.Timeouts)
         .Add(metadata.Removed)
-        .AddUnordered(metadata.Disks.AsEnumerable(), static (builder, disk) => builder.AddNode(disk.Key).AddStartId(disk.Value.Value));
+        .AddUnordered(metadata.Disks, static (builder, disk) => builder.AddNode(disk.Key).AddStartId(disk.Value.Value));
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Timeouts timeouts) => fingerprint
         .AddWord(timeouts.MinElectionTimeout.Ticks).AddWord(timeouts.MaxElectionTimeout.Ticks).AddWord(timeouts.HeartbeatInterval.Ticks)

@@ -58,7 +58,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
     }
 
     /// <summary>Returns the disk that the founding has left, with the term, the vote and the log from the options.</summary>
-    private NodeDisks GetDisks(StepRunner node, ClusterConfiguration first, Map<NodeId, PersistentState> wantedStates)
+    private NodeDisks GetDisks(StepRunner node, ClusterConfiguration first, NodeMap<PersistentState> wantedStates)
     {
         if (wantedStates.Find(node.State.Self).Case is not PersistentState wanted) return node.Disks;
 

@@ -39,7 +39,7 @@ internal static class NodeFingerprint
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Snapshot snapshot) =>
         fingerprint.AddPosition(snapshot.LastIncluded).Add(snapshot.Configuration).AddWord(snapshot.Size);
 
-    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Set<NodeId> nodes) =>
+    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeSet nodes) =>
         fingerprint.AddUnordered(nodes, static (builder, node) => builder.AddNode(node));
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, PersistentState disk) =>
@@ -66,15 +66,15 @@ internal static class NodeFingerprint
             .AddWord(candidate.TransferRound.Match(round => round.Value + 1, () => 0UL)),
         Role.Leader leader => fingerprint.AddWord(4UL).AddWord(leader.TermStartIndex.Value)
             .AddUnordered(
-                leader.Followers.AsEnumerable(), static (builder, follower) => builder.AddNode(follower.Key).Add(follower.Value))
+                leader.Followers, static (builder, follower) => builder.AddNode(follower.Key).Add(follower.Value))
             .AddUnordered(
-                leader.CatchUps.AsEnumerable(), static (builder, each) => builder.AddNode(each.Key).AddWord(each.Value.IsAbandoned))
+                leader.CatchUps, static (builder, each) => builder.AddNode(each.Key).AddWord(each.Value.IsAbandoned))
             .Add(leader.Requests),
         _ => throw Unreachable.Case(role),
     };
 
-    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Map<NodeId, bool> votes) =>
-        fingerprint.AddUnordered(votes.AsEnumerable(), static (builder, vote) => builder.AddNode(vote.Key).AddWord(vote.Value));
+    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeMap<bool> votes) =>
+        fingerprint.AddUnordered(votes, static (builder, vote) => builder.AddNode(vote.Key).AddWord(vote.Value));
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, FollowerProgress progress)
     {

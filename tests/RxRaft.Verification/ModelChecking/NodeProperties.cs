@@ -114,5 +114,5 @@ internal static class NodeProperties
     };
 
     /// <summary>Returns whether at most one voter was added or removed (§4.1).</summary>
-    private static bool DifferByAtMostOneVoter(Set<NodeId> a, Set<NodeId> b) => a.Except(b).Count + b.Except(a).Count <= 1;
+    private static bool DifferByAtMostOneVoter(NodeSet a, NodeSet b) => a.Except(b).Count + b.Except(a).Count <= 1;
 }

@@ -8,7 +8,7 @@ namespace RxRaft.Verification.ModelChecking;
 internal sealed class NodeRunner
 {
     private const ulong FirstRequestNumber = 1000;
-    private static readonly ClusterConfiguration.Simple EmptyConfiguration = new(Set<NodeId>(), Set<NodeId>());
+    private static readonly ClusterConfiguration.Simple EmptyConfiguration = new(NodeSet.Empty, NodeSet.Empty);
     private readonly CheckOptions options;
     private readonly ClockAbstraction clockAbstraction;
     private readonly ComponentTable<NodeComponent> nodes = new();

@@ -21,7 +21,7 @@ internal static class BusyLinks
         if (forwarded.Proposals.IsEmpty) return waiting;
 
         var deadline = state.Now + state.WriteRoundTimeout;
-        var postponed = toMap(forwarded.Proposals.Keys.Map(request => (request, deadline)));
+        var postponed = forwarded.Proposals.Keys.Fold(forwarded.Proposals, (all, request) => all.SetItem(request, deadline));
         return waiting with { ForwardedRequests = forwarded with { Proposals = postponed } };
     }
 

@@ -86,7 +86,7 @@ internal static class EarlyElection
 
     private static Transition StartPreVote(NodeState state)
     {
-        var preCandidate = new PreCandidate(state.Round.Next, Map((state.Self, true)), state.Now) { IsEarly = true };
+        var preCandidate = new PreCandidate(state.Round.Next, NodeMap.Of((state.Self, true)), state.Now) { IsEarly = true };
         return (state with { Round = preCandidate.Round, Role = preCandidate })
             .WithReason(new Reason.PreVoteStarted(state.Self, state.CurrentTerm.Next))
             .Then(PreVotePhase.StartElectionIfWon)

@@ -25,7 +25,7 @@ internal static class LeaderLifecycle
 
         var leader = new Role.Leader(
             Followers: otherMembers.Fold(
-                Map<NodeId, FollowerProgress>(), (followers, member) => followers.Add(member, initialProgress)),
+                NodeMap.Empty<FollowerProgress>(), (followers, member) => followers.Add(member, initialProgress)),
             PendingRounds: [],
             LastQuorumContact: state.Now,
             IsConfirmed: false,

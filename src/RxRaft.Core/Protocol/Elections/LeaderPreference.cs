@@ -106,6 +106,6 @@ internal static class LeaderPreference
 
     private static int CountFailures(NodeState state, NodeId node) => state.Preference.Failures.Find(node).IfNone(0);
 
-    private static Map<NodeId, int> AddFailure(Map<NodeId, int> failures, NodeId node) =>
+    private static NodeMap<int> AddFailure(NodeMap<int> failures, NodeId node) =>
         failures.AddOrUpdate(node, Math.Min(MaxFailures, failures.Find(node).IfNone(0) + 1));
 }

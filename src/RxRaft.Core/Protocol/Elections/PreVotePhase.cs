@@ -25,7 +25,7 @@ internal static class PreVotePhase
         if (!state.CanCampaign || leavesLeadershipToOthers) return (waiting with { Role = new Follower(None) }).ToTransition();
 
         var round = state.Round.Next;
-        var preCandidate = new PreCandidate(round, Map((state.Self, true)), state.Now);
+        var preCandidate = new PreCandidate(round, NodeMap.Of((state.Self, true)), state.Now);
 
         return (waiting with { Round = round, Role = preCandidate })
             .WithReason(GetCampaignReason(state))
@@ -94,6 +94,6 @@ internal static class PreVotePhase
         _ => throw Unreachable.Case(state.Role),
     };
 
-    private static Reason.CampaignUndecided CreateUndecidedReason(Term term, Map<NodeId, bool> votes) =>
+    private static Reason.CampaignUndecided CreateUndecidedReason(Term term, NodeMap<bool> votes) =>
         new(term, votes.SelectVoters(granted: true), votes.SelectVoters(granted: false));
 }

@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 /// <remarks>§4.3: during a change of the voters, both majorities must remain.</remarks>
 /// <param name="VoterGroups">See <see cref="ClusterConfiguration.VoterGroups"/>.</param>
 /// <param name="Problems">The unavailable voters.</param>
-internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId, VoterProblem> Problems)
+internal sealed record FailureTolerance(Seq<NodeSet> VoterGroups, NodeMap<VoterProblem> Problems)
 {
     /// <summary>The number of further failures, of any voters, after which the cluster still has a quorum of available ones.</summary>
     public int Current => Math.Max(0, GetSpareCount(IsAvailable));
@@ -16,7 +16,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
     public bool IsReduced => Current < Max;
 
     /// <summary>The voters that each voter with <see cref="VoterProblem.CutOff"/> cannot reach.</summary>
-    private Map<NodeId, Set<NodeId>> MissingLinks { get; init; } = [];
+    private NodeMap<NodeSet> MissingLinks { get; init; } = [];
 
     /// <summary>Returns the view of one node; none if it has no leader, or no configuration yet.</summary>
     public static Option<FailureTolerance> Of(NodeState state) =>
@@ -27,7 +27,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
     {
         if (state.LeaderId.IsNone || state.HasNeverJoined) return None;
 
-        var groups = toSeq(state.Configuration.VoterGroups).Map(group => toSet(group)).Strict();
+        var groups = toSeq(state.Configuration.VoterGroups).Map(group => NodeSet.From(group)).Strict();
         var reported = state.Availability.Unavailable.Fold(
             new FailureTolerance(groups, []), (tolerance, voter) => tolerance.WithProblem(voter.Node, voter.Problem));
         return Availability.FindOwnProblem(state) is { } own ? reported.WithProblem(state.Self, own) : reported;
@@ -41,7 +41,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
         IsVoter(node) ? this with { Problems = Problems.AddOrUpdate(node, problem) } : this;
 
     /// <summary>Counts a voter as unavailable if it cannot reach an available one. No election can rely on both.</summary>
-    public FailureTolerance WithMissingLinks(NodeId node, Set<NodeId> unreachable) =>
+    public FailureTolerance WithMissingLinks(NodeId node, NodeSet unreachable) =>
         IsAvailable(node) && unreachable.Filter(IsAvailable) is { IsEmpty: false } missing
             ? WithProblem(node, VoterProblem.CutOff) with { MissingLinks = MissingLinks.AddOrUpdate(node, missing) }
             : this;
@@ -73,7 +73,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
     /// <remarks>Such voters still vote and store entries. If all have the problem, its remedy must be able to begin somewhere.</remarks>
     private bool SharesProblem(NodeId voter, NodeId other) =>
         Problems.Find(voter).Case is VoterProblem problem and (VoterProblem.Stalled or VoterProblem.ShortOfSpace or VoterProblem.Damaged)
-        && Problems.Find(other) == Some(problem);
+        && Problems.Find(other).Is(problem);
 
     private bool IsVoter(NodeId node) => VoterGroups.Exists(group => group.Contains(node));
 
@@ -81,7 +81,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
     private int GetSpareCount(Func<NodeId, bool> counts) =>
         VoterGroups.Fold(int.MaxValue, (spare, group) => Math.Min(spare, group.Filter(counts).Count - Quorum.Majority(group.Count)));
 
-    private string DescribeProblems(Map<NodeId, VoterProblem> problems) =>
+    private string DescribeProblems(NodeMap<VoterProblem> problems) =>
         string.Join(", ", toSeq(problems.Keys).Map(voter => $"{voter} {Describe(voter, problems[voter])}"));
 
     private string Describe(NodeId voter, VoterProblem problem) => problem switch
@@ -93,7 +93,7 @@ internal sealed record FailureTolerance(Seq<Set<NodeId>> VoterGroups, Map<NodeId
         VoterProblem.ShortOfSpace => "is short of disk space, or its log is full",
         VoterProblem.Stopping => "is stopping",
         VoterProblem.Damaged => "has a damaged log, and could not start again",
-        VoterProblem.CutOff => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(Set<NodeId>()))}",
+        VoterProblem.CutOff => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(NodeSet.Empty))}",
         _ => throw Unreachable.Case(problem),
     };
 }

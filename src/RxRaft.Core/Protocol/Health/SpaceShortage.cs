@@ -52,7 +52,7 @@ internal static class SpaceShortage
         if (isForwarded) return new RequestOutcome.Unknown();
 
         var shortage = GetForLeader(state, leader);
-        var nodes = GetShortVoters(state, leader, shortage).Union(GetOwn(state) == shortage ? Set(state.Self) : []);
+        var nodes = GetShortVoters(state, leader, shortage).Union(GetOwn(state) == shortage ? NodeSet.Of(state.Self) : []);
         return CreateRejection(shortage, TextFormat.Nodes(nodes));
     }
 
@@ -88,8 +88,8 @@ internal static class SpaceShortage
         (state.Space.Disk == DiskSpace.Exhausted && state.Space.RefusedTerm == state.CurrentTerm)
         || (state.Space.LeaderShortage == Shortage.None && IsLogFull(state));
 
-    private static Set<NodeId> GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
-        toSet(leader.FollowersShortOfSpace.Filter((node, cause) => cause == shortage && state.Configuration.IsVoter(node)).Keys);
+    private static NodeSet GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
+        NodeSet.From(leader.FollowersShortOfSpace.Filter((node, cause) => cause == shortage && state.Configuration.IsVoter(node)).Keys);
 
     private static bool HasNewCommand(RaftLog log, AppendEntries request) =>
         request.Entries.Exists(entry => entry.Payload is Payload.Command && !log.Contains(entry.Position));

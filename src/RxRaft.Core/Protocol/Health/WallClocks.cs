@@ -40,7 +40,7 @@ internal static class WallClocks
         var others = GetDifferences(state).Filter(difference => !Agrees(difference));
         if (others.IsEmpty) return None;
 
-        var directions = toSeq(others.Pairs).Map(other => $"{(other.Item2 > TimeSpan.Zero ? "ahead of" : "behind")} that of {other.Item1}");
+        var directions = toSeq(others).Map(other => $"{(other.Item2 > TimeSpan.Zero ? "ahead of" : "behind")} that of {other.Item1}");
         return $"The wall clock of the leader {state.Self} is {string.Join(" and ", directions)}, so timers at a date are held back: "
             + "correct the wrong clock, or transfer the leadership to a node whose clock is right";
     }
@@ -48,7 +48,7 @@ internal static class WallClocks
     private static bool Agrees(TimeSpan difference) => difference.Duration() <= Tolerance;
 
     /// <summary>Returns by how much the leader's clock is certainly ahead of each one that it has read in its term.</summary>
-    private static Map<NodeId, TimeSpan> GetDifferences(NodeState state)
+    private static NodeMap<TimeSpan> GetDifferences(NodeState state)
     {
         var own = state.Clock.WallClockStart.IfNone(TimeSpan.Zero);
         return state.Clock.Peers

@@ -67,7 +67,7 @@ internal static class Discovery
         var transition = state.WithDiscovery(discovery with { Deadline = state.Now + state.Settings.HeartbeatInterval, Problem = problem })
             .SendToAll(
                 toSeq(listed.MemberSet.Union(state.Configuration.MemberSet).Remove(state.Self)),
-                new Discover(state.CurrentTerm, state.IsBlank, listed, toSet(discovery.Nodes.Keys)));
+                new Discover(state.CurrentTerm, state.IsBlank, listed, NodeSet.From(discovery.Nodes.Keys)));
         return problem == discovery.Problem || problem == "" ? transition : transition.WithReason(new Reason.WaitingToJoin(problem));
     }
 

@@ -27,7 +27,7 @@ internal static class RestoredStorage
     /// <summary>Whether the storage of a voter was proved to be an old copy, and has been neither trusted nor added again since.</summary>
     public static bool IsOldCopy(PersistentState stored, NodeId self) =>
         stored.Metadata is { AbandonedDisk.Case: DiskId abandoned, Info.Disk: var current } && current != abandoned
-        && stored.Log.Configuration.Metadata.Disks.Find(self) == Some(abandoned);
+        && stored.Log.Configuration.Metadata.Disks.Find(self).Is(abandoned);
 
     /// <summary>Gives up the node's disk id, and with it any campaign or leadership.</summary>
     public static Transition ReplaceDiskId(NodeState state, NodeInfo own)

@@ -25,7 +25,7 @@ internal static class MemberAddresses
     {
         var (leader, members) = ((Role.Leader)state.Role, next.MemberSet);
         var requested = leader.Requests.Change.Bind(change => change.Address);
-        var announced = Map<NodeId, string>();
+        var announced = NodeMap.Empty<string>();
         foreach (var member in members)
         {
             // What this node remembers of a follower may be older than the log, unless the follower has answered in this term.
@@ -47,7 +47,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Records new announcements, except addresses that two members would have.</summary>
-    public static ClusterMetadata Record(ClusterMetadata metadata, Map<NodeId, string> announced)
+    public static ClusterMetadata Record(ClusterMetadata metadata, NodeMap<string> announced)
     {
         if (announced.IsEmpty) return metadata;
 
@@ -56,7 +56,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Returns another node that has this address.</summary>
-    public static Option<NodeId> FindOtherOwner(Map<NodeId, string> addresses, NodeId node, string address) =>
+    public static Option<NodeId> FindOtherOwner(NodeMap<string> addresses, NodeId node, string address) =>
         addresses.Filter((other, owned) => other != node && owned == address).Keys.HeadOrNone();
 
     /// <summary>Says why the leader cannot record the address in an operator's request.</summary>
@@ -66,11 +66,11 @@ internal static class MemberAddresses
 
     /// <summary>Whether an operator has given an address for a member, and the configuration does not have it yet.</summary>
     public static bool IsPending(ClusterConfiguration current, PendingMembershipChange change) => change.Address.Exists(named =>
-        current.MemberSet.Contains(named.Node) && current.Metadata.Addresses.Find(named.Node) != Some(named.Address));
+        current.MemberSet.Contains(named.Node) && !current.Metadata.Addresses.Find(named.Node).Is(named.Address));
 
     /// <summary>Reports the addresses in the leader's new configuration that the one before did not have.</summary>
     public static Transition ReportChanges(NodeState state, ClusterMetadata before) => state.Configuration.Metadata.Addresses
-        .Filter((node, address) => before.Addresses.Find(node) != Some(address))
+        .Filter((node, address) => !before.Addresses.Find(node).Is(address))
         .Fold(state.ToTransition(), (transition, node, address) => transition.WithReason(new Reason.AddressRecorded(node, address)));
 
     /// <summary>Remembers where to answer a voter with another disk, if its request shows that this node is behind.</summary>
@@ -80,14 +80,14 @@ internal static class MemberAddresses
         var isAhead = (message is AppendEntries or InstallSnapshot && message.Term >= state.CurrentTerm)
             || (message is PreVote request && request.LastLog > state.LastLog);
         var replaced = state.Identity.ReplacedVoters;
-        return isAhead && message.Sender.Address is { } address && replaced.Find(from) != Some(address)
+        return isAhead && message.Sender.Address is { } address && !replaced.Find(from).Is(address)
             ? state with { Identity = state.Identity with { ReplacedVoters = replaced.AddOrUpdate(from, address) } }
             : state;
     }
 
     /// <summary>Returns the route to each member. Announcements count before they are in the log: an election may need them.</summary>
-    public static Map<NodeId, MemberRoute> GetRoutes(NodeState state) =>
-        toMap(toSeq(state.Configuration.MemberSet).Map(member => (member, GetRoute(state, member))));
+    public static NodeMap<MemberRoute> GetRoutes(NodeState state) =>
+        NodeMap.From(toSeq(state.Configuration.MemberSet).Map(member => (member, GetRoute(state, member))));
 
     private static MemberRoute GetRoute(NodeState state, NodeId member)
     {
@@ -124,7 +124,7 @@ internal static class MemberAddresses
             : metadata with { Addresses = metadata.Addresses.Add(node, announced), AddressChanges = metadata.AddressChanges.Remove(node) };
 
     private static ClusterMetadata RecordRequested(ClusterMetadata metadata, (NodeId Node, string Address) request) =>
-        metadata.Addresses.Find(request.Node) == Some(request.Address)
+        metadata.Addresses.Find(request.Node).Is(request.Address)
             ? metadata
             : Change(metadata, request.Node, request.Address, GetRecordedAnnouncement(metadata, request.Node));
 

@@ -29,8 +29,8 @@ internal static class MetadataUpdates
     }
 
     /// <summary>Voters keep their disks. A new voter gets the one with which it has caught up.</summary>
-    private static Map<NodeId, DiskId> GetDisks(NodeState state, ClusterConfiguration next) =>
-        next.MemberSet.Filter(next.IsVoter).Fold(Map<NodeId, DiskId>(), (disks, voter) =>
+    private static NodeMap<DiskId> GetDisks(NodeState state, ClusterConfiguration next) =>
+        next.MemberSet.Filter(next.IsVoter).Fold(NodeMap.Empty<DiskId>(), (disks, voter) =>
             (state.Configuration.Metadata.Disks.Find(voter) || FindCurrentDisk(state, voter)).Match(disk => disks.Add(voter, disk), disks));
 
     private static Option<DiskId> FindCurrentDisk(NodeState state, NodeId node) =>

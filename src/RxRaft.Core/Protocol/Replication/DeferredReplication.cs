@@ -49,7 +49,7 @@ internal static class DeferredReplication
     /// A voter with a higher match index is ahead; between equal ones, the order of the ids decides. A learner is never
     /// needed for a quorum.
     /// </remarks>
-    private static bool IsQuorumWithout(NodeId self, Leader leader, FollowerProgress follower, Set<NodeId> voters)
+    private static bool IsQuorumWithout(NodeId self, Leader leader, FollowerProgress follower, NodeSet voters)
     {
         var (votersAhead, isBeforeFollower) = (voters.Contains(self) ? 1 : 0, true);
         foreach (var (node, other) in leader.Followers)

@@ -25,7 +25,7 @@ internal static class SnapshotRepair
 
     /// <summary>Whether the node's current snapshot is damaged.</summary>
     public static bool IsDamaged(NodeState state) =>
-        state.Compaction.Damaged.IsSome && state.Compaction.Damaged == state.Snapshot.LastIncluded;
+        state.Compaction.Damaged.Is(state.Snapshot.LastIncluded);
 
     /// <summary>Whether the node needs the leader's snapshot. It then commits nothing, because only a later one can be installed.</summary>
     public static bool AwaitsLeader(NodeState state) =>

@@ -132,7 +132,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     /// <summary>The node stops at any moment of the transfer, as it does when the host's time for the shutdown is over.</summary>
     private void ShutDown(NodeId node, NodeId successor)
     {
-        if (cluster.Leader == node) _ = cluster[node].TransferLeadershipAsync(successor);
+        if (cluster.Leader.Is(node)) _ = cluster[node].TransferLeadershipAsync(successor);
         cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(random.NextBool(0.6) ? 30 : 600)));
         while (cluster.IsRunning(node) && cluster.IsPaused(node)) cluster.RunFor(TimeSpan.FromMilliseconds(1));
         if (cluster.IsRunning(node) && !cluster[node].StopAsync().IsCompletedSuccessfully)      // it may have crashed meanwhile
@@ -191,7 +191,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         cluster.FreezeStateMachine(node, random.NextBetween(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)));
 
         // A stall is noticed after 2 s. The next faults then occur during the transfer, instead of ending the leadership before it.
-        if (cluster.Leader == node && random.NextBool(0.5)) cluster.RunFor(TimeSpan.FromSeconds(1.9));
+        if (cluster.Leader.Is(node) && random.NextBool(0.5)) cluster.RunFor(TimeSpan.FromSeconds(1.9));
     }
 
     private void DamageSnapshot(NodeId node)
@@ -239,8 +239,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     private MembershipChange.Replace ChooseRandomMembers()
     {
         var minimum = Math.Min(3, cluster.Nodes.Count);
-        var voters  = cluster.Nodes.Fold(Set<NodeId>(), (chosen, node) => random.NextBool(0.6) ? chosen.Add(node) : chosen);
-        while (voters.Count < minimum) voters = voters.AddOrUpdate(ChooseNode());
+        var voters  = cluster.Nodes.Fold(NodeSet.Empty, (chosen, node) => random.NextBool(0.6) ? chosen.Add(node) : chosen);
+        while (voters.Count < minimum) voters = voters.Add(ChooseNode());
         return new MembershipChange.Replace(voters, []);
     }
 

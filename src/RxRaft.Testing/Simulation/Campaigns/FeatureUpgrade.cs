@@ -12,8 +12,8 @@ internal sealed class FeatureUpgrade
     private readonly SimulatedCluster cluster;
     private readonly IProgramVersions versions;
     private readonly SeededRandom random;
-    private readonly Set<NodeId> limitedNodes;
-    private Set<NodeId> readyNodes = [];        // they run the new program without a limit
+    private readonly NodeSet limitedNodes;
+    private NodeSet readyNodes = [];        // they run the new program without a limit
     private bool isHeldBack;
     private bool hasCommitted;
 
@@ -25,7 +25,7 @@ internal sealed class FeatureUpgrade
     {
         (this.cluster, this.versions, this.random) = (cluster, versions, random);
         isHeldBack = random.NextBool(0.6);
-        limitedNodes = toSet(faultKinds.MembershipChanges || faultKinds.StorageLosses
+        limitedNodes = NodeSet.From(faultKinds.MembershipChanges || faultKinds.StorageLosses
             ? cluster.Nodes
             : cluster.Options.Configuration.Members.Take(1));
         cluster.Events.Subscribe(simulationEvent =>
@@ -61,7 +61,7 @@ internal sealed class FeatureUpgrade
     {
         versions.Install(cluster, node, isNew);
         cluster.SetFeatureLevelLimit(node, hasLimit ? versions.NewLevel - 1 : null);
-        readyNodes = isNew && !hasLimit ? readyNodes.AddOrUpdate(node) : readyNodes.Remove(node);
+        readyNodes = isNew && !hasLimit ? readyNodes.Add(node) : readyNodes.Remove(node);
     });
 
     private void OnStep(NodeState before, NodeState after)

@@ -34,7 +34,7 @@ internal sealed class SlowDiskFaults(SimulatedCluster cluster, SeededRandom rand
     private bool CanElectWithout(NodeState leader)
     {
         var others = cluster.RunningNodes.Where(node => cluster.GetState(node).IsVoter).Select(node => (node, true));
-        return leader.Configuration.CountVotes(toMap(others)) is VoteResult.Won;
+        return leader.Configuration.CountVotes(NodeMap.From(others)) is VoteResult.Won;
     }
 
     private void SlowDown(NodeId node) =>

@@ -4,14 +4,14 @@ namespace RxRaft.Testing;
 /// <param name="step">The algorithm.</param>
 internal sealed class ApplyPauses(Func<NodeState, Input, Transition> step)
 {
-    private Set<NodeId> pausedNodes = [];
-    private Set<NodeId> resumedNodes = [];
+    private NodeSet pausedNodes = [];
+    private NodeSet resumedNodes = [];
 
     /// <summary>The node no longer learns that its state machine has applied entries.</summary>
-    public void Pause(NodeId node) => pausedNodes = pausedNodes.AddOrUpdate(node);
+    public void Pause(NodeId node) => pausedNodes = pausedNodes.Add(node);
 
     /// <summary>The state machine of the node has applied all committed entries.</summary>
-    public void Resume(NodeId node) => (pausedNodes, resumedNodes) = (pausedNodes.Remove(node), resumedNodes.AddOrUpdate(node));
+    public void Resume(NodeId node) => (pausedNodes, resumedNodes) = (pausedNodes.Remove(node), resumedNodes.Add(node));
 
     public Transition Step(NodeState state, Input input) =>
         pausedNodes.Contains(state.Self) ? input is Input.Applied ? state.ToTransition() : step(state, input)

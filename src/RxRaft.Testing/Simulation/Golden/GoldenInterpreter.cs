@@ -187,7 +187,7 @@ internal sealed class GoldenInterpreter(
             if (!startedNodes.Contains(voter)) Start(voter);
         ReportResult(
             node, $"change members to {TextFormat.Nodes(voters)}",
-            leader.ChangeMembershipAsync(new MembershipChange.Replace(toSet(voters), Set<NodeId>())), DescribeOutcome);
+            leader.ChangeMembershipAsync(new MembershipChange.Replace(NodeSet.From(voters), NodeSet.Empty)), DescribeOutcome);
     };
 
     private Action TransferLeadership(SimulatedCluster cluster, NodeId from, NodeId to) => () => ReportResult(

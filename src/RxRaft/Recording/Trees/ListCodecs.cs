@@ -35,13 +35,13 @@ internal sealed class SeqCodec<T> : ListCodec<T>
 }
 
 /// <summary>Writes a set, in its order.</summary>
-internal sealed class SetCodec<T> : ListCodec<T>
+internal sealed class NodeSetCodec : ListCodec<NodeId>
 {
     public override IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) => null;
 
-    protected override IEnumerable<T> GetItems(object? value) => (Set<T>)value!;
+    protected override IEnumerable<NodeId> GetItems(object? value) => (NodeSet)value!;
 
-    protected override object? CreateList(T[] items) => toSet(items);
+    protected override object? CreateList(NodeId[] items) => NodeSet.Of(items);
 }
 
 /// <summary>Writes an <c>IReadOnlyList</c>. Like a set, it is shown as one value.</summary>
@@ -97,12 +97,12 @@ internal sealed class PairCodec<TFirst, TSecond> : TreeCodec
 }
 
 /// <summary>Writes a map as a list in which each key is followed by its value, in the order of the keys.</summary>
-internal sealed class MapCodec<TKey, TValue> : TreeCodec
+internal abstract class PairsCodec<TKey, TValue> : TreeCodec
 {
     public override Tree Write(object? value)
     {
         var tree = new Tree();
-        foreach (var (key, mapped) in (Map<TKey, TValue>)value!)
+        foreach (var (key, mapped) in GetPairs(value))
         {
             tree.Items.Add(For(typeof(TKey)).Write(key));
             tree.Items.Add(For(typeof(TValue)).Write(mapped));
@@ -112,11 +112,24 @@ internal sealed class MapCodec<TKey, TValue> : TreeCodec
     }
 
     public override object? Read(Tree tree) => tree.Items.Count % 2 == 0
-        ? toMap(tree.Items.Chunk(2).Select(pair =>
+        ? CreateMap(tree.Items.Chunk(2).Select(pair =>
             ((TKey)For(typeof(TKey)).Read(pair[0])!, (TValue)For(typeof(TValue)).Read(pair[1])!)))
         : throw new InvalidDataException($"a map with {tree.Items.Count} keys and values, which must be an even number");
 
     public override IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) =>
-        ((Map<TKey, TValue>)value).AsEnumerable().Select(pair =>
-            ($"[{pair.Key}]", typeof(TValue), (object?)pair.Value));
+        GetPairs(value).Select(pair => ($"[{pair.Key}]", typeof(TValue), (object?)pair.Value));
+
+    protected abstract object CreateMap(IEnumerable<(TKey, TValue)> pairs);
+
+    private static IEnumerable<(TKey Key, TValue Value)> GetPairs(object? map) => (IEnumerable<(TKey, TValue)>)map!;
+}
+
+internal sealed class NodeMapCodec<T> : PairsCodec<NodeId, T>
+{
+    protected override object CreateMap(IEnumerable<(NodeId, T)> pairs) => NodeMap.From(pairs);
+}
+
+internal sealed class MapCodec<TOrder, TKey, TValue> : PairsCodec<TKey, TValue> where TOrder : struct, LanguageExt.TypeClasses.Ord<TKey>
+{
+    protected override object CreateMap(IEnumerable<(TKey, TValue)> pairs) => new Map<TOrder, TKey, TValue>(pairs);
 }

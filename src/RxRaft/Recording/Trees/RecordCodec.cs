@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.IO;
 using System.Linq;
 using System.Reflection;
@@ -8,6 +9,7 @@ namespace RxRaft.Recording;
 
 /// <summary>Writes and reads a record, field by field, under the names of its properties. A field that is null is left out.</summary>
 /// <remarks>So these names and their order are part of the format: see <see cref="JournalRecordFormat.Version"/>.</remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
 internal sealed class RecordCodec : TreeCodec
 {
     private readonly ConstructorInfo constructor;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.IO;
 using Tree = RxRaft.Proto.Journals.Tree;
 
@@ -9,6 +10,8 @@ namespace RxRaft.Recording;
 /// <remarks>
 /// The structure comes from the types by reflection. So a new field of the state cannot be missing from the journal.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2055", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.KeptMembers)]
 internal abstract class TreeCodec
 {
     private static readonly ConcurrentDictionary<Type, TreeCodec> Codecs = new();
@@ -41,6 +44,7 @@ internal abstract class TreeCodec
     private static TreeCodec Create(Type type) =>
         ScalarCodecs.Find(type) is { } scalar ? scalar
         : type == typeof(RaftLog) ? new LogCodec()
+        : type == typeof(NodeSet) ? new NodeSetCodec()
         : type.IsGenericType && FindGenericCodec(type.GetGenericTypeDefinition()) is { } generic
             ? (TreeCodec)Activator.CreateInstance(generic.MakeGenericType(type.GetGenericArguments()))!
         : type.IsAbstract ? new UnionCodec(type)
@@ -50,9 +54,9 @@ internal abstract class TreeCodec
         generic == typeof(Option<>) ? typeof(OptionCodec<>)
         : generic == typeof(Nullable<>) ? typeof(NullableCodec<>)
         : generic == typeof(Seq<>) ? typeof(SeqCodec<>)
-        : generic == typeof(Set<>) ? typeof(SetCodec<>)
+        : generic == typeof(NodeMap<>) ? typeof(NodeMapCodec<>)
         : generic == typeof(IReadOnlyList<>) ? typeof(ValueListCodec<>)
-        : generic == typeof(Map<,>) ? typeof(MapCodec<,>)
+        : generic == typeof(Map<,,>) ? typeof(MapCodec<,,>)
         : generic == typeof(ValueTuple<,>) ? typeof(PairCodec<,>)
         : null;
 }

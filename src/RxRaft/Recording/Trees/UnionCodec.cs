@@ -1,10 +1,12 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.IO;
 using Tree = RxRaft.Proto.Journals.Tree;
 
 namespace RxRaft.Recording;
 
 /// <summary>Writes a case of a closed union, such as <see cref="Role"/>, with the name of the case.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.KeptMembers)]
 internal sealed class UnionCodec(Type union) : TreeCodec
 {
     public override Tree Write(object? value)

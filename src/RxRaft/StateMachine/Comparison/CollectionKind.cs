@@ -1,7 +1,10 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Collections.ObjectModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -10,6 +13,9 @@ namespace RxRaft;
 
 /// <summary>What a state machine can observe of a collection besides its items: its class, its order and its comparers.</summary>
 /// <remarks>There is one instance for each type. Thread-safe.</remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2062", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.KeptMembers)]
 internal sealed class CollectionKind
 {
     public const string ListName = "List";
@@ -21,6 +27,9 @@ internal sealed class CollectionKind
     public const string IgnoreCase = nameof(StringComparer.OrdinalIgnoreCase);
 
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private const DynamicallyAccessedMemberTypes Properties =
+        DynamicallyAccessedMemberTypes.PublicProperties | DynamicallyAccessedMemberTypes.NonPublicProperties;
 
     private static readonly ConcurrentDictionary<Type, CollectionKind> Kinds = new();
 
@@ -38,6 +47,26 @@ internal sealed class CollectionKind
     /// <summary>The class of .NET or LanguageExt that has the behaviour: the type itself, or one from which it is derived.</summary>
     private readonly Type? libraryClass;
 
+    // Without these properties, a trimmed program would not see comparers, and lose them in snapshots without an error.
+    [DynamicDependency(Properties, typeof(System.Collections.Generic.HashSet<>))]
+    [DynamicDependency(Properties, typeof(Dictionary<,>))]
+    [DynamicDependency(Properties, typeof(OrderedDictionary<,>))]
+    [DynamicDependency(Properties, typeof(SortedSet<>))]
+    [DynamicDependency(Properties, typeof(SortedDictionary<,>))]
+    [DynamicDependency(Properties, typeof(SortedList<,>))]
+    [DynamicDependency(Properties, typeof(ConcurrentDictionary<,>))]
+    [DynamicDependency(Properties, typeof(ImmutableHashSet<>))]
+    [DynamicDependency(Properties, typeof(ImmutableDictionary<,>))]
+    [DynamicDependency(Properties, typeof(ImmutableSortedSet<>))]
+    [DynamicDependency(Properties, typeof(ImmutableSortedDictionary<,>))]
+    [DynamicDependency(Properties, typeof(FrozenSet<>))]
+    [DynamicDependency(Properties, typeof(FrozenDictionary<,>))]
+    [DynamicDependency(Properties, typeof(ReadOnlyDictionary<,>))]
+    [DynamicDependency(Properties, typeof(ReadOnlySet<>))]
+    [DynamicDependency(Properties, typeof(Comparer<>))]
+    [DynamicDependency(Properties, typeof(EqualityComparer<>))]
+    [DynamicDependency("get_Keys", typeof(Map<,>))]
+    [DynamicDependency("get_Keys", typeof(Map<,,>))]
     private CollectionKind(Type type)
     {
         libraryClass = FindLibraryClass(type);

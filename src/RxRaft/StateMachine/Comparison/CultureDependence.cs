@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Linq;
 using System.Reflection;
@@ -15,6 +16,9 @@ namespace RxRaft;
 /// exception. The code of an application is tried with made-up keys, so that an empty collection reveals the problem, too.
 /// Not every key can be made up, so it is also tried with the real ones.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2060", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.UsedMembers)]
 internal static class CultureDependence
 {
     private const BindingFlags Static = BindingFlags.Static | BindingFlags.NonPublic;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 
@@ -10,6 +11,7 @@ namespace RxRaft;
 /// A version of an application that adds or renames a member has other value digests for the same data. It has another schema
 /// digest, too, so that nodes do not compare them during a rolling upgrade.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.UsedMembers)]
 internal static class SchemaDigest
 {
     /// <summary>The version of the rules of <see cref="ValueDigest"/>.</summary>

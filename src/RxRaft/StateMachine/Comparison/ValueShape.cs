@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -14,6 +15,8 @@ namespace RxRaft;
 /// Collections are compared by their <see cref="CollectionKind"/> and their items, not by their trees.
 /// A change of these rules needs a new version in <see cref="SchemaDigest"/>.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
 internal sealed class ValueShape
 {
     private static readonly ConcurrentDictionary<Type, ValueShape> Shapes = new();
@@ -58,6 +61,9 @@ internal sealed class ValueShape
     public static bool IsOneOf(Type type, params Type[] definitions) =>
         type.IsGenericType && definitions.Contains(type.GetGenericTypeDefinition());
 
+    [DynamicDependency(nameof(Memory<>.ToArray), typeof(Memory<>))]
+    [DynamicDependency(nameof(Memory<>.ToArray), typeof(ReadOnlyMemory<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(KeyValuePair<,>))]
     private static ValueShape Create(Type type)
     {
         if (ScalarDigests.Find(type) is { } digest) return new() { GetScalarDigest = digest };
@@ -130,7 +136,7 @@ internal sealed class ValueShape
     /// <summary>Returns the content of a JSON value, without its white space and escape sequences.</summary>
     private static object? ReadJson(object value)
     {
-        var json = value is JsonElement element ? element : JsonSerializer.SerializeToElement((JsonNode)value);
+        var json = value is JsonElement element ? element : JsonElement.Parse(((JsonNode)value).ToJsonString());
         return json.ValueKind switch
         {
             JsonValueKind.Object => ValueTuple.Create(json.EnumerateObject().Select(property => (property.Name, property.Value)).ToArray()),

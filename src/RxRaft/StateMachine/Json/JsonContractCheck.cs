@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Text.Json;
@@ -13,6 +14,7 @@ namespace RxRaft;
 /// <remarks>
 /// Custom converters are trusted, and so are members that a constructor or setter may compute. Reading snapshots back covers those.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.UsedMembers)]
 internal sealed class JsonContractCheck
 {
     private const string OrIgnore = ", or mark it with [JsonIgnore] if it is computed from other members";
@@ -52,7 +54,13 @@ internal sealed class JsonContractCheck
 
         try
         {
-            var contract = options.GetTypeInfo(type);
+            if (!options.TryGetTypeInfo(type, out var contract))
+            {
+                problems.Add($"{path} has no JSON contract, and this program makes none by reflection: add "
+                    + $"[JsonSerializable(typeof({type.Name}))] to a JsonSerializerContext, and pass its Options to the state machine");
+                return;
+            }
+
             var isBuiltIn = contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
             if (isBuiltIn && Nullable.GetUnderlyingType(type) is { } underlying) CheckType(underlying, path);
             else if (contract.Kind == JsonTypeInfoKind.Object) CheckObject(contract, path);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -8,6 +9,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace RxRaft;
 
 /// <summary>Extends the options of System.Text.Json where it would lose data without an error.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.UsedMembers)]
 internal static class JsonOptions
 {
     /// <summary>A state must hold the deepest command, 64 levels, below its own members and with the labels of its collections.</summary>
@@ -28,7 +32,7 @@ internal static class JsonOptions
         var collections = new CollectionConverters(writesKinds: isForState && options.ReferenceHandler is null);
 
         // A source-generated resolver does not know the types that the extensions need.
-        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, JsonSerializerOptions.Default.TypeInfoResolver)
+        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Instance)
             .WithAddedModifier(IncludeTupleItems)
             .WithAddedModifier(RejectUnknownDerivedTypes)
             .WithAddedModifier(OmitEndlessProperties)

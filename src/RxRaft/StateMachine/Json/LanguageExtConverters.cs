@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -8,6 +9,9 @@ namespace RxRaft;
 
 /// <summary>Converts <c>Option</c> and the collections of LanguageExt to JSON arrays, and back.</summary>
 /// <remarks>System.Text.Json itself writes the same arrays, but cannot read them.</remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
+[UnconditionalSuppressMessage("Trimming", "IL2055", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.KeptMembers)]
 internal sealed class LanguageExtConverters : JsonConverterFactory
 {
     private static readonly Dictionary<Type, Type> Converters = new()

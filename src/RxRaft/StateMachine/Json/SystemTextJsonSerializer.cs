@@ -11,6 +11,7 @@ namespace RxRaft;
 /// get <see cref="StringComparer.Ordinal"/> for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options
 /// take precedence. Thread-safe.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 {
     /// <summary>Creates a serializer for commands, results and queries. It writes the usual JSON.</summary>
@@ -18,7 +19,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     public SystemTextJsonSerializer(JsonSerializerOptions? options = null) : this(options, isForState: false) { }
 
     private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState) =>
-        Options = JsonOptions.Extend(options ?? JsonSerializerOptions.Default, isForState);
+        Options = JsonOptions.Extend(options ?? FallbackContracts.DefaultOptions, isForState);
 
     internal JsonSerializerOptions Options { get; }
 

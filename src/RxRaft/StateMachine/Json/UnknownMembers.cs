@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -13,6 +14,7 @@ namespace RxRaft;
 /// <see cref="JsonUnmappedMemberHandling.Disallow"/> is too strict: a new program writes its new members as null while they are not in use.
 /// So each type gets extension data that only checks what is put into it.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal static class UnknownMembers
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Copies = [];

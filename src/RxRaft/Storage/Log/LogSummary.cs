@@ -7,6 +7,11 @@ namespace RxRaft.Storage;
 internal sealed record LogSummary(
     Term CurrentTerm, Option<NodeId> VotedFor, SnapshotFile SnapshotFile, LogPosition Base, LogPosition Last, NodeMetadata? Metadata = null)
 {
+    /// <summary>Not stored as an option, whose equality would start LanguageExt's scan of all types.</summary>
+    private readonly NodeId? votedFor = VotedFor.ToNullable();
+
+    public Option<NodeId> VotedFor { get => votedFor.ToOption(); init => votedFor = value.ToNullable(); }
+
     /// <summary>The summary of new storage.</summary>
     public static readonly LogSummary Empty =
         new(Term.Zero, None, SnapshotFile.Empty, LogPosition.Zero, LogPosition.Zero);

@@ -16,15 +16,15 @@ internal sealed record AddressBook(TcpTransportOptions Options)
             : null;
 
     /// <summary>From the options and <see cref="TcpTransport.AddPeer"/>.</summary>
-    public Map<NodeId, EndPoint> Configured { get; init; } = [];
+    public NodeMap<EndPoint> Configured { get; init; } = [];
 
-    public Map<NodeId, MemberRoute> Members { get; init; } = [];
+    public NodeMap<MemberRoute> Members { get; init; } = [];
 
     /// <summary>Former members.</summary>
-    public Set<NodeId> Removed { get; init; } = [];
+    public NodeSet Removed { get; init; } = [];
 
     /// <summary>From <see cref="TcpTransport.RemovePeer"/>.</summary>
-    public Set<NodeId> Blocked { get; init; } = [];
+    public NodeSet Blocked { get; init; } = [];
 
     /// <summary>Where this node can be reached, according to the log and to itself.</summary>
     public Seq<string> OwnAddresses =>

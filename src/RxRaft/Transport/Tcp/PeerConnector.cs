@@ -189,7 +189,7 @@ internal sealed class PeerConnector(
             InvalidFrameException invalid => Some(invalid.Reason),
             _ => Option<ConnectionRejectionReason>.None,
         };
-        if (reason == ConnectionRejectionReason.WrongCluster) monitor.ForeignPeers.OnNext(peer);
+        if (reason.Is(ConnectionRejectionReason.WrongCluster)) monitor.ForeignPeers.OnNext(peer);
 
         var detail = failure.Message;
         if (reportedFailures.Contains((target, detail))) return;

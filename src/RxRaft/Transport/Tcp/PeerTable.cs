@@ -57,14 +57,14 @@ internal sealed class PeerTable(
     {
         lock (gate)
         {
-            book = book with { Configured = book.Configured.Remove(node), Blocked = book.Blocked.AddOrUpdate(node) };
+            book = book with { Configured = book.Configured.Remove(node), Blocked = book.Blocked.Add(node) };
             if (Find(node) is { } peer) Stop(peer);
             closeInbound(node);
         }
     }
 
     /// <inheritdoc cref="ITransport.SetMembers"/>
-    public void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed)
+    public void SetMembers(NodeMap<MemberRoute> members, NodeSet removed)
     {
         lock (gate)
         {

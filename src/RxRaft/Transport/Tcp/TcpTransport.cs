@@ -109,11 +109,11 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
     internal IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
-        toMap(peers.All.Select(peer => (peer.Id, peer.SendQueueSize))).ToValueDictionary();
+        NodeMap.From(peers.All.Select(peer => (peer.Id, peer.SendQueueSize))).ToValueDictionary();
 
     /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
     public IReadOnlyDictionary<NodeId, string> PeerAddresses => peers.Book.OwnAddresses.HeadOrNone().Fold(
-        toMap(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own))
+        NodeMap.From(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own))
         .ToValueDictionary();
 
     /// <summary>This node's own entry in <see cref="TcpTransportOptions.Peers"/>; null if it has none that others could use.</summary>
@@ -148,7 +148,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public void SetMembers(Map<NodeId, MemberRoute> members, Set<NodeId> removed)
+    public void SetMembers(NodeMap<MemberRoute> members, NodeSet removed)
     {
         peers.SetMembers(members, removed);
         Clients.OnNodeStarted();

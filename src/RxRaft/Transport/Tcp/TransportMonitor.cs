@@ -35,7 +35,7 @@ internal sealed class TransportMonitor
         Interlocked.Read(ref framesSent), Interlocked.Read(ref bytesSent),
         Interlocked.Read(ref framesReceived), Interlocked.Read(ref bytesReceived),
         Interlocked.Read(ref dropped), Interlocked.Read(ref skipped),
-        Interlocked.Read(ref connections), Interlocked.Read(ref failedAttempts), GetRejectionCounts().ToValueDictionary());
+        Interlocked.Read(ref connections), Interlocked.Read(ref failedAttempts), GetRejectionCounts());
 
     public void CountSent(int frames, int bytes)
     {
@@ -73,7 +73,7 @@ internal sealed class TransportMonitor
         lock (alarmGate)
         {
             var next = message.Map(text => new Alarm(kind, text));
-            if (activeAlarms.Find(alarm => alarm.Kind == kind) == next) return;
+            if (activeAlarms.Find(alarm => alarm.Kind == kind).IsSameAs(next)) return;
 
             activeAlarms = activeAlarms.Filter(alarm => alarm.Kind != kind).Concat(next).Strict();
             alarms.OnNext(activeAlarms);
@@ -111,12 +111,12 @@ internal sealed class TransportMonitor
         }
     }
 
-    private Map<ConnectionRejectionReason, long> GetRejectionCounts()
+    private IReadOnlyDictionary<ConnectionRejectionReason, long> GetRejectionCounts()
     {
-        var counts = Map<ConnectionRejectionReason, long>();
+        var counts = new Dictionary<ConnectionRejectionReason, long>();
         for (var reason = 0; reason < rejections.Length; reason++)
             if (Interlocked.Read(ref rejections[reason]) is > 0 and var count)
-                counts = counts.Add((ConnectionRejectionReason)reason, count);
-        return counts;
+                counts.Add((ConnectionRejectionReason)reason, count);
+        return counts.ToValueDictionary();
     }
 }

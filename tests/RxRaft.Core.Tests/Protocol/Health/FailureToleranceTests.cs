@@ -51,5 +51,5 @@ public sealed class FailureToleranceTests
     private static FailureTolerance Create(string groups, string unavailable, VoterProblem problem) => Parse(unavailable).Fold(
         new FailureTolerance(toSeq(groups.Split(' ')).Map(Parse).Strict(), []), (tolerance, node) => tolerance.WithProblem(node, problem));
 
-    private static Set<NodeId> Parse(string digits) => toSet(digits.Select(digit => new NodeId((ulong)(digit - '0'))));
+    private static NodeSet Parse(string digits) => toSet(digits.Select(digit => new NodeId((ulong)(digit - '0'))));
 }

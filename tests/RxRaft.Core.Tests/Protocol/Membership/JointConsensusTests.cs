@@ -111,7 +111,7 @@ public class JointConsensusTests
 
         Assert.NotEqual(leader, next);
         Assert.DoesNotContain(cluster.Answers, answer => answer.Outcome is RequestOutcome.Done);
-        Assert.Equal(new ClusterConfiguration.Simple(ClusterOf(4).MemberSet.Remove(removed), Set<NodeId>()), cluster[next].Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(ClusterOf(4).MemberSet.Remove(removed), NodeSet.Empty), cluster[next].Configuration);
         Assert.True(cluster[next].Log.ConfigurationIndex <= cluster[next].CommitIndex);
         Assert.Equal(2, cluster.Reasons.Count(entry => entry.Reason is Reason.ConfigurationAppended));
     }

@@ -162,7 +162,7 @@ public class MemberAddressesTests
     private static NodeState Announce(NodeState leader, string address, ulong start = 2) =>
         Commit(Heartbeat(Answer(leader, S3, Restarted(S3, address, start))));
 
-    private static Transition AskToJoin(string address, Set<NodeId> reached) =>
+    private static Transition AskToJoin(string address, NodeSet reached) =>
         Leader().Receive(S4, new Discover(T(0), IsBlank: true, ClusterOf(4), reached) { Sender = InfoOf(S4) with { Address = address } });
 
     private static string AddressOf(NodeState state, NodeId node) => state.Configuration.Metadata.Addresses[node];

@@ -56,7 +56,7 @@ public class MembershipTests
         Assert.Equal([WithLearners(3, S4)], GetNewConfigurations(leader, committed));
 
         var joint = committed.AcknowledgedBy(S4).PassReachabilityCheck();
-        ClusterConfiguration both = new ClusterConfiguration.Joint(ClusterOf(3).MemberSet, ClusterOf(4).MemberSet, Set<NodeId>());
+        ClusterConfiguration both = new ClusterConfiguration.Joint(ClusterOf(3).MemberSet, ClusterOf(4).MemberSet, NodeSet.Empty);
         Assert.Equal([WithLearners(3, S4), both], GetNewConfigurations(leader, joint));
 
         var simple = joint.Persisted().State.AcknowledgedBy(S2).Receive(S4, Messages.AppendSucceeded(joint));
@@ -142,7 +142,7 @@ public class MembershipTests
         var leaving = Commit(joint, S2, S3);
         var after = leaving.Persisted().State.AcknowledgedBy(S2).Receive(S3, Messages.AppendSucceeded(leaving));
 
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S2, S3), Set<NodeId>()), leaving.Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(Set(S2, S3), NodeSet.Empty), leaving.Configuration);
         Assert.IsType<Role.Leader>(leaving.Role);
         Assert.Equal(new Role.Follower(None), after.State.Role);
         Assert.IsType<StepDownCause.Removed>(after.GetReason<Reason.SteppedDown>().Cause);
@@ -181,7 +181,7 @@ public class MembershipTests
 
         var half = leaving.Persisted().State.AcknowledgedBy(S2);
 
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S2, S3), Set<NodeId>()), half.Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(Set(S2, S3), NodeSet.Empty), half.Configuration);
         Assert.Equal(leaving.CommitIndex, half.CommitIndex);
         Assert.IsType<Role.Leader>(half.Role);
         Assert.Equal([S2, S3], half.TickAfter(50).ReceiversOf<AppendEntries>());

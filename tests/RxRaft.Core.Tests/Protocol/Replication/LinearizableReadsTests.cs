@@ -110,7 +110,7 @@ public class LinearizableReadsTests
     public void Read_needs_both_majorities_of_a_joint_configuration(ulong[] answeringNodes, bool isServed)
     {
         var leader = ClientScenario.CreateLeader()
-            .ChangeMembership(new MembershipChange.Replace(Set(S1, S4, S5), Set<NodeId>())).State.Persisted().State;
+            .ChangeMembership(new MembershipChange.Replace(Set(S1, S4, S5), NodeSet.Empty)).State.Persisted().State;
         leader = leader.AcknowledgedBy(S2).AcknowledgedBy(S4).AcknowledgedBy(S5).PassReachabilityCheck();
         Assert.IsType<ClusterConfiguration.Joint>(leader.Configuration);
 

@@ -103,7 +103,7 @@ public abstract class ChurnCampaign
     /// <remarks>A pending transfer or membership change may still replace the leader, so the first one may not answer.</remarks>
     private static void WaitForCommit(KeyValueCluster store)
     {
-        var requests = Map<NodeId, Task<Option<string>>>();
+        var requests = NodeMap.Empty<Task<Option<string>>>();
         store.ExpectWithin(cluster =>
         {
             cluster.Leader.IfSome(leader =>

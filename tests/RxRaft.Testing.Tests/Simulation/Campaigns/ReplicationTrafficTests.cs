@@ -72,12 +72,12 @@ public sealed class ReplicationTrafficTests
             store.Cluster.Nodes.Iter(node => store.Cluster.InitializeStorage(
                 node, new PersistentState(new Term(100), None, DifferentLogs[(store.Cluster.Nodes.Count, random.NextInt(7))])));
             var conflicts = 0;
-            var matchedFollowers = Set<NodeId>();
+            var matchedFollowers = NodeSet.Empty;
             using var subscription = store.Cluster.Events.OfType<SimulationEvent.Delivered>().Subscribe(delivered =>
             {
                 if (delivered.Message is not RaftMessage.AppendEntriesReply reply) return;
                 if (reply.Result is AppendResult.Conflict && !matchedFollowers.Contains(delivered.From)) conflicts++;
-                if (reply.Result is AppendResult.Success) matchedFollowers = matchedFollowers.AddOrUpdate(delivered.From);
+                if (reply.Result is AppendResult.Success) matchedFollowers = matchedFollowers.Add(delivered.From);
             });
             store.StartAndAwaitLeader();
             store.WaitUntilCaughtUp(seconds: 20);

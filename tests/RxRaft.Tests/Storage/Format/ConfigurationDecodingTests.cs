@@ -79,5 +79,5 @@ public sealed class ConfigurationDecodingTests
     private static ulong[] ParseIds(string text) =>
         [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(id => ulong.Parse(id, null))];
 
-    private static Set<NodeId> ParseNodes(string text) => toSet(ParseIds(text).Select(id => new NodeId(id)));
+    private static NodeSet ParseNodes(string text) => toSet(ParseIds(text).Select(id => new NodeId(id)));
 }

@@ -26,7 +26,7 @@ internal static class GeneratedMessages
     private static readonly Gen<Timeouts> Timeouts = Gen.Select(Gen.Long[1, 1_000_000], Gen.Double[0, 0.9], (ticks, drift) =>
         new Timeouts(new(2 * ticks), new(3 * ticks), new(ticks), drift));
 
-    private static readonly Gen<Set<NodeId>> Nodes = Number.HashSet[0, 3].Select(ids => toSet(ids.Select(id => new NodeId(id))));
+    private static readonly Gen<NodeSet> Nodes = Number.HashSet[0, 3].Select(ids => NodeSet.From(ids.Select(id => new NodeId(id))));
 
     private static readonly Gen<NodeInfo> Sender = Gen.Select(Number.Array[4], Gen.Int[2, 9], Timeouts, Timeouts, Gen.Bool,
         (numbers, level, configured, other, usesOther) =>
@@ -55,9 +55,9 @@ internal static class GeneratedMessages
         Gen.Select(Gen.ULong[0, 500].HashSet[0, 5], Gen.Int[0, 5], Gen.Int[0, 5], (values, voterCount, skipped) =>
         {
             var ids       = values.Order().Select(id => new NodeId(id)).ToArray();
-            var voters    = toSet(ids.Take(voterCount));
-            var newVoters = toSet(ids.Skip(skipped).Take(2));
-            var learners  = toSet(ids).Except(newVoters.IsEmpty ? voters : newVoters);
+            var voters    = NodeSet.From(ids.Take(voterCount));
+            var newVoters = NodeSet.From(ids.Skip(skipped).Take(2));
+            var learners  = NodeSet.From(ids).Except(newVoters.IsEmpty ? voters : newVoters);
             return voters.IsEmpty ? ClusterConfiguration.Empty
                 : newVoters.IsEmpty ? (ClusterConfiguration)new ClusterConfiguration.Simple(voters, learners)
                 : new ClusterConfiguration.Joint(voters, newVoters, learners);

@@ -151,7 +151,7 @@ public sealed class PeerTableTests : IDisposable
         await node.WaitForEvent<TransportEvent.Connected>(connected => connected.RemoteEndPoint.Equals(moved.Transport.LocalEndPoint));
     }
 
-    private static Map<NodeId, MemberRoute> RouteToS2(string address) => Map((S2, new MemberRoute(Seq1(address), true, Seq1(address))));
+    private static NodeMap<MemberRoute> RouteToS2(string address) => Map((S2, new MemberRoute(Seq1(address), true, Seq1(address))));
 
     private static TcpTransportOptions Announcing(NodeId node, string? address = null)
     {

@@ -1,0 +1,13 @@
+<!-- What a trimmed program must keep, because RxRaft reaches it only by reflection. -->
+<linker>
+  <!-- The journal writes and reads the records of the core, and a host binds its settings. -->
+  <assembly fullname="RxRaft.Core" preserve="all" />
+
+  <assembly fullname="RxRaft">
+    <type fullname="RxRaft.*Options" />
+    <type fullname="RxRaft.Recording.*Codec*" />
+    <type fullname="RxRaft.CollectionConverters/*" />
+    <type fullname="RxRaft.LanguageExtConverters/*" />
+    <type fullname="RxRaft.CultureDependence" />
+  </assembly>
+</linker>
