@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Subjects;
 using System.Threading;
 
@@ -10,6 +11,7 @@ namespace RxRaft;
 /// </remarks>
 /// <param name="initialValue">The latest value until the first one is published.</param>
 /// <param name="users">Gets every value, for the observers of users. The observers of this subject run on the publishing thread.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The subject holds no resource, and serves late observers after its end.")]
 internal sealed class LatestValueSubject<T>(T initialValue, StateStream<T>? users = null) : IObservable<T>
 {
     private readonly Lock gate = new();
