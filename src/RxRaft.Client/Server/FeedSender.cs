@@ -191,7 +191,8 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     /// <remarks>Small fragments of a state let other subscriptions continue. Commands leave at once: no budget counts them.</remarks>
     private Reply CreateFragment()
     {
-        var limit = Math.Min(source.MaxFrameBytes - SerializationBuffer.EnvelopeBytes, stateBytes > 0 ? MaxStateFragmentBytes : int.MaxValue);
+        var limit = Math.Min(
+            source.MaxFrameBytes - SerializationBuffer.EnvelopeBytes, stateBytes > 0 ? MaxStateFragmentBytes : int.MaxValue);
         var isLast = unsent.Length <= limit;
         var fragment = new Fragment { Data = UnsafeByteOperations.UnsafeWrap(isLast ? unsent : unsent[..limit]) };
         unsent = isLast ? default : unsent[limit..];

@@ -92,7 +92,8 @@ internal ref struct PayloadReader
             {
                 read++;
                 var first = new LogEntry(new(term, after + read), ReadNext(kind));
-                var packed = (Kind)kind is Kind.Command or Kind.KeyedCommand ? ReadPacked((Payload.Command)first.Payload, end - read) : null;
+                var canPack = (Kind)kind is Kind.Command or Kind.KeyedCommand;
+                var packed = canPack ? ReadPacked((Payload.Command)first.Payload, end - read) : null;
                 entries = entries.AddCompact(new(first, packed));
                 read += packed?.Count ?? 0;
             }
