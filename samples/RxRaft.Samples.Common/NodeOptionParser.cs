@@ -78,7 +78,7 @@ internal static class NodeOptionParser
             if (Address.ParseNodeAddress(item).Case is not (NodeId node, EndPoint address))
                 return $"{option} must be id=host:port,id=host:port and so on; '{item}' is not id={Address.ExpectedFormat}";
             if (addresses.ContainsKey(node)) return $"{option} has node {node.Value} twice: '{text}'";
-            if (addresses.Values.Contains(address)) return $"{option} has {Address.Format(address)} twice: '{text}'";
+            if (addresses.ContainsValue(address)) return $"{option} has {Address.Format(address)} twice: '{text}'";
             addresses.Add(node, address);
         }
 

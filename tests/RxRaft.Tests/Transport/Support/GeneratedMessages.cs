@@ -46,8 +46,8 @@ internal static class GeneratedMessages
             {
                 FeatureLevel = 1 + removed.Count,
                 Addresses = toMap(toSeq(voters).Map(id => (id, $"{id}:7000"))),
-                Pauses = (ClusterPauses)(removed.Count() % 4),
-                RestoreIndex = new((ulong)removed.Count()),
+                Pauses = (ClusterPauses)(removed.Count % 4),
+                RestoreIndex = new((ulong)removed.Count),
                 AddressChanges = toMap(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
 
