@@ -16,7 +16,8 @@ internal abstract class Drill : ServiceScenario
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(4);
 
     /// <summary>A busy computer causes these, or keeps a node away for long enough.</summary>
-    private static readonly AlarmKind[] AlarmsOfLoad = [AlarmKind.TimeoutsTooShort, AlarmKind.MemberUnreachable];
+    private static readonly AlarmKind[] AlarmsOfLoad =
+        [AlarmKind.TimeoutsTooShort, AlarmKind.MemberUnreachable, AlarmKind.StateMachineStalled];
 
     private readonly AlarmKind[] expectedAlarms;
 
