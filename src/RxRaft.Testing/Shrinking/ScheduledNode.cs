@@ -61,7 +61,7 @@ internal sealed class ScheduledNode(
             ScheduleEvent.TimerTick => Clock >= state!.NextDeadline && ProcessInput(new Input.Tick()),
             ScheduleEvent.MessageDelivery delivery => message.Case is RaftMessage sent && ReceiveMessage(delivery.From, sent),
             ScheduleEvent.SpaceReport report => ProcessInput(report.Input),
-            ScheduleEvent.ApplyFailure { Input: Input.ApplyStopped stopped } when stopped.LastApplied > state!.CommitIndex => false,
+            ScheduleEvent.ApplyFailure { Input: Input.ApplyStopped stopped } => StopApplying(stopped),
             ScheduleEvent.ApplyFailure failure => ProcessInput(failure.Input),
             ScheduleEvent.RuntimeReport report => ProcessInput(report.Input),
             ScheduleEvent.WriteCompletion write => CompleteWrite(write.IsNotificationDelayed),
@@ -171,6 +171,15 @@ internal sealed class ScheduledNode(
         snapshotStore   = pendingWrite.Fold(snapshotStore, (store, pending) => store.Apply(pending.Write));
         PersistentState = pendingWrite.Fold(PersistentState, (persistentState, pending) => persistentState.Apply(pending.Write));
         pendingWrite = None;
+    }
+
+    /// <summary>A stop ends the oldest pending work, like a completion. A later snapshot can start the state machine again.</summary>
+    private bool StopApplying(Input.ApplyStopped stopped)
+    {
+        if (stopped.LastApplied > state!.CommitIndex) return false;
+
+        pendingApplies.TryDequeue(out _);
+        return ProcessInput(stopped);
     }
 
     private bool CompleteSnapshot(long size)

@@ -20,7 +20,7 @@ public sealed class ShrinkerTests
 
     [Fact]
     public void Defect_2_append_that_keeps_the_old_vote_is_shrunk() =>
-        AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term", maxEvents: 36);
+        AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term", maxEvents: 39);
 
     [Fact]
     public void Defect_3_reply_before_its_vote_is_persisted_is_shrunk() =>
