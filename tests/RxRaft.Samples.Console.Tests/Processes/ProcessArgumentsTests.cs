@@ -39,7 +39,9 @@ public sealed class ProcessArgumentsTests
         var node  = ParseNode($"node --id 3 --cluster {ThreeNodes} --data d --name x --election-ms 300-900 --join");
         var child = CommandLine.Parse(node.ToChildArguments()).IfLeft(problem => throw new ArgumentException(problem));
 
-        Assert.Equal(new Command.Node(node with { Plain = true, WithParent = true }), child);
+        var parsed = Assert.IsType<Command.Node>(child).Options;
+        Assert.Equal(node.Cluster, parsed.Cluster);
+        Assert.Equal(node with { Cluster = parsed.Cluster, Plain = true, WithParent = true }, parsed);
     }
 
     [Fact]
