@@ -28,11 +28,18 @@ internal readonly record struct EntryRun(LogEntry First, PackedCommands? Packed 
 /// They have the session and <see cref="Payload.Command.FirstUnanswered"/> of the first command, the next sequence numbers, and no time.
 /// Either all have a key, or none. That is usual for commands that a node proposes together. Packed, they need no objects of their own.
 /// </remarks>
-/// <param name="buffer">Contains the commands one after the other.</param>
-/// <param name="boundaries">Where each command starts in the buffer, and where the last one ends: at least two values.</param>
-/// <param name="keys">One for each command, or empty.</param>
-internal sealed class PackedCommands(byte[] buffer, ArraySegment<int> boundaries, ReadOnlyMemory<IdempotencyKey> keys)
+internal sealed class PackedCommands
 {
+    private readonly byte[] buffer;
+    private readonly ArraySegment<int> boundaries;
+    private readonly ReadOnlyMemory<IdempotencyKey> keys;
+
+    /// <param name="buffer">Contains the commands one after the other.</param>
+    /// <param name="boundaries">Where each command starts in the buffer, and where the last one ends: at least two values.</param>
+    /// <param name="keys">One for each command, or empty.</param>
+    public PackedCommands(byte[] buffer, ArraySegment<int> boundaries, ReadOnlyMemory<IdempotencyKey> keys) =>
+        (this.buffer, this.boundaries, this.keys) = (buffer, boundaries, keys);
+
     public bool HasKeys => !keys.IsEmpty;
 
     public int Count => boundaries.Count - 1;
@@ -41,7 +48,10 @@ internal sealed class PackedCommands(byte[] buffer, ArraySegment<int> boundaries
     public ReadOnlyMemory<byte> Bytes => new(buffer, boundaries[0], boundaries[Count] - boundaries[0]);
 
     /// <summary>The sum of <see cref="LogEntry.Size"/> for these commands.</summary>
-    public long EntrySize => Bytes.Length + (long)Count * LogEntry.Overhead;
+    public long EntrySize => Bytes.Length + (long)Count * Overhead;
+
+    /// <summary>What <see cref="LogEntry.Size"/> adds to the bytes of each command.</summary>
+    public int Overhead => LogEntry.Overhead + (HasKeys ? LogEntry.KeyOverhead : 0);
 
     /// <summary>Returns the bytes of a command, counted from 0.</summary>
     public ReadOnlyMemory<byte> this[int number] => new(buffer, boundaries[number], boundaries[number + 1] - boundaries[number]);

@@ -9,6 +9,9 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
 {
     internal const int Overhead = 32;
 
+    /// <summary>The bytes that an idempotency key adds, with the times of its command.</summary>
+    internal const int KeyOverhead = 48;
+
     /// <summary>The index of the entry in the log.</summary>
     public LogIndex Index => Position.Index;
 
@@ -16,7 +19,7 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
     public Term Term => Position.Term;
 
     /// <summary>
-    /// The size of the entry in bytes, as all limits count it: the payload plus an overhead of 32 to 64 bytes.
+    /// The size of the entry in bytes, as all limits count it: the payload plus an overhead of 32 to 80 bytes.
     /// </summary>
     public int Size => SizeOf(Payload);
 
@@ -25,5 +28,5 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
         Overhead + (payload is Payload.Command command ? SizeOfCommand(command) : payload.Size);
 
     private static int SizeOfCommand(Payload.Command command) =>
-        command.Bytes.Length + (command.Key is not null ? 48 : command.TimeSincePrevious != TimeSpan.Zero ? 10 : 0);
+        command.Bytes.Length + (command.Key is not null ? KeyOverhead : command.TimeSincePrevious != TimeSpan.Zero ? 10 : 0);
 }

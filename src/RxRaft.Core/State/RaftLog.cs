@@ -207,7 +207,7 @@ public sealed class RaftLog : IEquatable<RaftLog>
             // A whole run at once if it fits, otherwise entry by entry.
             var run = FindChunk(last.Next).FindRun(last.Next);
             var offset = (int)(last.Next.Value - run.First.Index.Value);
-            var (count, added) = offset > 0 ? (1, LogEntry.Overhead + run.Packed![offset - 1].Length)
+            var (count, added) = offset > 0 ? (1, run.Packed!.Overhead + run.Packed[offset - 1].Length)
                 : size + run.Size <= maxBytes ? (run.Count, run.Size)
                 : (1, run.First.Size);
             if (size + added > maxBytes && last > after) break;
