@@ -18,7 +18,7 @@ internal sealed class StateMachineMonitor(
     private const int WindowSamples = 2 * SamplesPerSecond;         // the bits of a uint
     private const int BlockedSamples = SamplesPerSecond;
     private const int StalledSamples = 2 * SamplesPerSecond;
-    private const int MaxExpectedSamples = 10 * 60 * SamplesPerSecond;      // of work on the whole state, which has at most 2 GB
+    private const int MaxExpectedSamples = 10 * 60 * SamplesPerSecond;      // of work on the whole state
     private const int MaxRecoverySamples = 10 * SamplesPerSecond;
 
     /// <summary>Samples skipped between two others, after a window without work. Saves a third of an idle node's cost.</summary>
