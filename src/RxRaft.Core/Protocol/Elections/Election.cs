@@ -135,8 +135,11 @@ internal static class Election
     }
 
     private static NodeState GrantVote(NodeState state, NodeId candidate, RequestVote request) =>
-        state.ResetElectionDeadline(Durations.Max(request.WriteTime, state.Storage.WriteTime))
-            with { VotedFor = candidate, Role = new Follower(None) };
+        state.ResetElectionDeadline(Durations.Max(request.WriteTime, state.Storage.WriteTime)) with
+        {
+            VotedFor = candidate,
+            Role = new Follower(None),
+        };
 
     private static VoteRejectionCause GetVoteRejectionCause(NodeState state, RequestVote request) =>
         state.VotedFor.Match<VoteRejectionCause>(
