@@ -10,10 +10,11 @@ namespace RxRaft.Tool.Tests
         private readonly string folder = Directory.CreateTempSubdirectory("rxraft-scan-").FullName;
 
         [Fact]
+        [Trait(Category.Name, Category.Slow)]
         public async Task Nodes_hosts_clients_and_the_tool_do_not_start_the_type_scan_of_LanguageExt()
         {
             var bank = typeof(TypeScanTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "Bank");
-            Assert.Contains("all checks passed", await Programs.Dotnet(bank.Value!, folder).RunAsync());
+            Assert.Contains("scanned: False", await Programs.Dotnet(bank.Value!, folder).RunAsync());
 
             var output = await Programs.Dotnet(typeof(ExitCode).Assembly.Location, "status", "--data", Path.Combine(folder, "hosted", "1"))
                 .WithEnvironmentVariables(variables => variables.Set("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location))
