@@ -87,7 +87,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
 
-    /// <summary>Applies an entry, publishes its state, and only then answers its client, who so never sees an older state.</summary>
+    /// <summary>Applies an entry, publishes its state, and only then answers its client, which thus never sees an older state.</summary>
     private void ApplyAndAnswer(EntryRun run, int offset)
     {
         var index = run.First.Index + offset;

@@ -143,7 +143,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
         set => files[name] = durableFiles[name] = new SimulatedFile(value);
     }
 
-    /// <summary>Flips a bit in a file, also for those who have it open.</summary>
+    /// <summary>Flips a bit in a file, also for handles that are already open.</summary>
     public void FlipBit(string name, int offset)
     {
         using var file = Open(name);
