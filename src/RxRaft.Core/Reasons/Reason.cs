@@ -162,10 +162,14 @@ public abstract record Reason
     /// <summary>The commit index advanced (§3.5).</summary>
     public sealed record CommitAdvanced(LogIndex CommitIndex) : Reason;
 
-    /// <summary>The follower rejected new entries because its state machine is too far behind (§3.5).</summary>
+    /// <summary>The follower rejected new entries because its state machine or its snapshot is too far behind (§3.5).</summary>
     /// <param name="Leader">The sender of the entries.</param>
     /// <param name="Backlog">The size of the entries that are not applied yet, committed or not, in bytes.</param>
-    public sealed record EntriesRejected(NodeId Leader, long Backlog) : Reason;
+    public sealed record EntriesRejected(NodeId Leader, long Backlog) : Reason
+    {
+        /// <summary>Whether the cause is a log that has become full while a snapshot is being written.</summary>
+        public bool AwaitsSnapshot { get; init; }
+    }
 
     /// <summary>
     /// The leader excluded a follower from replication, because the follower has lost entries that it had acknowledged, or is

@@ -54,6 +54,7 @@ internal static class ReasonText
         Reason.FollowerMatched r => $"Log of {r.Follower} matches up to {r.MatchIndex}",
         Reason.NextIndexDecreased r => $"Log of {r.Follower} differs: next index decreased from {r.From} to {r.To}",
         Reason.CommitAdvanced r => $"Committed up to {r.CommitIndex}",
+        Reason.EntriesRejected { AwaitsSnapshot: true } r => $"Entries from {r.Leader} rejected: the log is full until a snapshot ends",
         Reason.EntriesRejected r => TextFormat.Invariant(
             $"Entries from {r.Leader} rejected: {r.Backlog} bytes of entries wait for the state machine"),
         Reason.FollowerExcluded r => FormatFollowerExcluded(r),

@@ -27,8 +27,8 @@ public sealed record SnapshotPolicy
     public double ExpansionFactor { get; init; } = 2;
 
     /// <summary>
-    /// The size of the log that a node may keep in memory, in bytes as counted by <see cref="LogEntry.Size"/>. It then takes a snapshot,
-    /// however large its state is. If it cannot, it stores no more commands. Above 0.
+    /// The size of the log that a node may keep in memory, in bytes as counted by <see cref="LogEntry.Size"/>. At three quarters
+    /// of it, the node takes a snapshot, however large its state is. At the limit, commands wait until one has succeeded. Above 0.
     /// Default: null, which means an eighth of the memory of the process, and at most 1 GiB.
     /// </summary>
     public long? MaxLogBytes { get; init; }

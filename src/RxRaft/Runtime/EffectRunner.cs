@@ -19,6 +19,9 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class EffectRunner : IDisposable
 {
+    /// <summary>The storage encodes a write in one buffer. At this size, an fsync costs little beside the bytes.</summary>
+    private const long MaxMergedBytes = 1 << 20;
+
     private readonly Func<Effect, IObservable<Input>> perform;
     private readonly IObserver<Input> feedback;
     private readonly Action<Action> runExclusively;
@@ -139,12 +142,14 @@ internal sealed class EffectRunner : IDisposable
     private Effect.Persist MergeQueuedWrites(Effect.Persist write)
     {
         var (merged, count, canMerge) = (write, 1, true);
+        var size = write.Entries.Size;
         for (var remaining = queuedEffects.Count; remaining > 0; remaining--)
         {
             var effect = queuedEffects.Dequeue();
-            if (canMerge && effect is Effect.Persist next && next.CanBeMerged)
+            if (canMerge && effect is Effect.Persist next && next.CanBeMerged && size < MaxMergedBytes)
             {
                 merged = merged.MergeWith(next);
+                size += next.Entries.Size;
                 count++;
             }
             else

@@ -163,6 +163,17 @@ public sealed class EffectRunnerTests
     }
 
     [Fact]
+    public void Merged_write_takes_no_more_once_it_has_a_mebibyte()
+    {
+        var large = new Payload.Command(default, FirstUnanswered: 0, new byte[600_000]);
+        Step(Write(1, large), Write(2, large), Write(3, large));
+        inputQueue.CompleteBatch();
+        CompleteEffect();
+
+        Assert.Equal(["write 1-2", "write 3"], started);
+    }
+
+    [Fact]
     public void Write_that_installs_a_snapshot_is_not_merged_into_an_earlier_write()
     {
         Step(Write(1), new Effect.WriteSnapshotChunk(Snapshot, 0, new byte[3]), Write(2) with { Snapshot = Snapshot }, Write(3));
@@ -263,9 +274,9 @@ public sealed class EffectRunnerTests
 
     private static Effect.Apply Apply(ulong index) => new(Write(index).Entries);
 
-    private static Effect.Persist Write(ulong index)
+    private static Effect.Persist Write(ulong index, Payload? payload = null)
     {
-        var entry = new LogEntry(new LogPosition(new Term(1), new LogIndex(index)), Payload.Noop.Instance);
+        var entry = new LogEntry(new LogPosition(new Term(1), new LogIndex(index)), payload ?? Payload.Noop.Instance);
         return new(new Term(1), None, None, LogPosition.Zero, new LogIndex(index - 1), Seq1(entry), entry.Position);
     }
 

@@ -138,11 +138,16 @@ internal static class Proposals
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
         state.IsServicePaused ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
         : SpaceShortage.RejectsCommands(state, leader)
-            ? AnswerAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
-                .WithReason(new Reason.ProposalsRejected(proposals.Sum(proposal => proposal.Count)))
+            ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
         : leader.Requests.Transfer.Case is PendingTransfer transfer
             ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))
-            : AppendAndReplicate(state, from, proposals);
+        : Compaction.IsAwaited(state)
+            ? RejectAll(state, from, proposals,
+                AdmissionControl.CreateBusyOutcome(nameof(SnapshotPolicy.MaxLogBytes), state.Settings.Snapshots.LogLimit))
+        : AppendAndReplicate(state, from, proposals);
+
+    private static Transition RejectAll(NodeState state, Option<NodeId> from, Seq<Proposal> proposals, RequestOutcome outcome) =>
+        AnswerAll(state, from, proposals, outcome).WithReason(new Reason.ProposalsRejected(proposals.Sum(proposal => proposal.Count)));
 
     /// <summary>Holds proposals until a leadership transfer ends. The same limits apply as for the log.</summary>
     private static Transition HoldProposals(

@@ -10,6 +10,9 @@ internal static class Compaction
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
 
+    /// <summary>Entries wait for a snapshot only until it is this old. Then the cluster tries to do without the node.</summary>
+    private static readonly TimeSpan MaxAwaitedAge = TimeSpan.FromSeconds(10);
+
     /// <summary>Records how far the state machine has applied the log, and takes a snapshot if one is due.</summary>
     public static Transition OnApplied(NodeState state, LogIndex index)
     {
@@ -39,6 +42,19 @@ internal static class Compaction
         return (state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = (state.Now + delay, delay) } })
             .RaiseAlarm(AlarmKind.SnapshotFailed, $"A snapshot was discarded, and the log grows until one succeeds: {problem}");
     }
+
+    /// <summary>Whether new entries must wait, because they have filled the log faster than the running snapshot could be written.</summary>
+    /// <remarks>They would need memory twice: in the log, and for the old values that they replace, which the snapshot keeps.</remarks>
+    public static bool IsAwaited(NodeState state) =>
+        state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
+        && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Settings.Snapshots.LogLimit;
+
+    /// <summary>Whether entries wait for a snapshot that may never end.</summary>
+    public static bool IsHanging(NodeState state) => state.Now - state.Compaction.StartTime > MaxAwaitedAge && IsAwaited(state);
+
+    /// <summary>Treats a hanging snapshot like a failed one until it ends, so that <see cref="SpaceShortage"/> takes over.</summary>
+    public static Transition ReportHanging(NodeState state) => state.RaiseAlarm(AlarmKind.SnapshotFailed, TextFormat.Invariant(
+        $"A snapshot is still running after {MaxAwaitedAge.TotalSeconds} s, and the log is full: check the disk, or raise MaxLogBytes"));
 
     /// <summary>Whether a snapshot has failed or the feature level has risen, and this step may start the next snapshot.</summary>
     /// <remarks>

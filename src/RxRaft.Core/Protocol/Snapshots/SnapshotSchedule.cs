@@ -10,20 +10,24 @@ internal static class SnapshotSchedule
     /// <summary>The pause after a large snapshot, as a multiple of its duration.</summary>
     private const int PauseFactor = 9;
 
-    /// <summary>Whether the log has a multiple of the size at which a snapshot is due, or all the memory that it may use.</summary>
+    /// <summary>The part of the log's limit at which a snapshot starts. The rest is for the entries that arrive during it.</summary>
+    private const double DueShareOfLimit = 0.75;
+
+    /// <summary>Whether the log has a multiple of the size at which a snapshot is due, or most of the memory that it may use.</summary>
     public static bool IsDue(NodeState state, int multiple = 1)
     {
         var policy = state.Settings.Snapshots;
         var entries = (long)(state.LastApplied.Value - state.Snapshot.LastIncluded.Index.Value);
         var bytes = state.AppliedSize - state.Compaction.SizeAtSnapshot;
         var hasMinimum = entries / multiple >= policy.Entries || bytes / multiple >= policy.Bytes;
-        if (state.Snapshot.Size <= LargeSnapshotBytes) return hasMinimum || bytes >= policy.LogLimit;
-        if (!hasMinimum && bytes < policy.LogLimit / 2) return false;
+        var maxBytes = DueShareOfLimit * policy.LogLimit;
+        if (state.Snapshot.Size <= LargeSnapshotBytes) return hasMinimum || bytes >= maxBytes;
+        if (!hasMinimum && bytes < maxBytes / 2) return false;
 
         var share = GetShare(state);
         var latest = share * policy.ExpansionFactor * state.Snapshot.Size * multiple;
         var hasPaused = state.Now >= state.Compaction.PauseEnd;
-        return bytes >= share * policy.LogLimit || (hasMinimum && bytes >= (hasPaused ? latest / 4 : latest));
+        return bytes >= share * maxBytes || (hasMinimum && bytes >= (hasPaused ? latest / 4 : latest));
     }
 
     /// <summary>Returns the <see cref="CompactionState.PauseEnd"/> after a snapshot that has just been taken.</summary>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 
 namespace RxRaft.Storage;
@@ -10,7 +9,7 @@ internal sealed class StorageByteWriter
 
     private const int MaxVarintLength = 10;
 
-    private byte[] bytes = ArrayPool<byte>.Shared.Rent(4096);
+    private byte[] bytes = new byte[4096];
 
     /// <summary>The number of bytes written.</summary>
     public int Length { get; private set; }
@@ -63,11 +62,6 @@ internal sealed class StorageByteWriter
         Resize((int)Math.Min(System.Array.MaxLength, capacity));
     }
 
-    private void Resize(int capacity)
-    {
-        var old = bytes;
-        bytes = ArrayPool<byte>.Shared.Rent(capacity);
-        old.AsSpan(0, Length).CopyTo(bytes);
-        ArrayPool<byte>.Shared.Return(old);
-    }
+    // Not from a pool, which would keep all the smaller arrays as well.
+    private void Resize(int capacity) => System.Array.Resize(ref bytes, capacity);
 }

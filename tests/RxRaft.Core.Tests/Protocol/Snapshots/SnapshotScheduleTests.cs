@@ -11,7 +11,7 @@ public class SnapshotScheduleTests
     [InlineData(1, 16)]         // SnapshotPolicy.Bytes
     [InlineData(20, 16)]
     [InlineData(100, 50)]
-    [InlineData(10_000, 1024)]  // SnapshotPolicy.MaxLogBytes
+    [InlineData(10_000, 768)]   // three quarters of SnapshotPolicy.MaxLogBytes
     public void Log_grows_to_half_of_a_large_snapshot(long snapshotMiB, long logMiB) =>
         Assert.Equal(logMiB, FindDueSize(WithSnapshot(snapshotMiB)));
 
