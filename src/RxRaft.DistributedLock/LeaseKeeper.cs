@@ -75,6 +75,13 @@ internal sealed class LeaseKeeper : IDisposable
         if (token == 0) ObserveGrants();
     }
 
+    /// <summary>Records that waiters have got their locks. It may be called again with the same ones.</summary>
+    public void OnGrants(IEnumerable<Grant> grants)
+    {
+        var tokens = grants.ToDictionary(grant => grant.Number, grant => grant.Token);
+        Update(tokens.Keys, lease => lease.Token = lease.IsHeld ? lease.Token : tokens[lease.Number]);
+    }
+
     /// <summary>Loses a lock now if its time is over. After a pause of the process, its holder may run before the timer does.</summary>
     public void EndIfOverdue(Lease lease)
     {
@@ -188,12 +195,6 @@ internal sealed class LeaseKeeper : IDisposable
     private void StopObserving()
     {
         lock (gate) (isObserving, observation.Disposable) = (false, null);
-    }
-
-    private void OnGrants(Grant[] grants)
-    {
-        var tokens = grants.ToDictionary(grant => grant.Number, grant => grant.Token);
-        Update(tokens.Keys, lease => lease.Token = lease.IsHeld ? lease.Token : tokens[lease.Number]);
     }
 
     /// <summary>Changes leases, and hands out those that are granted and have half of their time left. Others wait for a renewal.</summary>

@@ -160,28 +160,28 @@ internal sealed class LockClient(
     private async Task ReleaseAsync(Lease lease, TimeSpan maxWait, bool repeats)
     {
         keeper.Remove(lease);
-        var ended = new TaskCompletionSource(keeper.Continuations);
-        using (scheduler.Schedule(maxWait, () => ended.TrySetResult()))
-        using (disposed.Token.Register(() => ended.TrySetResult()))
-        {
-            _ = SendAsync();
-            await ended.Task.ConfigureAwait(false);
-        }
+        var command = new LockCommand.Release(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
+        var expiresAt = keeper.Now + expiry;
+        var expired = new CancellationTokenSource();
+        var firstTry = connection.Propose(command, expired.Token);
 
-        async Task SendAsync()
+        var waitEnded = new TaskCompletionSource(keeper.Continuations);
+        using (scheduler.Schedule(maxWait, () => waitEnded.TrySetResult()))
+        using (disposed.Token.Register(() => waitEnded.TrySetResult()))
+            await Task.WhenAny(firstTry, waitEnded.Task).ConfigureAwait(false);
+        if (!firstTry.IsCompletedSuccessfully) _ = ContinueAsync(firstTry);
+        else if (await firstTry.ConfigureAwait(false) is LockResult.Released { Grants: [_, ..] grants }) keeper.OnGrants(grants);
+
+        async Task ContinueAsync(Task release)
         {
-            var command = new LockCommand.Release(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
-            var expired = new CancellationTokenSource();
-            using var timer = scheduler.Schedule(expiry, expired.Cancel);
-            Task release;
-            do
+            using var timer = scheduler.Schedule(expiresAt - keeper.Now, expired.Cancel);
+            await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            while (repeats && !disposed.IsCancellationRequested
+                && release.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown })
             {
                 release = connection.Propose(command, expired.Token);
                 await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                ended.TrySetResult();
             }
-            while (repeats && !disposed.IsCancellationRequested
-                && release.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown });
         }
     }
 }

@@ -39,7 +39,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Indexes_and_snapshots_agree_with_a_plain_list()
+    public void Indexes_snapshots_and_messages_agree_with_a_plain_list()
     {
         var (random, machine, model) = (new SeededRandom(1), new CountedTime(), new ListModel());
         var (table, kinds) = (LockTable.Empty, new SortedSet<string>());
@@ -47,9 +47,10 @@ public sealed class StateMachineTests
         {
             var command = Generate(random, number, table);
             var expected = model.Apply(table, command);
-            (table, var result) = machine.Apply(random.NextBool(0.05) ? CopyBySnapshot(table) : table, command, default);
+            (table, var result) = machine.Apply(random.NextBool(0.05) ? Copy(Machine.StateSerializer, table) : table, command, default);
 
             Assert.Equal(expected.Result, result);
+            Assert.Equal((command, result), (Copy(Machine.CommandSerializer, command), Copy(Machine.ResultSerializer, result)));
             Assert.Equal(expected.State, table, SimulatedLocks.TableComparer);
             Assert.Equal(
                 table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Client == GetClient(1))
@@ -94,7 +95,7 @@ public sealed class StateMachineTests
         var renew = new LockCommand.Renew(Guid.Empty, Prelude.Array(new Grant(1, 1), new Grant(2, 0)));
         Assert.Empty(GetMissing(table, renew with { SeenToken = table.Counter }));
 
-        table = CopyBySnapshot(Apply(table, new LockCommand.Renew(GetClient(1), []) { SeenToken = 5_500 }));
+        table = Copy(Machine.StateSerializer, Apply(table, new LockCommand.Renew(GetClient(1), []) { SeenToken = 5_500 }));
 
         Assert.Equal([1, 2], GetMissing(table, renew));
         Assert.Empty(Apply(table, new LockCommand.Release(new(Guid.Empty, 1), Expiry)).Requests);
@@ -121,6 +122,14 @@ public sealed class StateMachineTests
         Assert.Equal((0, 0, 0), (table.Requests.Count, table.Queues.Count, table.Deadlines.Count));
     }
 
+    [Fact]
+    public void Command_keeps_the_token_that_its_sender_has_seen() =>
+        Assert.Equal(7, Copy<LockCommand>(Machine.CommandSerializer, Acquire(1, "a") with { SeenToken = 7 }).SeenToken);
+
+    [Fact]
+    public void Command_of_an_unknown_kind_is_not_read() =>
+        Assert.Throws<FormatException>(() => Machine.CommandSerializer.Deserialize(new byte[] { 7 << 3, 1 }));
+
     private static LockTable Apply(LockTable table, params LockCommand[] commands) =>
         commands.Aggregate(table, (current, command) => Machine.Apply(current, command, default).State);
 
@@ -132,11 +141,11 @@ public sealed class StateMachineTests
     private static LockCommand.Acquire Acquire(int number, string name) =>
         new(new(Guid.Empty, number), new(name, LockMode.Exclusive), Expiry, Waits: true);
 
-    private static LockTable CopyBySnapshot(LockTable table)
+    private static T Copy<T>(ISerializer<T> serializer, T value)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        Machine.StateSerializer.Serialize(table, bytes);
-        return Machine.StateSerializer.Deserialize(bytes.WrittenMemory);
+        serializer.Serialize(value, bytes);
+        return serializer.Deserialize(bytes.WrittenMemory);
     }
 
     private static LockCommand Generate(SeededRandom random, int number, LockTable table)
@@ -241,7 +250,11 @@ public sealed class StateMachineTests
             {
                 if (all.Any(request => request.Key == key)) Remove([.. all.Where(request => request.Key == key && request.Target != null)]);
                 else all.Add(new(key, Target: null, Arrival: 0, Expiry, now + Expiry));
-                return new LockResult.Released();
+                var granted = all.Where(request => request.Token > state.Counter && request.Key.Client == key.Client);
+                return new LockResult.Released
+                {
+                    Grants = [.. granted.OrderBy(request => request.Token).Select(own => new Grant(own.Key.Number, own.Token))],
+                };
             }
 
             bool Renew(RequestKey key)

@@ -1,17 +1,14 @@
-using System.Text.Json.Serialization;
+using System.Collections.Immutable;
 using LanguageExt;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>A command of the <see cref="LockStateMachine"/>.</summary>
-[JsonDerivedType(typeof(Acquire), "acquire"), JsonDerivedType(typeof(Renew), "renew")]
-[JsonDerivedType(typeof(Release), "release"), JsonDerivedType(typeof(Expire), "expire")]
 internal abstract record LockCommand
 {
     private LockCommand() { }
 
     /// <summary>The highest fencing token that the sender has got, or 0. It shows the group if its tokens have gone back.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long SeenToken { get; init; }
 
     /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the expiry, unless renewed.</summary>
@@ -30,9 +27,6 @@ internal abstract record LockCommand
 }
 
 /// <summary>The result of a <see cref="LockCommand"/>.</summary>
-[JsonDerivedType(typeof(Granted), "granted"), JsonDerivedType(typeof(Queued), "queued"), JsonDerivedType(typeof(Refused), "refused")]
-[JsonDerivedType(typeof(Rejected), "rejected"), JsonDerivedType(typeof(Renewed), "renewed")]
-[JsonDerivedType(typeof(Released), "released"), JsonDerivedType(typeof(Expired), "expired")]
 internal abstract record LockResult
 {
     private LockResult() { }
@@ -50,7 +44,15 @@ internal abstract record LockResult
     /// <param name="Missing">The numbers of the requests that were not renewed, and are lost.</param>
     public sealed record Renewed(Arr<long> Missing) : LockResult;
 
-    public sealed record Released : LockResult;
+    public sealed record Released : LockResult
+    {
+        /// <summary>The waiters of the same client that have now got the lock. Its observation reports them too, but later.</summary>
+        public ImmutableArray<Grant> Grants { get; init; } = [];
+
+        public bool Equals(Released? other) => other is not null && Grants.SequenceEqual(other.Grants);
+
+        public override int GetHashCode() => Grants.Length;
+    }
 
     /// <param name="Count">The number of holders and waiters that were removed.</param>
     public sealed record Expired(int Count) : LockResult;

@@ -30,9 +30,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
 
     public ISerializer<LockTable> StateSerializer { get; } = new TableSerializer();
 
-    public ISerializer<LockCommand> CommandSerializer { get; } = new SystemTextJsonSerializer<LockCommand>();
+    public ISerializer<LockCommand> CommandSerializer => LockSerializer.Instance;
 
-    public ISerializer<LockResult> ResultSerializer { get; } = new SystemTextJsonSerializer<LockResult>();
+    public ISerializer<LockResult> ResultSerializer => LockSerializer.Instance;
 
     public object GetComparedValue(LockTable state) => state.ToSnapshot();
 
@@ -47,7 +47,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         {
             LockCommand.Acquire acquire => Acquire(table, acquire, context.ElapsedTime),
             LockCommand.Renew renew => Renew(table, renew, context.ElapsedTime),
-            LockCommand.Release release => (Release(table, release, context.ElapsedTime), new LockResult.Released()),
+            LockCommand.Release release => Release(table, release, context.ElapsedTime),
             LockCommand.Expire => Expire(table, context.ElapsedTime),
             _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
@@ -98,6 +98,19 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         return table;
     }
 
+    /// <summary>Grants a released lock to its waiters, and tells the releasing client which of them are its own.</summary>
+    private static (LockTable, LockResult) HandOver(LockTable before, LockTarget target, Guid client)
+    {
+        var after = GrantToWaiters(before, target);
+        var grantCount = (int)(after.Counter - before.Counter);
+        if (grantCount == 0) return (after, new LockResult.Released());
+
+        var grants = before.Queues[target.GetQueueName()].Waiters.Take(grantCount)
+            .Where(waiter => waiter.Key.Client == client)
+            .Select(waiter => new Grant(waiter.Key.Number, after.Requests[waiter.Key].Token));
+        return (after, new LockResult.Released { Grants = [.. grants] });
+    }
+
     private (LockTable, LockResult) Acquire(LockTable table, LockCommand.Acquire acquire, TimeSpan now)
     {
         var (key, target, expiry, waits) = acquire;
@@ -122,13 +135,13 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         (LockTable, LockResult) Reject(string reason) => (table, new LockResult.Rejected(reason));
     }
 
-    private LockTable Release(LockTable table, LockCommand.Release release, TimeSpan now) =>
+    private (LockTable, LockResult) Release(LockTable table, LockCommand.Release release, TimeSpan now) =>
         table.Requests.GetValueOrDefault(release.Key) switch
         {
-            { Target: { } target } request => GrantToWaiters(table.Remove(request), target),
+            { Target: { } target } request => HandOver(table.Remove(request), target, release.Key.Client),
             null when IsValid(release.Expiry) && table.Requests.Count < maxRequests =>
-                table.Add(new(release.Key, Target: null, Arrival: 0, release.Expiry, now + release.Expiry)),
-            _ => table,
+                (table.Add(new(release.Key, Target: null, Arrival: 0, release.Expiry, now + release.Expiry)), new LockResult.Released()),
+            _ => (table, new LockResult.Released()),
         };
 
     private sealed class TableSerializer : ISerializer<LockTable>

@@ -17,10 +17,16 @@ internal static class LockComparison
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (3).");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
+    private static readonly Cli.Option<double?> WarmUpOption = CreateNumber<double>("--warm-up", "Seconds of load before (30).");
+    private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Only the throughput.");
+
+    private static readonly (int Callers, int Locks)[] Loads = [(1, 1), (64, 64), (8, 1)];
 
     public static Cli.Command CreateCommand() =>
-        new Cli.Command("locks", "Compares the locks with those on Redis.") { RepsOption, SecsOption }
-            .RunsAsync(input => CompareAsync(input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1));
+        new Cli.Command("locks", "Compares the locks with those on Redis.") { RepsOption, SecsOption, WarmUpOption, QuickOption }
+            .RunsAsync(input => CompareAsync(
+                input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 30,
+                input.GetValue(QuickOption)));
 
     /// <summary>The command of a child process that holds a lock until it is killed.</summary>
     public static Cli.Command CreateHolderCommand()
@@ -32,27 +38,31 @@ internal static class LockComparison
 
     public static async Task PauseAsync(TimeSpan duration) => await Observable.Timer(duration);
 
-    private static async Task CompareAsync(int repetitions, double seconds)
+    private static async Task CompareAsync(int repetitions, double seconds, double warmUpSeconds, bool isQuick)
     {
         using LockServers raft = new("RxRaft, 3 voters, fsync", isRedis: false, 3), redLock = new("3 Redis, fsync", isRedis: true, 3),
             redis = new("1 Redis, no fsync", isRedis: true, 1);
         LockServers[] all = [raft, redLock, redis];
         foreach (var servers in all) servers.Start();
         var providers = all.ToDictionary(servers => servers, servers => LockServers.Connect(servers.Connection));
-        foreach (var provider in providers.Values)
+        foreach (var (servers, provider) in providers)
         {
+            // Until the code is compiled. With RxRaft, four processes do that on the same cores; with Redis, only this one.
             await AwaitServiceAsync(provider);
-            await MeasureThroughputAsync(provider, callers: 64, locks: 64, seconds: 4);         // until the code is compiled
+            foreach (var (callers, locks) in Loads)
+                await MeasureThroughputAsync(provider, callers, locks, warmUpSeconds / Loads.Length / (servers == raft ? 1 : 4));
         }
 
         Console.WriteLine($"Medians of {repetitions}; expiry {LockServers.Expiry.TotalSeconds} s\n");
         Console.WriteLine($"| | {string.Join(" | ", all.Select(servers => servers.Name))} |\n|---|---|---|---|");
-        foreach (var (callers, locks) in new[] { (1, 1), (64, 64), (8, 1) })
+        foreach (var (callers, locks) in Loads)
         {
             var runs = await AlternateAsync(servers => MeasureThroughputAsync(providers[servers], callers, locks, seconds));
             Print($"acquired and released per second; callers: {callers}, locks: {locks}", runs, turns => turns.Sum() / seconds);
             if (locks < callers) Print("of these, by the caller with the fewest", runs, turns => turns.Min() / seconds);
         }
+
+        if (isQuick) return;
 
         // These only wait, so they can run at the same time.
         var freed = await Task.WhenAll(all.Select(async servers =>

@@ -1,0 +1,98 @@
+using System.Buffers;
+using Google.Protobuf;
+using CommandKind = RxRaft.DistributedLock.Wire.Command.KindOneofCase;
+using ResultKind = RxRaft.DistributedLock.Wire.Result.KindOneofCase;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Converts commands and results to the messages of locks.proto. Polymorphic JSON took a seventh of the processor time.</summary>
+internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<LockResult>
+{
+    public static readonly LockSerializer Instance = new();
+
+    public void Serialize(LockCommand value, IBufferWriter<byte> writer)
+    {
+        var message = ToMessage(value);
+        message.SeenToken = value.SeenToken;
+        message.WriteTo(writer);
+    }
+
+    public void Serialize(LockResult value, IBufferWriter<byte> writer) => ToMessage(value).WriteTo(writer);
+
+    LockCommand ISerializer<LockCommand>.Deserialize(ReadOnlyMemory<byte> bytes)
+    {
+        var message = Wire.Command.Parser.ParseFrom(bytes.Span);
+        return FromMessage(message) with { SeenToken = message.SeenToken };
+    }
+
+    LockResult ISerializer<LockResult>.Deserialize(ReadOnlyMemory<byte> bytes) => FromMessage(Wire.Result.Parser.ParseFrom(bytes.Span));
+
+    private static Wire.Command ToMessage(LockCommand command) => command switch
+    {
+        LockCommand.Acquire(var key, var target, var expiry, var waits) => new()
+        {
+            Client = ToBytes(key.Client),
+            Acquire = new()
+            {
+                Number = key.Number,
+                Name = target.Name,
+                Mode = (int)target.Mode,
+                MaxCount = target.MaxCount,
+                Expiry = expiry.Ticks,
+                Waits = waits,
+            },
+        },
+        LockCommand.Renew(var client, var requests) => new()
+        {
+            Client = ToBytes(client),
+            Renew = new() { Requests = { requests.AsEnumerable().Select(ToMessage) } },
+        },
+        LockCommand.Release(var key, var expiry) =>
+            new() { Client = ToBytes(key.Client), Release = new() { Number = key.Number, Expiry = expiry.Ticks } },
+        LockCommand.Expire => new() { Expire = true },
+        _ => throw new ArgumentOutOfRangeException(nameof(command)),
+    };
+
+    private static LockCommand FromMessage(Wire.Command message) => message.KindCase switch
+    {
+        CommandKind.Acquire when message.Acquire is var acquire => new LockCommand.Acquire(
+            new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), new(acquire.Expiry),
+            acquire.Waits),
+        CommandKind.Renew => new LockCommand.Renew(GetClient(message), new(message.Renew.Requests.Select(FromMessage))),
+        CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number), new(message.Release.Expiry)),
+        CommandKind.Expire => new LockCommand.Expire(),
+        _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the command"),
+    };
+
+    private static Wire.Result ToMessage(LockResult result) => result switch
+    {
+        LockResult.Granted(var token) => new() { Granted = token },
+        LockResult.Queued => new() { Queued = true },
+        LockResult.Refused => new() { Refused = true },
+        LockResult.Rejected(var reason) => new() { Rejected = reason },
+        LockResult.Renewed(var missing) => new() { Renewed = new() { Missing = { missing.AsEnumerable() } } },
+        LockResult.Released released => new() { Released = new() { Grants = { released.Grants.Select(ToMessage) } } },
+        LockResult.Expired(var count) => new() { Expired = count },
+        _ => throw new ArgumentOutOfRangeException(nameof(result)),
+    };
+
+    private static LockResult FromMessage(Wire.Result message) => message.KindCase switch
+    {
+        ResultKind.Granted => new LockResult.Granted(message.Granted),
+        ResultKind.Queued => new LockResult.Queued(),
+        ResultKind.Refused => new LockResult.Refused(),
+        ResultKind.Rejected => new LockResult.Rejected(message.Rejected),
+        ResultKind.Renewed => new LockResult.Renewed(new(message.Renewed.Missing)),
+        ResultKind.Released => new LockResult.Released { Grants = [.. message.Released.Grants.Select(FromMessage)] },
+        ResultKind.Expired => new LockResult.Expired(message.Expired),
+        _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the result"),
+    };
+
+    private static Wire.Grant ToMessage(Grant grant) => new() { Number = grant.Number, Token = grant.Token };
+
+    private static Grant FromMessage(Wire.Grant message) => new(message.Number, message.Token);
+
+    private static ByteString ToBytes(Guid client) => UnsafeByteOperations.UnsafeWrap(client.ToByteArray(bigEndian: true));
+
+    private static Guid GetClient(Wire.Command message) => new(message.Client.Span, bigEndian: true);
+}
