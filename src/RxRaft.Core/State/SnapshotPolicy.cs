@@ -22,9 +22,9 @@ public sealed record SnapshotPolicy
     /// <summary>
     /// How large the log may become before the next snapshot, as a multiple of a snapshot of more than 1 MiB. From a quarter of that, one
     /// is taken as soon as snapshots then use at most a tenth of the time. A higher value costs less work, but more memory and a longer
-    /// restart. 0 ignores the size of the snapshot. Default: 2.
+    /// restart. 0 ignores the size of the snapshot. Default: 3.
     /// </summary>
-    public double ExpansionFactor { get; init; } = 2;
+    public double ExpansionFactor { get; init; } = 3;
 
     /// <summary>
     /// The size of the log that a node may keep in memory, in bytes as counted by <see cref="LogEntry.Size"/>. At three quarters

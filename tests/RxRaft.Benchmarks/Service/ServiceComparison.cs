@@ -16,7 +16,9 @@ namespace RxRaft.Benchmarks;
 internal static class ServiceComparison
 {
     private static readonly int[] Callers = [1, 64, 1_024];
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
+
+    /// <summary>On two busy cores, .NET needs 10 to 15 s to optimize the code of a new process. Each row adds a little code.</summary>
+    private static readonly TimeSpan ProcessWarmUp = TimeSpan.FromSeconds(15), RowWarmUp = TimeSpan.FromSeconds(4);
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of turns of each side (3).");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
@@ -88,6 +90,7 @@ internal static class ServiceComparison
         {
             await counter.StartAsync();
             var (node, bytes) = (counter.Leader, new byte[64]);
+            await CommitSample.CommitAsync(new CallTarget(() => node.ProposeAsync(bytes)), callers: 64, ProcessWarmUp);
             await MeasureAsync("RxRaft, raw bytes, no token", () => node.ProposeAsync(bytes), duration);
             await MeasureAsync("RxRaft, raw bytes", () => node.ProposeAsync(bytes, token), duration);
         }
@@ -111,8 +114,10 @@ internal static class ServiceComparison
         using var stop = new CancellationTokenSource();
         await using var cluster = await DotNextCluster.StartAsync(StorageKind.Disk, appliesDeposits: true);
         var dotNext = (DotNextCluster)cluster;
-        await MeasureAsync(
-            "DotNext, the bank", () => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(DrawDeposit()), stop.Token), duration);
+        await CommitSample.CommitAsync(new CallTarget(DepositAsync), callers: 64, ProcessWarmUp);
+        await MeasureAsync("DotNext, the bank", DepositAsync, duration);
+
+        Task DepositAsync() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(DrawDeposit()), stop.Token);
     }
 
     private static async Task<string> RunEtcdAsync(TimeSpan duration)
@@ -144,7 +149,7 @@ internal static class ServiceComparison
     private static async Task MeasureAsync(string name, Func<Task> call, TimeSpan duration)
     {
         var target = new CallTarget(call);
-        await CommitSample.CommitAsync(target, callers: 64, WarmUp);
+        await CommitSample.CommitAsync(target, callers: 64, RowWarmUp);
         foreach (var callers in Callers)
         {
             var sample = await CommitSample.MeasureAsync(target, callers, duration);

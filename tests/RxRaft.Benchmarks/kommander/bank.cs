@@ -3,12 +3,14 @@
 #:sdk Microsoft.NET.Sdk.Web
 #:package Kommander@1.12.3
 #:property PublishAot=false
+#:property ServerGarbageCollection=false
 
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using System.Threading.Channels;
 using Kommander;
 using Kommander.Communication.Grpc;
 using Kommander.Discovery;
@@ -27,14 +29,15 @@ using var stop = new CancellationTokenSource();
 var nodes = await Task.WhenAll(ports.Select(StartNodeAsync));
 await Task.WhenAll(nodes.Select(node => node.Raft.JoinCluster()));
 var leader = await FindLeaderAsync();
-await MeasureAsync(callers: 64, seconds: 4);
-foreach (var callers in new[] { 1, 64, 1_024 })
-{
-    await MeasureAsync(callers, seconds / 4);
-    var (perSecond, bytes) = await MeasureAsync(callers, seconds);
-    Console.WriteLine(FormattableString.Invariant($"Kommander, the bank;{callers};{perSecond};{bytes}"));
-}
+var waiting = Channel.CreateUnbounded<(byte[] Command, TaskCompletionSource<bool> Success)>();
+Task[] batchSenders = [SendBatchesAsync(), SendBatchesAsync()];        // one gathers commands while the other waits for its commit
 
+await MeasureAsync(() => DepositAsync(leader), callers: 64, seconds: 15);      // until the code is compiled
+await PrintAsync("Kommander, the bank", () => DepositAsync(leader));
+await PrintAsync("Kommander, the bank in batches", DepositInBatchAsync);
+
+waiting.Writer.Complete();
+await Task.WhenAll(batchSenders);
 foreach (var node in nodes) node.Raft.Dispose();
 directory.Delete(recursive: true);
 
@@ -84,20 +87,52 @@ async Task<IRaft> FindLeaderAsync()
     }
 }
 
-async Task<bool> DepositAsync(IRaft raft)
+byte[] DrawDeposit() => JsonSerializer.SerializeToUtf8Bytes(new Deposit(names[Random.Shared.Next(names.Length)], 1));
+
+async Task<bool> DepositAsync(IRaft raft) =>
+    (await raft.ReplicateLogs(Partition, nameof(Deposit), DrawDeposit(), cancellationToken: stop.Token)).Success;
+
+// Kommander's guides advise a queue like this one for bursts.
+Task<bool> DepositInBatchAsync()
 {
-    var command = JsonSerializer.SerializeToUtf8Bytes(new Deposit(names[Random.Shared.Next(names.Length)], 1));
-    return (await raft.ReplicateLogs(Partition, nameof(Deposit), command, cancellationToken: stop.Token)).Success;
+    var success = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+    waiting.Writer.TryWrite((DrawDeposit(), success));
+    return success.Task;
 }
 
-async Task<(double PerSecond, long Bytes)> MeasureAsync(int callers, double seconds)
+async Task SendBatchesAsync()
+{
+    while (await waiting.Reader.WaitToReadAsync())
+    {
+        List<(byte[] Command, TaskCompletionSource<bool> Success)> batch = [];
+        while (waiting.Reader.TryRead(out var next)) batch.Add(next);
+        if (batch.Count == 0) continue;
+
+        var commands = batch.ConvertAll(item => item.Command);
+        var result = await leader.ReplicateLogs(Partition, nameof(Deposit), commands, cancellationToken: stop.Token);
+        foreach (var item in batch) item.Success.SetResult(result.Success);
+    }
+}
+
+async Task PrintAsync(string name, Func<Task<bool>> deposit)
+{
+    await MeasureAsync(deposit, callers: 64, seconds: 4);
+    foreach (var callers in new[] { 1, 64, 1_024 })
+    {
+        await MeasureAsync(deposit, callers, seconds / 4);
+        var (perSecond, bytes) = await MeasureAsync(deposit, callers, seconds);
+        Console.WriteLine(FormattableString.Invariant($"{name};{callers};{perSecond};{bytes}"));
+    }
+}
+
+async Task<(double PerSecond, long Bytes)> MeasureAsync(Func<Task<bool>> deposit, int callers, double seconds)
 {
     var (allocated, clock) = (GC.GetTotalAllocatedBytes(precise: true), Stopwatch.StartNew());
     var counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(async () =>
     {
         var count = 0;
         while (clock.Elapsed.TotalSeconds < seconds)
-            if (await DepositAsync(leader)) count++;
+            if (await deposit()) count++;
         return count;
     })));
     return (counts.Sum() / clock.Elapsed.TotalSeconds, (GC.GetTotalAllocatedBytes(precise: true) - allocated) / counts.Sum());

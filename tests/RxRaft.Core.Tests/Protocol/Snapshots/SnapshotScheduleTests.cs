@@ -10,9 +10,9 @@ public class SnapshotScheduleTests
     [Theory]
     [InlineData(1, 16)]         // SnapshotPolicy.Bytes
     [InlineData(20, 16)]
-    [InlineData(100, 50)]
+    [InlineData(100, 75)]
     [InlineData(10_000, 768)]   // three quarters of SnapshotPolicy.MaxLogBytes
-    public void Log_grows_to_half_of_a_large_snapshot(long snapshotMiB, long logMiB) =>
+    public void Log_grows_to_three_quarters_of_a_large_snapshot(long snapshotMiB, long logMiB) =>
         Assert.Equal(logMiB, FindDueSize(WithSnapshot(snapshotMiB)));
 
     [Fact]
@@ -21,13 +21,13 @@ public class SnapshotScheduleTests
         var state = WithSnapshot(100) with { Compaction = CompactionState.Idle with { StartTime = Time(1_000) }, Now = Time(2_000) };
         state = state with { Compaction = state.Compaction with { PauseEnd = SnapshotSchedule.GetPauseEnd(state, state.Snapshot) } };
 
-        Assert.Equal(200, FindDueSize(state with { Now = Time(10_999) }));
-        Assert.Equal(50, FindDueSize(state with { Now = Time(11_000) }));
+        Assert.Equal(300, FindDueSize(state with { Now = Time(10_999) }));
+        Assert.Equal(75, FindDueSize(state with { Now = Time(11_000) }));
     }
 
     [Fact]
     public void Members_take_their_snapshots_at_different_sizes() =>
-        Assert.Equal([150L, 130, 110], new[] { S1, S2, S3 }.Select(node => FindDueSize(WithSnapshot(300) with { Self = node })));
+        Assert.Equal([225L, 195, 165], new[] { S1, S2, S3 }.Select(node => FindDueSize(WithSnapshot(300) with { Self = node })));
 
     [Fact]
     public void Expansion_factor_zero_ignores_the_size() =>
