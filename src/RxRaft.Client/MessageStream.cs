@@ -7,7 +7,7 @@ using Google.Protobuf;
 
 namespace RxRaft.Client;
 
-/// <summary>Reads and writes the frames of client.proto, on the thread of the connection. One reader, and any number of writers.</summary>
+/// <summary>Reads and writes the frames of client.proto. One reader, on the thread of the connection, and any number of writers.</summary>
 /// <param name="stream">The connection.</param>
 /// <param name="thread">Its thread.</param>
 /// <param name="readBytes">The size of a read. An idle connection holds this much memory.</param>
@@ -20,8 +20,10 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(5);
 
     private readonly PipeReader reader = PipeReader.Create(stream, new(bufferSize: readBytes, leaveOpen: true));
+    private readonly Lock writeGate = new();
     private ReadOnlySequence<byte>? unread;         // null before the first read
     private bool hasEnded;
+    private bool isDisposed;
     private Task latestWrite = Task.CompletedTask;
 
     public SocketThread Thread => thread;
@@ -68,26 +70,31 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     /// <param name="queue">The items to send, in order.</param>
     /// <param name="kind">The kind of all frames.</param>
     /// <param name="createMessage">Called just before an item is written, so waiting items need little memory. Null skips the item.</param>
-    /// <param name="mayBeSlow">Whether to create the messages on another thread, so that they delay no other connection.</param>
+    /// <param name="mayBeSlow">Whether to create and write the messages on another thread, so that they delay no other connection.</param>
     /// <param name="cancellationToken">Ends the writing.</param>
-    public async Task WriteAllAsync<T>(
+    public Task WriteAllAsync<T>(
         ChannelReader<T> queue, Proto.Kind kind, Func<T, IMessage?> createMessage, bool mayBeSlow, CancellationToken cancellationToken)
     {
         var buffer = new SendBuffer();
-        while (await queue.WaitToReadAsync(cancellationToken).ContinueOn(thread))
+        if (!mayBeSlow) return WriteBatchesAsync(thread);
+
+        // The end of the connection does not wait for a message that is being created.
+        var writing = new Task<Task>(() => WriteBatchesAsync(OtherThreads.Instance));
+        ObserverThreads.Instance.Run(() => writing.RunSynchronously(TaskScheduler.Default));
+        return writing.Unwrap().WaitAsync(cancellationToken);
+
+        async Task WriteBatchesAsync(SynchronizationContext context)
         {
-            if (mayBeSlow) await RunOnOtherThread(FillBuffer).WaitAsync(cancellationToken).ContinueOn(thread);
-            else FillBuffer();
-
-            while (!latestWrite.IsCompleted) await latestWrite.ContinueOn(thread);
-            if (buffer.Count > 0)
+            while (await queue.WaitToReadAsync(cancellationToken).ContinueOn(context))
             {
-                WriteCount++;
-                latestWrite = stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
-            }
+                FillBuffer();
+                if (buffer.Count == 0) continue;
 
-            await latestWrite.ContinueOn(thread);
-            buffer.Clear();
+                Task write;
+                while (!TryStartWrite(buffer, out write, cancellationToken)) await write.ContinueOn(context);
+                await write.ContinueOn(context);
+                buffer.Clear();
+            }
         }
 
         void FillBuffer()
@@ -113,13 +120,32 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
         static void Cancel(CancellationTokenSource source) => source.Cancel();      // CancelAsync needs the thread pool
     }
 
-    public void Dispose() => reader.Complete();
-
-    /// <summary>Unlike <c>Task.Run</c>, it works while the application blocks the thread pool.</summary>
-    private static Task RunOnOtherThread(Action action)
+    public void Dispose()
     {
-        var task = new Task(action);
-        ObserverThreads.Instance.Run(() => task.RunSynchronously(TaskScheduler.Default));
-        return task;
+        lock (writeGate) isDisposed = true;
+        reader.Complete();
+    }
+
+    /// <param name="write">The new write; otherwise the one that is still running.</param>
+    private bool TryStartWrite(SendBuffer buffer, out Task write, CancellationToken cancellationToken)
+    {
+        lock (writeGate)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, this);
+            write = latestWrite;
+            if (!write.IsCompletedSuccessfully) return false;
+
+            WriteCount++;
+            write = latestWrite = stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
+            return true;
+        }
+    }
+
+    /// <summary>Unlike the thread pool, the threads of observers work while the application blocks that pool.</summary>
+    private sealed class OtherThreads : SynchronizationContext
+    {
+        public static readonly OtherThreads Instance = new();
+
+        public override void Post(SendOrPostCallback d, object? state) => ObserverThreads.Instance.Run(() => d(state));
     }
 }

@@ -15,8 +15,8 @@ namespace RxRaft.Transport;
 /// </para>
 /// <para>
 /// Code on this thread must not block. It stays here after <c>ConfigureAwait(false)</c> if this thread completes the task. For any other
-/// task it needs <see cref="SocketThreadAwait.ContinueOn(Task, SocketThread)"/>. <c>Task.Delay</c>, <c>CancelAfter</c>,
-/// <c>CancelAsync</c> and <c>SemaphoreSlim.WaitAsync</c> use the pool.
+/// task it needs <see cref="SocketThreadAwait.ContinueOn(Task, SynchronizationContext)"/>. <c>Task.Delay</c>,
+/// <c>CancelAfter</c>, <c>CancelAsync</c> and <c>SemaphoreSlim.WaitAsync</c> use the pool.
 /// </para>
 /// </remarks>
 internal sealed class SocketThread : SynchronizationContext, IDisposable

@@ -11,13 +11,13 @@ namespace RxRaft.Transport;
 /// </remarks>
 internal static class SocketThreadAwait
 {
-    public static Awaiter ContinueOn(this Task task, SocketThread thread) => new(task.GetAwaiter(), thread);
+    public static Awaiter ContinueOn(this Task task, SynchronizationContext thread) => new(task.GetAwaiter(), thread);
 
-    public static Awaiter<T> ContinueOn<T>(this Task<T> task, SocketThread thread) => new ValueTask<T>(task).ContinueOn(thread);
+    public static Awaiter<T> ContinueOn<T>(this Task<T> task, SynchronizationContext thread) => new ValueTask<T>(task).ContinueOn(thread);
 
-    public static Awaiter<T> ContinueOn<T>(this ValueTask<T> task, SocketThread thread) => new(task.GetAwaiter(), thread);
+    public static Awaiter<T> ContinueOn<T>(this ValueTask<T> task, SynchronizationContext thread) => new(task.GetAwaiter(), thread);
 
-    private static void Register<TAwaiter>(TAwaiter awaiter, Action continuation, SocketThread thread)
+    private static void Register<TAwaiter>(TAwaiter awaiter, Action continuation, SynchronizationContext thread)
         where TAwaiter : ICriticalNotifyCompletion
     {
         var previous = SynchronizationContext.Current;
@@ -26,7 +26,7 @@ internal static class SocketThreadAwait
         SynchronizationContext.SetSynchronizationContext(previous);
     }
 
-    public readonly struct Awaiter(TaskAwaiter inner, SocketThread thread) : INotifyCompletion
+    public readonly struct Awaiter(TaskAwaiter inner, SynchronizationContext thread) : INotifyCompletion
     {
         public bool IsCompleted => inner.IsCompleted;
 
@@ -37,7 +37,7 @@ internal static class SocketThreadAwait
         public void OnCompleted(Action continuation) => Register(inner, continuation, thread);
     }
 
-    public readonly struct Awaiter<T>(ValueTaskAwaiter<T> inner, SocketThread thread) : INotifyCompletion
+    public readonly struct Awaiter<T>(ValueTaskAwaiter<T> inner, SynchronizationContext thread) : INotifyCompletion
     {
         public bool IsCompleted => inner.IsCompleted;
 
