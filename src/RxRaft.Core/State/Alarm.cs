@@ -19,7 +19,7 @@ public enum AlarmKind
     /// <summary>Another node rejects this one, for example because of its cluster, its disk or its address.</summary>
     IdentityRejected = 0,
 
-    /// <summary>The latest snapshot could not be stored, or not be read back. The log grows until a snapshot succeeds.</summary>
+    /// <summary>A snapshot could not be stored or read back, or is too slow for a full log. The log grows until one succeeds.</summary>
     SnapshotFailed = 1,
 
     /// <summary>The state of this node differs from that of another member after the same commands.</summary>

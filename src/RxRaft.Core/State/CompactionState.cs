@@ -16,6 +16,9 @@ public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, lon
     /// <summary>When the last snapshot was started.</summary>
     public MonotonicTime StartTime { get; init; }
 
+    /// <summary>When the log became full during the last snapshot, so that entries had to wait; none if it did not.</summary>
+    public Option<MonotonicTime> WaitStart { get; init; }
+
     /// <summary>Until then, only a long log starts another snapshot, because the last one took so much time.</summary>
     public MonotonicTime PauseEnd { get; init; }
 

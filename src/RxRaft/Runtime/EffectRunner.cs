@@ -13,15 +13,16 @@ namespace RxRaft;
 /// <para>
 /// They are safe: a leader may send entries before its own storage has them (§10.2.1), and committed entries are already durable at a
 /// quorum, so the state machine need not wait for this node's writes. Merged writes are group commit: a write starts at the end of a batch
-/// of inputs, and includes the queued writes after it.
+/// of inputs, and includes the queued writes after it, up to a limit.
 /// </para>
 /// <para>Effects start on the thread that drains the input queue, so starting one must not take long. No locks are needed.</para>
 /// </remarks>
 internal sealed class EffectRunner : IDisposable
 {
-    /// <summary>The storage encodes a write in one buffer. At this size, an fsync costs little beside the bytes.</summary>
-    private const long MaxMergedBytes = 1 << 20;
+    /// <summary>A limit for merged writes at which an fsync costs little beside the bytes.</summary>
+    public const long MinMergeLimit = 1 << 20;
 
+    private readonly long mergeLimit;
     private readonly Func<Effect, IObservable<Input>> perform;
     private readonly IObserver<Input> feedback;
     private readonly Action<Action> runExclusively;
@@ -33,8 +34,10 @@ internal sealed class EffectRunner : IDisposable
     private int orderedEffectCount;         // running effects that the queued ones wait for
     private int stateMachineEffectCount;    // effects for the state machine, queued or running
 
-    private EffectRunner(Func<Effect, IObservable<Input>> perform, IObserver<Input> feedback, Action<Action> runExclusively)
+    private EffectRunner(
+        Func<Effect, IObservable<Input>> perform, IObserver<Input> feedback, Action<Action> runExclusively, long mergeLimit)
     {
+        this.mergeLimit = mergeLimit;
         this.perform = perform;
         this.feedback = feedback;
         this.runExclusively = runExclusively;
@@ -46,11 +49,13 @@ internal sealed class EffectRunner : IDisposable
     /// <param name="transitions">The steps. Emits while the input queue is drained.</param>
     /// <param name="perform">Performs one effect when subscribed to, and emits the resulting inputs.</param>
     /// <param name="inputQueue">The node's input queue. Completions of effects continue in it.</param>
+    /// <param name="mergeLimit">A write with this many bytes of entries takes no more, because the storage needs a buffer for it.</param>
     public static IObservable<Input> RunEffects(
-        IObservable<Transition> transitions, Func<Effect, IObservable<Input>> perform, IInputQueue inputQueue) =>
+        IObservable<Transition> transitions, Func<Effect, IObservable<Input>> perform, IInputQueue inputQueue,
+        long mergeLimit = MinMergeLimit) =>
         Observable.Create<Input>(feedback =>
         {
-            var runner = new EffectRunner(perform, feedback, inputQueue.RunExclusively);
+            var runner = new EffectRunner(perform, feedback, inputQueue.RunExclusively, mergeLimit);
             return new CompositeDisposable(
                 runner,
                 transitions.Subscribe(transition => runner.ProcessEffects(transition.Effects), _ => runner.Dispose()),
@@ -146,7 +151,7 @@ internal sealed class EffectRunner : IDisposable
         for (var remaining = queuedEffects.Count; remaining > 0; remaining--)
         {
             var effect = queuedEffects.Dequeue();
-            if (canMerge && effect is Effect.Persist next && next.CanBeMerged && size < MaxMergedBytes)
+            if (canMerge && effect is Effect.Persist next && next.CanBeMerged && size < mergeLimit)
             {
                 merged = merged.MergeWith(next);
                 size += next.Entries.Size;

@@ -68,7 +68,8 @@ public static class RaftPipeline
                 .StartWith(boot)
                 .Publish();
 
-            var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue);
+            var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Settings.Limits.BacklogLimit / 16);
+            var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue, mergeLimit);
 
             // Ticks subscribe after Connect and miss the first `boot`, so it is repeated for them.
             var ticks = transitions.StartWith(boot).Select(transition => transition.State).ScheduleTicks(now, timers);

@@ -26,6 +26,7 @@ public sealed record FileStorageOptions
     /// The maximum size of the waiting changes that share one write and one fsync, in bytes. From 1 byte, which means one
     /// change at a time, to 1 GiB, by default 4 MiB. A larger change is written alone.
     /// </summary>
+    /// <remarks>A node merges its changes only up to 1/16 of <see cref="Limits.MaxBacklogBytes"/>, or 1 MiB if that is more.</remarks>
     public int MaxBatchBytes { get; init; } = 4 << 20;
 
     /// <summary>

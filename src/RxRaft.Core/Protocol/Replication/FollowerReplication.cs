@@ -22,7 +22,7 @@ internal static class FollowerReplication
                 ? follower.Then(Reply, leader, request, new AppendResult.NeverJoined())
             : !state.Log.Contains(request.PrevLog)
                 ? follower.Then(ReplyConflict, leader, request)
-            : IsOverloaded(state) || Compaction.IsAwaited(state) || SpaceShortage.RefusesAppends(follower.State)
+            : IsOverloaded(state) || Compaction.MustEntriesWait(state) || SpaceShortage.RefusesAppends(follower.State)
                 ? follower.Then(ReplyOverloaded, leader, request)
             : follower.Then(AcceptEntries, leader, request);
     }
@@ -68,7 +68,7 @@ internal static class FollowerReplication
     private static Transition ReplyOverloaded(NodeState state, NodeId leader, AppendEntries request) =>
         Commitment.OnLeaderCommit(state, LogIndex.Min(request.LeaderCommit, request.PrevLog.Index))
             .Then(Reply, leader, request, new AppendResult.Overloaded(request.PrevLog.Index))
-            .WithReason(new Reason.EntriesRejected(leader, state.Backlog) { AwaitsSnapshot = Compaction.IsAwaited(state) });
+            .WithReason(new Reason.EntriesRejected(leader, state.Backlog) { AwaitsSnapshot = Compaction.MustEntriesWait(state) });
 
     private static Transition AcceptEntries(NodeState state, NodeId leader, AppendEntries request) =>
         AppendNewEntries(state, leader, request.Entries)

@@ -141,7 +141,7 @@ internal static class Proposals
             ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
         : leader.Requests.Transfer.Case is PendingTransfer transfer
             ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))
-        : Compaction.IsAwaited(state)
+        : Compaction.MustEntriesWait(state)
             ? RejectAll(state, from, proposals,
                 AdmissionControl.CreateBusyOutcome(nameof(SnapshotPolicy.MaxLogBytes), state.Settings.Snapshots.LogLimit))
         : AppendAndReplicate(state, from, proposals);

@@ -10,8 +10,8 @@ internal static class Compaction
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Entries wait for a snapshot only until it is this old. Then the cluster tries to do without the node.</summary>
-    private static readonly TimeSpan MaxAwaitedAge = TimeSpan.FromSeconds(10);
+    /// <summary>Entries wait for a snapshot at most this long. Then the cluster tries to do without the node.</summary>
+    private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(10);
 
     /// <summary>Records how far the state machine has applied the log, and takes a snapshot if one is due.</summary>
     public static Transition OnApplied(NodeState state, LogIndex index)
@@ -43,18 +43,19 @@ internal static class Compaction
             .RaiseAlarm(AlarmKind.SnapshotFailed, $"A snapshot was discarded, and the log grows until one succeeds: {problem}");
     }
 
-    /// <summary>Whether new entries must wait, because they have filled the log faster than the running snapshot could be written.</summary>
+    /// <summary>Whether new entries must wait, because the log has become full before the running snapshot has ended.</summary>
     /// <remarks>They would need memory twice: in the log, and for the old values that they replace, which the snapshot keeps.</remarks>
-    public static bool IsAwaited(NodeState state) =>
+    public static bool MustEntriesWait(NodeState state) =>
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
         && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Settings.Snapshots.LogLimit;
 
-    /// <summary>Whether entries wait for a snapshot that may never end.</summary>
-    public static bool IsHanging(NodeState state) => state.Now - state.Compaction.StartTime > MaxAwaitedAge && IsAwaited(state);
-
-    /// <summary>Treats a hanging snapshot like a failed one until it ends, so that <see cref="SpaceShortage"/> takes over.</summary>
-    public static Transition ReportHanging(NodeState state) => state.RaiseAlarm(AlarmKind.SnapshotFailed, TextFormat.Invariant(
-        $"A snapshot is still running after {MaxAwaitedAge.TotalSeconds} s, and the log is full: check the disk, or raise MaxLogBytes"));
+    /// <summary>Limits the wait of entries. The snapshot then counts as failed until it ends: see <see cref="SpaceShortage"/>.</summary>
+    public static Transition LimitWait(NodeState state) =>
+        state.Compaction.WaitStart.Case is not MonotonicTime start
+            ? (state with { Compaction = state.Compaction with { WaitStart = state.Now } }).ToTransition()
+        : state.Now - start <= MaxSnapshotWait ? state.ToTransition()
+        : state.RaiseAlarm(AlarmKind.SnapshotFailed, TextFormat.Invariant(
+            $"The log has been full for {MaxSnapshotWait.TotalSeconds} s, but a snapshot runs: check the disk, or raise MaxLogBytes"));
 
     /// <summary>Whether a snapshot has failed or the feature level has risen, and this step may start the next snapshot.</summary>
     /// <remarks>
@@ -132,6 +133,7 @@ internal static class Compaction
                     SnapshotInProgress = lastIncluded,
                     SizeAtSnapshot = state.AppliedSize,
                     StartTime = state.Now,
+                    WaitStart = None,
                 },
                 Space = state.Space with { NeedsSnapshot = false },
             },

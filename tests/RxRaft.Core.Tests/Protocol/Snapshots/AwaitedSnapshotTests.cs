@@ -53,6 +53,14 @@ public class AwaitedSnapshotTests
     }
 
     [Fact]
+    public void Wait_counts_from_the_moment_at_which_the_log_is_full()
+    {
+        var full = Append(CreateFollowerWithSnapshotInProgress(), afterMs: 60_000).State;
+
+        Assert.Empty(Append(full, afterMs: 9_000).State.Alarms);
+    }
+
+    [Fact]
     public void Slow_snapshot_raises_no_alarm_while_the_log_has_room() =>
         Assert.Empty(CreateFollowerWithSnapshotInProgress().Receive(S2, Messages.Heartbeat(4, At(4, 3), 3), afterMs: 60_000).State.Alarms);
 
