@@ -24,7 +24,7 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
     private ReadOnlySequence<byte>? unread;         // null before the first read
     private bool hasEnded;
     private bool isDisposed;
-    private Task latestWrite = Task.CompletedTask;
+    private Task latestTurn = Task.CompletedTask;
 
     public SocketThread Thread => thread;
 
@@ -79,7 +79,7 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
         if (!mayBeSlow) return WriteBatchesAsync(thread);
 
         // The end of the connection does not wait for a message that is being created.
-        var writing = new Task<Task>(() => WriteBatchesAsync(OtherThreads.Instance));
+        var writing = new Task<Task>(() => WriteBatchesAsync(ObserverThreadContext.Instance));
         ObserverThreads.Instance.Run(() => writing.RunSynchronously(TaskScheduler.Default));
         return writing.Unwrap().WaitAsync(cancellationToken);
 
@@ -90,9 +90,23 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
                 FillBuffer();
                 if (buffer.Count == 0) continue;
 
-                Task write;
-                while (!TryStartWrite(buffer, out write, cancellationToken)) await write.ContinueOn(context);
-                await write.ContinueOn(context);
+                // In the order of arrival, or a feed on a full link could keep the replies to commands waiting.
+                var turn = new TaskCompletionSource();
+                await Interlocked.Exchange(ref latestTurn, turn.Task).ContinueOn(context);
+                try
+                {
+                    await StartWrite(buffer, cancellationToken).ContinueOn(context);
+                }
+                catch (Exception) when (cancellationToken.IsCancellationRequested)
+                {
+                    // The connection has ended, so another exception would stay unobserved.
+                    throw new OperationCanceledException(cancellationToken);
+                }
+                finally
+                {
+                    turn.SetResult();
+                }
+
                 buffer.Clear();
             }
         }
@@ -126,25 +140,21 @@ internal sealed class MessageStream(Stream stream, SocketThread thread, int read
         reader.Complete();
     }
 
-    /// <param name="write">The new write; otherwise the one that is still running.</param>
-    private bool TryStartWrite(SendBuffer buffer, out Task write, CancellationToken cancellationToken)
+    private Task StartWrite(SendBuffer buffer, CancellationToken cancellationToken)
     {
         lock (writeGate)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             ObjectDisposedException.ThrowIf(isDisposed, this);
-            write = latestWrite;
-            if (!write.IsCompletedSuccessfully) return false;
-
             WriteCount++;
-            write = latestWrite = stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
-            return true;
+            return stream.WriteAsync(buffer.WrittenMemory, cancellationToken).AsTask();
         }
     }
 
     /// <summary>Unlike the thread pool, the threads of observers work while the application blocks that pool.</summary>
-    private sealed class OtherThreads : SynchronizationContext
+    private sealed class ObserverThreadContext : SynchronizationContext
     {
-        public static readonly OtherThreads Instance = new();
+        public static readonly ObserverThreadContext Instance = new();
 
         public override void Post(SendOrPostCallback d, object? state) => ObserverThreads.Instance.Run(() => d(state));
     }

@@ -169,10 +169,10 @@ internal sealed class LockClient(
         using (scheduler.Schedule(maxWait, () => waitEnded.TrySetResult()))
         using (disposed.Token.Register(() => waitEnded.TrySetResult()))
             await Task.WhenAny(firstTry, waitEnded.Task).ConfigureAwait(false);
-        if (!firstTry.IsCompletedSuccessfully) _ = ContinueAsync(firstTry);
+        if (!firstTry.IsCompletedSuccessfully) _ = RetryUntilExpiryAsync(firstTry);
         else if (await firstTry.ConfigureAwait(false) is LockResult.Released { Grants: [_, ..] grants }) keeper.OnGrants(grants);
 
-        async Task ContinueAsync(Task release)
+        async Task RetryUntilExpiryAsync(Task release)
         {
             using var timer = scheduler.Schedule(expiresAt - keeper.Now, expired.Cancel);
             await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

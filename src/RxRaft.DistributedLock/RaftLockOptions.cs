@@ -10,7 +10,7 @@ public sealed class RaftLockOptions : RaftGroupOptions
     /// <summary>Leaves room for later tokens in 63 bits.</summary>
     private const ulong MaxMinTerm = 9_000_000_000_000_000;
 
-    /// <summary>Creates the default options. The voters keep no history for a feed, because the locks have none.</summary>
+    /// <summary>Creates the default options. The voters keep no history for a feed, because the locks have no subscribers.</summary>
     public RaftLockOptions() => Settings = Settings with { Limits = Settings.Limits with { MaxFeedCommands = 1 } };
 
     /// <summary>The time after which the group frees the locks of this process if it is silent. 1 s to 1 h. Default: 10 s.</summary>

@@ -25,6 +25,6 @@ internal sealed record LockTarget(string Name, LockMode Mode, int MaxCount = 1)
 /// <param name="Arrival">Orders the waiters.</param>
 /// <param name="Deadline">On the replicated clock.</param>
 /// <param name="Token">The fencing token; 0 unless the request holds its lock.</param>
-/// <param name="HasWaited">Whether its client learns the token by observing the state, and not from the result of its command.</param>
+/// <param name="HasWaited">Whether its client learns the token from the state or from a release, and not from its own command.</param>
 internal sealed record LockRequest(
     RequestKey Key, LockTarget? Target, long Arrival, TimeSpan Expiry, TimeSpan Deadline, long Token = 0, bool HasWaited = false);
