@@ -66,7 +66,11 @@ public sealed class NodeProgramTests : IDisposable
         using var first  = Start(1, cluster);
         using var second = Start(2, cluster);
         await second.ExecuteCommand("propose 1", "the count is 1$");
-        var (leaderId, _) = ParseLeader(await second.WaitForLine(@"(S\d) is leader of T(\d+)"));
+
+        // On a busy machine, the first leader may be too slow to keep its term.
+        const string LeaderLine = @"(S\d) is leader of T(\d+)";
+        await second.WaitForLine(LeaderLine);
+        var (leaderId, _) = ParseLeader(Regex.Matches(second.GetText(), LeaderLine)[^1]);
         var (leader, other) = leaderId == 1 ? (first, second) : (second, first);
 
         other.CloseInput();
