@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.IO;
+using System.IO.Compression;
 using System.Linq;
 using System.Reflection;
 using System.Reflection.Metadata;
@@ -18,15 +19,17 @@ public sealed class PurityTests
     private static readonly Assembly Core = typeof(Raft).Assembly;
 
     /// <summary>
-    /// The exceptions: the state machine applies thousands of entries in a row, and changes these objects in place. The last two
-    /// exist only while one snapshot is written or read.
+    /// The exceptions: the state machine applies thousands of entries in a row, and changes these objects in place. The last three
+    /// only write and read snapshots.
     /// </summary>
     private static readonly Type[] Accumulators =
     [
         typeof(ReplicatedStateBuilder<,>),
-        .. new[] { "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "StoredOutcomeFormat`1", "CountingWriter" }
+        .. new[] { "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "KeyQueueFormat`1", "StoredOutcomeFormat`1", "CountingWriter" }
             .Select(name => Core.GetType($"RxRaft.Protocol.{name}", throwOnError: true)!),
     ];
+
+    private static readonly Type[] AllowedTypes = [typeof(System.Threading.Tasks.Task<>), typeof(BrotliEncoder), typeof(BrotliDecoder)];
 
     [Fact]
     public void Core_references_only_the_framework_and_LanguageExt() => Findings.None(Core.GetReferencedAssemblies()
@@ -48,11 +51,11 @@ public sealed class PurityTests
 
     /// <remarks>
     /// The analyzer for banned symbols finds calls. This test also finds types that are only mentioned, and lock statements.
-    /// A type class of LanguageExt, as <c>Ascending</c>, must also return its results as completed tasks.
+    /// A type class of LanguageExt, as <c>Ascending</c>, must also return its results as completed tasks. Brotli needs no stream.
     /// </remarks>
     [Fact]
     public void Core_mentions_no_banned_type() => Findings.None(
-        GetMentionedTypes(Core).Except([typeof(System.Threading.Tasks.Task<>).FullName!]).Where(type => GetBannedNames()
+        GetMentionedTypes(Core).Except(AllowedTypes.Select(type => type.FullName!)).Where(type => GetBannedNames()
             .Any(ban => type == ban || type.StartsWith(ban + ".", StringComparison.Ordinal))));
 
     [Fact]

@@ -9,27 +9,27 @@ namespace RxRaft.Protocol;
 /// <code>
 /// version, last applied index
 /// feature level, elapsed time, wall clock, end of the repetitions of forgotten idempotency keys, number of queues of keys
-/// for each queue:    lifetime, feature level, number of keys
-///   for each key:      upper and lower half of the hash (fixed), time since the previous key, outcome
+/// the queues
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
 ///                    next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
 ///   for each of these: sequence number, outcome
 /// the state machine's state, and then its length (fixed), which is not known before
 /// </code>
-/// <see cref="StoredOutcomeFormat{TResult}"/> describes an outcome.
+/// <see cref="KeyQueueFormat{TResult}"/> describes a queue, and <see cref="StoredOutcomeFormat{TResult}"/> an outcome.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
-    private const ulong Version = 6;
+    private const ulong Version = 7;
     private const ulong NoTime = ulong.MaxValue;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
     /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call. Throws to drop it.</param>
+    /// <param name="keys">Has written the earlier snapshots of this state machine, and need not verify their results again.</param>
     /// <returns>The results that were left out.</returns>
     public static Option<DroppedResults> Write<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, IBufferWriter<byte> writer,
-        Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
+        Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null, KeyQueueFormat<TResult>? keys = null)
     {
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
         WriteNumber(writer, Version);
@@ -40,7 +40,7 @@ internal static class ReplicatedStateFormat
 
         WriteNumber(writer, (ulong)replica.KeyedResults.ForgottenUntil.Ticks);
         WriteNumber(writer, (ulong)replica.KeyedResults.Queues.Count);
-        foreach (var queue in replica.KeyedResults.Queues) WriteKeys(writer, outcomes, queue);
+        foreach (var queue in replica.KeyedResults.Queues) (keys ?? new()).Write(writer, outcomes, queue);
 
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
         foreach (var (id, session) in replica.Sessions.ById)
@@ -89,7 +89,7 @@ internal static class ReplicatedStateFormat
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
         var keyed = KeyedResults<TResult>.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
         for (var count = ReadNumber(ref bytes); count > 0; count--)
-            keyed = keyed with { Queues = keyed.Queues.Add(ReadKeys(outcomes, ref bytes)) };
+            keyed = keyed with { Queues = keyed.Queues.Add(KeyQueueFormat<TResult>.Read(outcomes, ref bytes)) };
 
         var sessions = SessionTable<TResult>.Empty.ById;
         for (var count = ReadNumber(ref bytes); count > 0; count--)
@@ -109,39 +109,6 @@ internal static class ReplicatedStateFormat
             WallClock = new((long)wallClock, TimeSpan.Zero),
             KeyedResults = keyed,
         };
-    }
-
-    private static void WriteKeys<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyQueue<TResult> queue)
-    {
-        WriteNumber(writer, (ulong)queue.Lifetime.Ticks);
-        WriteNumber(writer, (ulong)queue.FeatureLevel);
-        WriteNumber(writer, (ulong)queue.Count);
-        var previous = TimeSpan.Zero;
-        for (var i = 0; i < queue.Count; i++)
-        {
-            var key = queue[i];
-            WriteFixed(writer, key.Upper);
-            WriteFixed(writer, key.Lower);
-            WriteNumber(writer, (ulong)(key.AppliedAt - previous).Ticks);
-            outcomes.Write(writer, key.Outcome.ToStored(queue.FeatureLevel));
-            previous = key.AppliedAt;
-        }
-    }
-
-    private static KeyQueue<TResult> ReadKeys<TResult>(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
-    {
-        var queue = new IndexedKeyQueue<TResult>(lifetime: new((long)ReadNumber(ref bytes)), featureLevel: (int)ReadNumber(ref bytes));
-        var time = TimeSpan.Zero;
-        for (var count = ReadNumber(ref bytes); count > 0; count--)
-        {
-            var (upper, lower) = (ReadFixed(ref bytes), ReadFixed(ref bytes));
-            time += new TimeSpan((long)ReadNumber(ref bytes));
-            var outcome = outcomes.Read(ref bytes);
-            var compact = outcome is RequestOutcome<TResult>.Applied(var result) ? new CommandOutcome<TResult>(result, null) : outcome;
-            queue.Add(new(upper, lower, time, compact));
-        }
-
-        return queue.ToImmutable();
     }
 
     private static void WriteSession<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, Session<TResult> session)

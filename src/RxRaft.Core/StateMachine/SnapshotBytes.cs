@@ -19,11 +19,12 @@ internal static class SnapshotBytes
         writer.Advance(length + 1);
     }
 
-    /// <summary>Writes 8 bytes, little-endian.</summary>
-    public static void WriteFixed(IBufferWriter<byte> writer, ulong value)
+    /// <summary>Writes 8 bytes for each value, little-endian.</summary>
+    public static void WriteFixed(IBufferWriter<byte> writer, params ReadOnlySpan<ulong> values)
     {
-        BinaryPrimitives.WriteUInt64LittleEndian(writer.GetSpan(sizeof(ulong)), value);
-        writer.Advance(sizeof(ulong));
+        var bytes = writer.GetSpan(values.Length * sizeof(ulong));
+        for (var i = 0; i < values.Length; i++) BinaryPrimitives.WriteUInt64LittleEndian(bytes[(i * sizeof(ulong))..], values[i]);
+        writer.Advance(values.Length * sizeof(ulong));
     }
 
     public static void WriteBlock(IBufferWriter<byte> writer, ReadOnlySpan<byte> block)

@@ -34,6 +34,8 @@ internal sealed class StoredOutcomeFormat<TResult>(
     /// <summary>The results that were dropped so far.</summary>
     public Option<DroppedResults> Dropped { get; private set; }
 
+    public int DroppedCount => Dropped.Match(dropped => dropped.Count, 0);
+
     public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome)
     {
         if (outcome is RequestOutcome<TResult>.Failed(var type, var message))

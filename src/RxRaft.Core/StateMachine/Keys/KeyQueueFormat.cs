@@ -1,0 +1,116 @@
+using System.Buffers;
+using System.IO.Compression;
+using System.Runtime.CompilerServices;
+using static RxRaft.Protocol.SnapshotBytes;
+
+namespace RxRaft.Protocol;
+
+/// <summary>Writes the idempotency keys of one snapshot after the other, and reads them. Not thread-safe.</summary>
+/// <remarks>
+/// A key is in all snapshots of its lifetime. So the compressed outcomes of a full chunk, which never changes, are kept for the next one.
+/// <code>
+/// lifetime, feature level, number of keys
+/// for each group of keys:  number of keys, length of the outcomes, block with the outcomes in Brotli
+///                          for each key: upper and lower half of the hash (fixed)
+/// the outcomes:            for each key: time since the previous key of the group or since 0, outcome
+/// </code>
+/// </remarks>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's functions of spans are pure.")]
+internal sealed class KeyQueueFormat<TResult>
+{
+    private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
+
+    /// <summary>A group ends with its chunk, or when its outcomes have this size.</summary>
+    private const int GroupBytes = 256 << 10;
+
+    /// <summary>Larger groups are created anew each time, because they would add too much to the memory of their keys.</summary>
+    private const int MaxKeptBytes = 32 * ChunkLength;
+
+    private const int FastQuality = 1, WindowBits = 16;
+
+    private readonly ConditionalWeakTable<KeyedResult<TResult>[], Group> fullChunks = [];
+
+    public static KeyQueue<TResult> Read(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
+    {
+        var queue = new IndexedKeyQueue<TResult>(lifetime: new((long)ReadNumber(ref bytes)), featureLevel: (int)ReadNumber(ref bytes));
+        var count = ReadNumber(ref bytes);
+        while ((ulong)queue.Count < count) ReadGroup(outcomes, queue, ref bytes);
+        return queue.ToImmutable();
+    }
+
+    public void Write(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyQueue<TResult> queue)
+    {
+        WriteNumber(writer, (ulong)queue.Lifetime.Ticks);
+        WriteNumber(writer, (ulong)queue.FeatureLevel);
+        WriteNumber(writer, (ulong)queue.Count);
+        var buffer = new ArrayBufferWriter<byte>();
+        var end = queue.Start + queue.Count;
+        for (var next = queue.Start; next < end;)
+        {
+            var (chunk, start) = (queue.Chunks[next / ChunkLength], next % ChunkLength);
+            var keys = chunk.AsSpan(start, Math.Min(ChunkLength - start, end - next));
+            if (keys.Length < ChunkLength || !fullChunks.TryGetValue(chunk, out var group))
+            {
+                group = CreateGroup(keys, queue.FeatureLevel, outcomes, buffer);
+                if (group is { Count: ChunkLength, Outcomes.Length: <= MaxKeptBytes, HasDropped: false }) fullChunks.Add(chunk, group);
+            }
+
+            WriteGroup(writer, group, keys[..group.Count]);
+            next += group.Count;
+        }
+    }
+
+    /// <summary>Creates a group of the first keys; of at least one.</summary>
+    private static Group CreateGroup(
+        ReadOnlySpan<KeyedResult<TResult>> keys, int featureLevel, StoredOutcomeFormat<TResult> outcomes, ArrayBufferWriter<byte> buffer)
+    {
+        var (count, previous, droppedBefore) = (0, TimeSpan.Zero, outcomes.DroppedCount);
+        buffer.ResetWrittenCount();
+        for (; count < keys.Length && buffer.WrittenCount < GroupBytes; count++)
+        {
+            WriteNumber(buffer, (ulong)(keys[count].AppliedAt - previous).Ticks);
+            outcomes.Write(buffer, keys[count].Outcome.ToStored(featureLevel));
+            previous = keys[count].AppliedAt;
+        }
+
+        var length = buffer.WrittenCount;
+        var compressed = buffer.GetSpan(BrotliEncoder.GetMaxCompressedLength(length));
+        var fits = BrotliEncoder.TryCompress(buffer.WrittenSpan, compressed, out var compressedLength, FastQuality, WindowBits);
+        Require(fits, "compressed bytes are within their maximum length");
+        return new(count, length, compressed[..compressedLength].ToArray(), HasDropped: outcomes.DroppedCount > droppedBefore);
+    }
+
+    private static void WriteGroup(IBufferWriter<byte> writer, Group group, ReadOnlySpan<KeyedResult<TResult>> keys)
+    {
+        WriteNumber(writer, (ulong)group.Count);
+        WriteNumber(writer, (ulong)group.Length);
+        WriteBlock(writer, group.Outcomes);
+        Span<ulong> hashes = stackalloc ulong[2 * keys.Length];
+        for (var i = 0; i < keys.Length; i++) (hashes[2 * i], hashes[2 * i + 1]) = (keys[i].Upper, keys[i].Lower);
+        WriteFixed(writer, hashes);
+    }
+
+    private static void ReadGroup(StoredOutcomeFormat<TResult> outcomes, IndexedKeyQueue<TResult> queue, ref SequenceReader<byte> bytes)
+    {
+        var (count, length) = (ReadNumber(ref bytes), ReadNumber(ref bytes));
+        Require(length <= 2 * StoredOutcomeFormat<TResult>.MaxResultBytes, "a group of keys has a limited size");
+        var plain = new byte[length];
+        var isValid = BrotliDecoder.TryDecompress(ReadBlock(ref bytes), plain, out var plainLength);
+        Require(isValid && plainLength == plain.Length, "a snapshot is complete");
+
+        var group = new SequenceReader<byte>(new(plain));
+        for (var time = TimeSpan.Zero; count > 0; count--)
+        {
+            time += new TimeSpan((long)ReadNumber(ref group));
+            var outcome = outcomes.Read(ref group);
+            var compact = outcome is RequestOutcome<TResult>.Applied(var result) ? new CommandOutcome<TResult>(result, null) : outcome;
+            queue.Add(new(Upper: ReadFixed(ref bytes), Lower: ReadFixed(ref bytes), time, compact));
+        }
+    }
+
+    /// <param name="Count">The number of keys.</param>
+    /// <param name="Length">Of the outcomes before their compression, in bytes.</param>
+    /// <param name="Outcomes">Compressed.</param>
+    /// <param name="HasDropped">Whether a result was left out. Each snapshot tries it again, and reports that.</param>
+    private sealed record Group(int Count, int Length, byte[] Outcomes, bool HasDropped);
+}
