@@ -1,10 +1,9 @@
 using System.Reactive.Disposables;
-using System.Threading.Channels;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
-/// <summary>Waits for the replies to a request. Its methods must be quick: they run on the thread of the connection.</summary>
+/// <summary>Waits for the replies to a request. Its methods must be quick: they run on threads that read or write the connection.</summary>
 internal interface IReplyReceiver
 {
     /// <summary>In the milliseconds of <see cref="Environment.TickCount64"/>.</summary>
@@ -19,16 +18,17 @@ internal interface IReplyReceiver
 
 /// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
 /// <remarks>Call its async methods on the <see cref="SocketThread"/> of the connection.</remarks>
-internal sealed class NodeConnection(IDisposable socket, MessageStream messages, Proto.Welcome welcome) : IDisposable
+internal sealed class NodeConnection : IDisposable
 {
     private const int PingsPerSilenceTimeout = 4;
 
     /// <summary>More than at a node: a client has few connections, and its feeds may bring much data.</summary>
     private const int ReadBytes = 128 << 10;
 
-    private readonly Channel<(ulong Id, Request Request)> requests =
-        Channel.CreateUnbounded<(ulong, Request)>(new() { SingleReader = true });
-
+    private readonly IDisposable socket;
+    private readonly MessageStream messages;
+    private readonly Proto.Welcome welcome;
+    private readonly MessageQueue<Request> requests;
     private readonly Lock gate = new();
     private readonly Dictionary<ulong, IReplyReceiver> receivers = [];
     private readonly CancellationTokenSource closed = new();        // never disposed: its token is used after the end
@@ -36,6 +36,13 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     private ulong lastId;
     private long elapsedTicks;
     private int unansweredPings;
+    private int awaitedReplies;     // the receivers that are no subscriptions
+
+    public NodeConnection(IDisposable socket, MessageStream messages, Proto.Welcome welcome)
+    {
+        (this.socket, this.messages, this.welcome) = (socket, messages, welcome);
+        requests = new(messages, Proto.Kind.ClientRequest, PrepareWrite, messages.Thread.Post);
+    }
 
     public NodeId Node => new(welcome.Node);
 
@@ -75,7 +82,7 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
         return Disposable.Create(() =>
         {
             Remove(sentId);
-            if (isSubscription) requests.Writer.TryWrite((sentId, new() { Cancel = new() }));
+            if (isSubscription) requests.Add(new() { Id = sentId, Cancel = new() });
         });
     }
 
@@ -83,24 +90,35 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
 
     /// <summary>Sends a request, and passes its replies to a receiver until <see cref="Remove"/>.</summary>
     /// <param name="id">From <see cref="CreateId"/>.</param>
-    /// <param name="request">It must not change. Only connections on the same thread may repeat it, because they set its id there.</param>
+    /// <param name="request">The connection keeps it and sets its id. Repeat only a copy.</param>
     /// <param name="receiver">Gets the replies.</param>
     public void Send(ulong id, Request request, IReplyReceiver receiver)
     {
+        var isAlone = false;
         lock (gate)
         {
             receivers.Add(id, receiver);
             ScheduleCheck(receiver.Deadline);
+            if (receiver is not CallbackReceiver) isAlone = ++awaitedReplies == 1;
         }
 
-        requests.Writer.TryWrite((id, request));
+        // Waking the thread of the connection takes longer than one write, but lets many callers share theirs.
+        request.Id = id;
+        if (isAlone) requests.AddAndWrite(request);
+        else requests.Add(request);
     }
 
     /// <summary>Ends the wait for replies. A request that was not written yet is dropped.</summary>
     /// <returns>False if it had already ended.</returns>
     public bool Remove(ulong id)
     {
-        lock (gate) return receivers.Remove(id);
+        lock (gate)
+        {
+            if (!receivers.Remove(id, out var receiver)) return false;
+
+            if (receiver is not CallbackReceiver) awaitedReplies--;
+            return true;
+        }
     }
 
     /// <summary>Notifies the receivers whose deadlines have passed. Call it when a deadline has become earlier.</summary>
@@ -119,18 +137,14 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     }
 
     /// <summary>Allows the node to send more messages of a subscription.</summary>
-    public void GrantCredit(ulong id, uint messages) => requests.Writer.TryWrite((id, new() { Credit = messages }));
+    public void GrantCredit(ulong id, uint messages) => requests.Add(new() { Id = id, Credit = messages });
 
     /// <summary>Exchanges messages until the connection ends, and then throws the reason.</summary>
     public Task RunAsync(TimeSpan silenceTimeout, Action<Status> onStatus, CancellationToken cancellationToken)
     {
         messages.OnProgress = () => Volatile.Write(ref unansweredPings, 0);
         return messages.RunLoopsAsync(
-        [
-            ended => ReadRepliesAsync(onStatus, ended),
-            ended => messages.WriteAllAsync(requests.Reader, Proto.Kind.ClientRequest, PrepareWrite, mayBeSlow: false, ended),
-            ended => PingAsync(silenceTimeout, ended),
-        ], cancellationToken);
+            [ended => ReadRepliesAsync(onStatus, ended), ended => PingAsync(silenceTimeout, ended)], cancellationToken);
     }
 
     public void Dispose()
@@ -146,12 +160,10 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     }
 
     /// <returns>Null if the request was abandoned, or is too large.</returns>
-    private Request? PrepareWrite((ulong Id, Request Request) queued)
+    private Request? PrepareWrite(Request request)
     {
-        var (id, request) = queued;
-        request.Id = id;
         if (request.Ping is not null || request.Cancel is not null) return request;
-        if (FindReceiver(id) is not { } receiver) return null;
+        if (FindReceiver(request.Id) is not { } receiver) return null;
 
         var length = FrameHeader.HeaderLength + request.CalculateSize();
         if (length <= MaxFrameBytes) return request;
@@ -195,7 +207,7 @@ internal sealed class NodeConnection(IDisposable socket, MessageStream messages,
     {
         while (Interlocked.Increment(ref unansweredPings) <= PingsPerSilenceTimeout)
         {
-            requests.Writer.TryWrite((CreateId(), new() { Ping = new() }));
+            requests.Add(new() { Id = CreateId(), Ping = new() });
             await messages.Thread.Delay(silenceTimeout / PingsPerSilenceTimeout, ended).ConfigureAwait(false);
         }
 

@@ -61,7 +61,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     }
 
     /// <summary>Makes one attempt of a request. It ends when the route changes, and at the deadline.</summary>
-    /// <param name="request">It must not change.</param>
+    /// <param name="request">The connection keeps it. Repeat only a copy.</param>
     /// <param name="decode">Converts a reply with a value or a session.</param>
     /// <param name="caller">Has the deadline and the token, and gets one call of <c>OnOutcome</c> or <c>OnFailure</c>.</param>
     /// <param name="isInline">Whether to continue on the thread of the connections, and not on the thread pool.</param>
@@ -186,7 +186,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             try
             {
                 sender.ThrowIfClosed(CancellationToken);
-                sender.Send(request, decode, this, isInline: false);
+                sender.Send(failures == 0 ? request : request.Clone(), decode, this, isInline: false);
             }
             catch (Exception failure)
             {

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO;
 using System.Security.Cryptography;
-using System.Threading.Channels;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -12,10 +11,10 @@ namespace RxRaft.Client;
 /// It runs on a <see cref="SocketThread"/>, which other clients may share. Reads, observations and feeds run the
 /// application's code, so they run elsewhere. Each of the three has its own queue, and delays neither the others nor commands and pings.
 /// </remarks>
-internal sealed class ClientConnection(MessageStream stream, ClientVersion client, IRequestHandler handler, ClientAdmission limits)
+internal sealed class ClientConnection
 {
     /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is written.</summary>
-    private const int Permits = 1_024, BytesPerPermit = 16 << 10;
+    private const int MaxPermits = 1_024, BytesPerPermit = 16 << 10;
 
     private const int MaxObservations = 4_096, MaxObservationMebibytes = 16;
 
@@ -24,21 +23,30 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     /// <summary>Half of the shortest <see cref="RemoteClientOptions.SilenceTimeout"/>.</summary>
     private static readonly TimeSpan BusyStatusInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>An item for each permit in use. A waiter of a <see cref="SemaphoreSlim"/> would continue on the thread pool.</summary>
-    private readonly Channel<bool> permits = Channel.CreateBounded<bool>(Permits);
-
-    private readonly Channel<QueuedReply> replies = CreateQueue();
-    private readonly Channel<QueuedReply> readReplies = CreateQueue();
-    private readonly Channel<QueuedReply> observationReplies = CreateQueue();
-    private readonly Channel<QueuedReply> feedReplies = CreateQueue();
+    private readonly MessageStream stream;
+    private readonly ClientVersion client;
+    private readonly IRequestHandler handler;
+    private readonly ClientAdmission limits;
+    private readonly Permits permits = new(MaxPermits);
+    private readonly MessageQueue<QueuedReply> replies, commandReplies, readReplies, observationReplies, feedReplies;
     private readonly ConcurrentDictionary<ulong, (CancellationTokenSource Cancelled, long Bytes)> observations = new();
     private readonly ConcurrentDictionary<ulong, IFeedSender> subscriptions = new();        // each is also one of the observations
     private readonly StateEncoder states = new();
-    private readonly TaskCompletionSource failed = new();
     private List<(ulong Id, int Cost, Query Query)> arrivedReads = [];
+    private bool hasQueuedCommands;
     private long lastBytesAt = Stopwatch.GetTimestamp();
     private (long WriteCount, long Since) unanswered = (-1, 0);
     private Task progressStatus = Task.CompletedTask;
+
+    private ClientConnection(MessageStream stream, ClientVersion client, IRequestHandler handler, ClientAdmission limits)
+    {
+        (this.stream, this.client, this.handler, this.limits) = (stream, client, handler, limits);
+        replies = CreateQueue(stream.Thread.Post);
+        commandReplies = CreateQueue(handler.RunContinuation);
+        readReplies = CreateQueue(RunSlowWriter);
+        observationReplies = CreateQueue(RunSlowWriter);
+        feedReplies = CreateQueue(RunSlowWriter);
+    }
 
     private SendBuffer FeedBuffer => field ??= new();
 
@@ -50,23 +58,14 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         await new ClientConnection(messages, client, handler, limits).RunAsync().ConfigureAwait(false);
     }
 
-    private static Channel<QueuedReply> CreateQueue() => Channel.CreateUnbounded<QueuedReply>(new() { SingleReader = true });
+    /// <remarks>Unlike the thread pool, the threads of observers work while the application blocks that pool.</remarks>
+    private static void RunSlowWriter(IThreadPoolWorkItem writer) => ObserverThreads.Instance.Run(writer.Execute);
+
+    private MessageQueue<QueuedReply> CreateQueue(Action<IThreadPoolWorkItem> runWriter) =>
+        new(stream, Proto.Kind.ClientReply, CreateReply, runWriter);
 
     private Task RunAsync() => stream.RunLoopsAsync(
-    [
-        ReadRequestsAsync,
-        WatchSilenceAsync,
-        SendStatusChangesAsync,
-        ended => WriteAllAsync(replies, mayBeSlow: false, ended),
-        ended => WriteAllAsync(readReplies, mayBeSlow: true, ended),
-        ended => WriteAllAsync(observationReplies, mayBeSlow: true, ended),
-        ended => WriteAllAsync(feedReplies, mayBeSlow: true, ended),
-        handler.Completion.WaitAsync,
-        failed.Task.WaitAsync,
-    ], CancellationToken.None);
-
-    private Task WriteAllAsync(Channel<QueuedReply> queue, bool mayBeSlow, CancellationToken ended) =>
-        stream.WriteAllAsync(queue.Reader, Proto.Kind.ClientReply, CreateReply, mayBeSlow, ended);
+        [ReadRequestsAsync, WatchSilenceAsync, SendStatusChangesAsync, handler.Completion.WaitAsync], CancellationToken.None);
 
     private async Task WatchSilenceAsync(CancellationToken ended)
     {
@@ -85,14 +84,14 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
             {
                 if (TryControlObservation(request)) continue;
 
-                var cost = Math.Min(Permits, 1 + bytes / BytesPerPermit);
-                for (var i = 0; i < cost; i++)
-                    if (!permits.Writer.TryWrite(true)) await WaitForPermitAsync(ended).ConfigureAwait(false);
+                var cost = Math.Min(MaxPermits, 1 + bytes / BytesPerPermit);
+                if (!permits.TryTake(cost)) await WaitForPermitsAsync(cost, ended).ConfigureAwait(false);
+                hasQueuedCommands |= request.Command is not null;
                 if (request.Read is { } query) arrivedReads.Add((request.Id, cost, query));
                 else _ = AnswerAsync(request, cost, ended);
             }
 
-            StartReads(ended);
+            StartRequests(ended);
         }
     }
 
@@ -105,9 +104,11 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         return true;
     }
 
-    /// <summary>Reads that have arrived together share one linearizable read of the node, which begins after all of them.</summary>
-    private void StartReads(CancellationToken ended)
+    /// <summary>Commands that have arrived together share one step. Reads share one linearizable read, which begins after them.</summary>
+    private void StartRequests(CancellationToken ended)
     {
+        if (hasQueuedCommands) handler.ProcessCommands();
+        hasQueuedCommands = false;
         if (arrivedReads.Count == 0) return;
 
         _ = AnswerReadsAsync(arrivedReads, ended);
@@ -124,15 +125,15 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     }
 
     /// <summary>Sends statuses while it waits, because neither pings nor the end of the connection are read meanwhile.</summary>
-    private async Task WaitForPermitAsync(CancellationToken cancellationToken)
+    private async Task WaitForPermitsAsync(int cost, CancellationToken cancellationToken)
     {
-        StartReads(cancellationToken);      // they hold permits
-        while (!permits.Writer.TryWrite(true))
+        StartRequests(cancellationToken);       // they hold permits
+        while (!permits.TryTake(cost))
         {
             using var busy = stream.Thread.StartTimeout(BusyStatusInterval, cancellationToken);
             try
             {
-                await permits.Writer.WaitToWriteAsync(busy.Token).ContinueOn(stream.Thread);
+                await permits.WaitAsync(cost).WaitAsync(busy.Token).ContinueOn(stream.Thread);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -157,7 +158,9 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     {
         try
         {
-            if (request is not { Observe: null, Subscribe: null }) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
+            if (request.Command is { } command)
+                await handler.EnqueueAsync(command, client, new(commandReplies, request.Id, cost), ended).ConfigureAwait(false);
+            else if (request is not { Observe: null, Subscribe: null }) await ObserveAsync(request, cost, ended).ConfigureAwait(false);
             else Post(request, await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false), cost);
         }
         catch (Exception failure)
@@ -171,7 +174,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         try
         {
             var answer = await handler.ReadAsync(reads.Count, client, ended).ConfigureAwait(false);
-            foreach (var (id, cost, query) in reads) readReplies.Writer.TryWrite(new(id, cost, () => answer(query)));
+            foreach (var (id, cost, query) in reads) readReplies.Add(new(id, cost, () => answer(query)));
         }
         catch (Exception failure)
         {
@@ -182,7 +185,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     /// <summary>Ends the connection, unless it or an observation was cancelled. The client repeats its requests on another one.</summary>
     private void OnFailure(Exception failure)
     {
-        if (failure is not OperationCanceledException) failed.TrySetException(failure);
+        if (failure is not OperationCanceledException) stream.Fail(failure);
     }
 
     private async Task ObserveAsync(Request request, int cost, CancellationToken ended)
@@ -214,7 +217,7 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
             }
 
             var createReply = await handler.ExecuteAsync(request, client, ended).ConfigureAwait(false);
-            replies.Writer.TryWrite(new(request.Id, cost, static () => null));
+            replies.Add(new(request.Id, cost, static () => null));
             await SendChangesAsync(request.Id, createReply, cancelled.Token).ConfigureAwait(false);
         }
         finally
@@ -228,10 +231,10 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
         var id = request.Id;
         try
         {
-            var output = new FeedOutput(turn => feedReplies.Writer.TryWrite(new(id, Cost: 0, turn)), states, FeedBuffer);
+            var output = new FeedOutput(turn => feedReplies.Add(new(id, Cost: 0, turn)), states, FeedBuffer);
             using var sender = handler.Subscribe(request.Subscribe, client, output);
             subscriptions[id] = sender;
-            replies.Writer.TryWrite(new(request.Id, cost, static () => null));
+            replies.Add(new(request.Id, cost, static () => null));
             sender.Grant(request.Subscribe.Credit);
             await new TaskCompletionSource().Task.WaitAsync(cancelled).ContinueOn(stream.Thread);
         }
@@ -275,10 +278,10 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     }
 
     /// <summary>Completes when the reply has been created, so that its sender never has two in the queue.</summary>
-    private static Task SendAsync(Channel<QueuedReply> queue, ulong id, Func<Reply?> createReply, CancellationToken cancellationToken)
+    private static Task SendAsync(MessageQueue<QueuedReply> queue, ulong id, Func<Reply?> createReply, CancellationToken cancellationToken)
     {
         var created = new TaskCompletionSource();
-        queue.Writer.TryWrite(new(id, Cost: 0, () =>
+        queue.Add(new(id, Cost: 0, () =>
         {
             var reply = createReply();
             created.SetResult();
@@ -288,18 +291,13 @@ internal sealed class ClientConnection(MessageStream stream, ClientVersion clien
     }
 
     private void Post(Request request, Func<Reply> createReply, int cost) =>
-        (request.ReadStale is null ? replies : readReplies).Writer.TryWrite(new(request.Id, cost, createReply));
+        (request.ReadStale is null ? replies : readReplies).Add(new(request.Id, cost, createReply));
 
     private Reply? CreateReply(QueuedReply queued)
     {
         var reply = queued.Create();
         reply?.Id = queued.Id;
-        for (var i = 0; i < queued.Cost; i++) permits.Reader.TryRead(out _);
+        permits.Release(queued.Cost);
         return reply;
     }
-
-    /// <param name="Id">That of the request.</param>
-    /// <param name="Cost">The permits that are released when the reply has been created.</param>
-    /// <param name="Create">Returns null if there is nothing to send.</param>
-    private readonly record struct QueuedReply(ulong Id, int Cost, Func<Reply?> Create);
 }

@@ -19,8 +19,18 @@ internal interface IRequestHandler
 
     Reply GetStatus();
 
-    /// <summary>Makes one attempt to execute a request, except a read. A query uses the latest state for each reply.</summary>
+    /// <summary>Makes one attempt of a request, except a command or a read. A query uses the latest state for each reply.</summary>
     Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
+
+    /// <summary>Queues one attempt of a command. Call <see cref="ProcessCommands"/> after the last one that has arrived.</summary>
+    /// <returns>Completes when the attempt is queued or answered, which is nearly always at once.</returns>
+    Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken);
+
+    /// <summary>Lets the node process the queued commands.</summary>
+    void ProcessCommands();
+
+    /// <summary>Runs work after the state machine has answered the commands that it is applying.</summary>
+    void RunContinuation(IThreadPoolWorkItem work);
 
     /// <summary>Makes one attempt for several reads that have already arrived, and returns the function that answers each.</summary>
     Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken);

@@ -11,6 +11,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly TcpTransport transport;
     private readonly Dictionary<string, RemoteQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
+    private readonly Func<CommandOutcome<TResult>, Reply> createCommandReply;
     private readonly ChangeSignal statusChanged = new();
     private readonly Lock gate = new();
     private Task nextState = Task.CompletedTask;
@@ -18,6 +19,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RemoteQuery> queries)
     {
         (this.node, this.transport, this.queries) = (node, transport, queries);
+        createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome.ToOutcome());
         feed = new(node.Feed, node.StateMachine.StateSerializer, new(node.StateMachine, MaxFrameBytes), MaxFrameBytes);
 
         // The subscription ends with the node.
@@ -76,7 +78,6 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             {
                 Request.KindOneofCase.Ping => Task.FromResult(GetStatus),
                 Request.KindOneofCase.OpenSession => OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
-                Request.KindOneofCase.Command => ProposeAsync(request.Command, cancellationToken),
                 Request.KindOneofCase.Observe => ObserveAsync(Bind(request.Observe, client), cancellationToken),
                 Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale, client)),
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
@@ -86,6 +87,34 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         {
             return Task.FromResult(() => Rejections.CreateReply(cause, reason));
         }
+    }
+
+    public Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (FindTooOld(client) is { } tooOld) throw new RaftRequestException(tooOld);
+
+            var prepared = CheckAndPrepare(command);
+            if (command.Session.ClusterIdentity != ClusterIdentity || prepared.FindMissingLevel(node.State) is not null)
+                return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
+
+            Enqueue(command, prepared, target, cancellationToken);
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected rejected)
+        {
+            SendRejection(target, rejected);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public void ProcessCommands() => Requests.ProcessQueue();
+
+    public void RunContinuation(IThreadPoolWorkItem work)
+    {
+        if (node.Runtime.Threads is ThreadPolicy threads) threads.QueueContinuation(work);
+        else Requests.RunContinuation(work);
     }
 
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
@@ -127,6 +156,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private static RaftRequestException Reject(string reason, RejectionCause cause = RejectionCause.InvalidRequest) =>
         new(new RequestOutcome.Rejected(cause, reason));
 
+    private static void SendRejection(ReplyTarget target, RequestOutcome.Rejected rejected) =>
+        target.Send(() => Rejections.CreateReply(rejected.Cause, rejected.Reason));
+
     /// <summary>Shortens the message, which may quote a whole request.</summary>
     private static string Describe(Exception failure) => Handshake.SanitizeForLog(failure.Message);
 
@@ -155,9 +187,10 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             : CreateFailure(outcome);
     }
 
-    private Task<Func<Reply>> ProposeAsync(Command command, CancellationToken cancellationToken)
+    /// <exception cref="RaftRequestException">The command is rejected.</exception>
+    private PreparedCommand CheckAndPrepare(Command command)
     {
-        if (command.Session is not { Id: > 0 } session) throw Reject("the command has no session: open one first");
+        if (command.Session is not { Id: > 0 }) throw Reject("the command has no session: open one first");
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
             throw Reject($"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
                 + "it must hold that 1 <= first_unanswered <= sequence < 2^63");
@@ -170,43 +203,43 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             throw Reject(
                 $"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}", RejectionCause.TooLarge);
 
-        return session.ClusterIdentity == ClusterIdentity && prepared.FindMissingLevel(node.State) is null
-            ? SubmitAsync(command, prepared, cancellationToken)
-            : CheckAgainAndSubmitAsync(command, prepared, cancellationToken);
+        return prepared;
     }
 
     /// <summary>Checks after a linearizable read, because this node may not know the cluster's identity or feature level yet.</summary>
-    private async Task<Func<Reply>> CheckAgainAndSubmitAsync(Command command, PreparedCommand prepared, CancellationToken cancellationToken)
+    private async Task CheckAgainAndEnqueueAsync(
+        Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
     {
         var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
-        if (read is RequestOutcome<bool>.Unknown) return () => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" };
-        if (read is not RequestOutcome<bool>.Applied) return () => CreateFailure(read);
-        if (command.Session.ClusterIdentity != ClusterIdentity) return () => new() { SessionExpired = new() };
-        if (prepared.FindMissingLevel(node.State) is { } reason)
-            return () => Rejections.CreateReply(RejectionCause.UnsupportedFeatureLevel, reason);
-
-        return await SubmitAsync(command, prepared, cancellationToken).ConfigureAwait(false);
+        if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
+        else if (read is not RequestOutcome<bool>.Applied) target.Send(() => CreateFailure(read));
+        else if (command.Session.ClusterIdentity != ClusterIdentity) target.Send(() => new() { SessionExpired = new() });
+        else if (prepared.FindMissingLevel(node.State) is { } reason)
+            SendRejection(target, new(RejectionCause.UnsupportedFeatureLevel, reason));
+        else Enqueue(command, prepared, target, cancellationToken);
+        ProcessCommands();
     }
 
-    private Task<Func<Reply>> SubmitAsync(Command command, PreparedCommand prepared, CancellationToken cancellationToken)
+    private void Enqueue(Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
     {
         if (prepared.FeatureLevel > node.StateMachine.MaxFeatureLevel)
-            return Task.FromResult(() => new Reply { Retry = $"{node.Id} does not support the active feature level: upgrade it" });
+        {
+            target.Send(() => new() { Retry = $"{node.Id} does not support the active feature level: upgrade it" });
+            return;
+        }
 
         var request = new RequestId(new(command.Session.Id), command.Sequence);
         IdempotencyKey? key = command.Key is { } sent
             ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, new(sent.KnownTime), new(sent.CallAge))
             : null;
-        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key };
-        return AnswerAsync(node.Telemetry.MeasureAttempt(
-            (Requests, payload, cancellationToken),
-            static call => call.Requests.Propose<TResult>(call.payload, call.Requests.CreateDeadline(), call.cancellationToken)));
-    }
-
-    private async Task<Func<Reply>> AnswerAsync(Task<RequestOutcome<TResult>> attempt)
-    {
-        var outcome = await attempt.ConfigureAwait(false);
-        return () => outcome is RequestOutcome<TResult>.Applied(var result) ? CreateResult(result) : CreateFailure(outcome);
+        var attempt = new RemoteCommand<TResult>(request, target, createCommandReply)
+        {
+            Deadline = Requests.CreateDeadline(),
+            CancellationToken = cancellationToken,
+            Latency = node.Telemetry?.ProposalLatency?.Start(),
+        };
+        if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
+        Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
     }
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>

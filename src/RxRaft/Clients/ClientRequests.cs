@@ -48,19 +48,30 @@ internal sealed class ClientRequests : IRequestChannel
     public void Propose<TResult>(ClientCommand<TResult> command, IdempotencyKey? key)
     {
         command.BeginWait(Pending);
-        Submit(command, isQueued: Queue.TryAdd(command, key, Pending));
+        CheckAttempt(command, isQueued: Queue.TryAdd(command, key, Pending));
+        ProcessQueue();
     }
 
     /// <summary>Submits one attempt to append an entry, and waits for its outcome.</summary>
     public Task<RequestOutcome<T>> Propose<T>(Payload payload, long deadline, CancellationToken cancellationToken)
     {
         var attempt = new AwaitedRequest<T>(new Proposal(payload).Request) { Deadline = deadline, CancellationToken = cancellationToken };
+        Enqueue(attempt, payload);
+        ProcessQueue();
+        return attempt.Task;
+    }
+
+    /// <summary>Queues one attempt to append an entry. Call <see cref="ProcessQueue"/> after the last one.</summary>
+    public void Enqueue<T>(PendingRequest<T> attempt, Payload payload)
+    {
         attempt.BeginWait(Pending);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.Add(payload);
-        Submit(attempt, isPending);
-        return attempt.Task;
+        CheckAttempt(attempt, isPending);
     }
+
+    /// <summary>Lets the node process the queued attempts, now or soon.</summary>
+    public void ProcessQueue() => threads.OnRequestQueued();
 
     /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
     public Task<RequestOutcome<SessionId>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
@@ -81,7 +92,8 @@ internal sealed class ClientRequests : IRequestChannel
         attempt.BeginWait(Pending);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.AddRead(attempt.Request);
-        Submit(attempt, isPending);
+        CheckAttempt(attempt, isPending);
+        ProcessQueue();
         return attempt.Task;
     }
 
@@ -112,19 +124,13 @@ internal sealed class ClientRequests : IRequestChannel
         closed.Cancel();
     }
 
-    /// <summary>Lets the node process an attempt.</summary>
+    /// <summary>Ends an attempt that could not be queued, or was cancelled meanwhile.</summary>
     /// <param name="attempt">The attempt.</param>
     /// <param name="isQueued">False if an earlier attempt of the same request is still pending, as with remote clients and streams.</param>
-    private void Submit<T>(PendingRequest<T> attempt, bool isQueued)
+    private static void CheckAttempt<T>(PendingRequest<T> attempt, bool isQueued)
     {
-        if (!isQueued)
-        {
-            attempt.EndWait(new RequestOutcome<T>.Unknown());
-            return;
-        }
-
-        threads.OnRequestQueued();
-        attempt.CancelIfRequested();
+        if (isQueued) attempt.CancelIfRequested();
+        else attempt.EndWait(new RequestOutcome<T>.Unknown());
     }
 }
 

@@ -23,7 +23,6 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
 {
     private PendingRequests? requests;
     private CancellationTokenRegistration cancellation;
-    private CommandOutcome<T> outcome;
 
     public RequestId Request { get; protected set; }
 
@@ -31,6 +30,9 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
 
     /// <summary>Ends the wait, unless the attempt has its answer. The request may still be executed.</summary>
     public CancellationToken CancellationToken { get; set; }
+
+    /// <summary>The answer of the attempt, until the client continues with it.</summary>
+    protected CommandOutcome<T> LastOutcome { get; set; }
 
     /// <summary>Call it before the attempt is added to the pending requests, and <see cref="CancelIfRequested"/> afterwards.</summary>
     public void BeginWait(PendingRequests table)
@@ -61,7 +63,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     void IThreadPoolWorkItem.Execute()
     {
         requests!.DecrementCount();
-        EndWait(outcome);
+        EndWait(LastOutcome);
     }
 
     /// <summary>Ends an attempt with its outcome. Runs the client's code, and never throws.</summary>
@@ -73,7 +75,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     /// <summary>Queues the client's code. Runs within a step or on the thread that applies commands.</summary>
     protected virtual void OnAnswered(CommandOutcome<T> answer, PendingRequests table)
     {
-        outcome = answer;
+        LastOutcome = answer;
         table.RunContinuation(this);
     }
 

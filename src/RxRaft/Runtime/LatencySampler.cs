@@ -58,6 +58,6 @@ internal sealed class LatencySampler
             static (_, sample) => ((Sample)sample!).Stop(), this,
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-        private void Stop() => sampler.Record(Stopwatch.GetElapsedTime(startedAt), weight);
+        public void Stop() => sampler.Record(Stopwatch.GetElapsedTime(startedAt), weight);
     }
 }

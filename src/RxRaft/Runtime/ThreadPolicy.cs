@@ -106,12 +106,13 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public void RunContinuation(IThreadPoolWorkItem continuation)
     {
-        if (AllowSynchronousContinuations)
-        {
-            continuation.Execute();
-            return;
-        }
+        if (AllowSynchronousContinuations) continuation.Execute();
+        else QueueContinuation(continuation);
+    }
 
+    /// <summary>Runs code after the current work item of the state machine, whatever the options say.</summary>
+    public void QueueContinuation(IThreadPoolWorkItem continuation)
+    {
         continuations.Enqueue(continuation);
         watch.Start();
         if (!stateMachine.IsRunningOnCurrentThread || isStopped) WakeThreads();        // otherwise once, for all answers of the work item

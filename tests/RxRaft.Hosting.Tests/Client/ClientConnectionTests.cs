@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
+using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading;
-using System.Threading.Channels;
 using System.Threading.Tasks;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
@@ -56,6 +56,31 @@ public sealed class ClientConnectionTests : IDisposable
 
         node.MayAnswer.SetResult();
         await WaitUntil(() => replies.Count == 2 * MaxPendingRequests);
+    }
+
+    [Fact]
+    public async Task Commands_that_arrive_together_are_passed_to_the_node_together()
+    {
+        Send(5, new() { Command = new() });
+        await thread.Run(() => Task.CompletedTask);     // behind the write
+        _ = Connect();
+        node.MayAnswer.SetResult();
+        await WaitUntil(() => replies.Count == 5 && node.ProcessCount > 0);
+
+        Assert.Equal(1, node.ProcessCount);
+    }
+
+    [Fact]
+    public async Task Single_request_is_written_without_the_thread_of_the_connection()
+    {
+        using var release = new ManualResetEventSlim();
+        thread.Post(release.Wait);
+
+        client.Send(client.CreateId(), new() { Command = new() }, new DeadlineReceiver(RequestTimeouts.Never, () => { }));
+
+        await WaitUntil(() => nodeSide.Socket.Available > 0);
+        release.Set();
+        await thread.Run(() => Task.CompletedTask);
     }
 
     [Fact]
@@ -145,21 +170,41 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Reply_does_not_wait_for_a_series_of_slow_queries()
+    public void Reply_does_not_wait_for_a_series_of_slow_queries()
     {
         using var output = new MemoryStream();
         using var messages = new MessageStream(output, thread);
-        var (queue, writtenBefore) = (Channel.CreateUnbounded<int>(), new long[2]);
-        Assert.True(queue.Writer.TryWrite(0) && queue.Writer.TryWrite(1) && queue.Writer.TryComplete());
-
-        await messages.WriteAllAsync(queue.Reader, Proto.Kind.ClientReply, number =>
+        var (writers, writtenBefore) = (new Queue<IThreadPoolWorkItem>(), new long[2]);
+        var queue = new MessageQueue<int>(messages, Proto.Kind.ClientReply, number =>
         {
             writtenBefore[number] = output.Length;
             SpinWait.SpinUntil(() => false, TimeSpan.FromMilliseconds(50));
             return new Reply { Id = 1 };
-        }, mayBeSlow: true, CancellationToken.None);
+        }, writers.Enqueue);
+
+        queue.Add(0);
+        queue.Add(1);
+        while (writers.TryDequeue(out var writer)) writer.Execute();
 
         Assert.NotEqual(0, writtenBefore[1]);
+    }
+
+    [Fact]
+    public async Task Reply_to_a_command_does_not_wait_for_the_end_of_many_large_replies()
+    {
+        const int Reads = 200;
+        node.ValueBytes = 1 << 20;
+        node.MayAnswer.SetResult();
+        _ = Serve(TimeSpan.FromHours(1));
+        Send(Reads, new() { Read = new() });
+        await WaitUntil(() => !node.Values.IsEmpty);
+
+        var readsBefore = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        client.Send(new() { Command = new() }, _ => readsBefore.SetResult(replies.Count));
+        await WaitUntil(() => node.RequestCount > Reads);
+        _ = thread.Run(() => client.RunAsync(TimeSpan.FromHours(1), _ => { }, CancellationToken.None));
+
+        Assert.InRange(await readsBefore.Task, 0, Reads - 1);
     }
 
     [Fact]
@@ -207,7 +252,7 @@ public sealed class ClientConnectionTests : IDisposable
     private sealed class FakeHandler : IRequestHandler
     {
         private readonly Task never = new TaskCompletionSource().Task;
-        private int requestCount;
+        private int requestCount, processCount;
 
         public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -223,6 +268,9 @@ public sealed class ClientConnectionTests : IDisposable
         /// <summary>Without pings.</summary>
         public int RequestCount => Volatile.Read(ref requestCount);
 
+        /// <summary>How often the queued commands were passed to the node.</summary>
+        public int ProcessCount => Volatile.Read(ref processCount);
+
         public Task Completion => never;
 
         public Task NextStatus => never;
@@ -235,6 +283,13 @@ public sealed class ClientConnectionTests : IDisposable
 
         public async Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken) =>
             request.Ping is not null ? GetStatus : await AnswerAsync(count: 1, cancellationToken).ConfigureAwait(false);
+
+        public async Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken) =>
+            target.Send(await AnswerAsync(count: 1, cancellationToken).ConfigureAwait(false));
+
+        public void ProcessCommands() => Interlocked.Increment(ref processCount);
+
+        public void RunContinuation(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
         public async Task<Func<Wire.Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
         {

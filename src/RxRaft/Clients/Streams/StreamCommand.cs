@@ -8,7 +8,6 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
 {
     private readonly AnswerBatch answers;
     private TaskCompletionSource<RequestOutcome<TResult>>? observer;
-    private CommandOutcome<TResult> outcome;
     private Exception? failure;
     private volatile bool hasEnded;
 
@@ -24,14 +23,14 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
     public CommandOutcome<TResult> GetOutcome()
     {
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
-        return outcome;
+        return LastOutcome;
     }
 
     /// <summary>Returns the command for its next attempt. It includes the outcome of this attempt, if that is known.</summary>
     public StreamCommand<TResult> CreateRetry()
     {
         var retry = new StreamCommand<TResult>(this);
-        if (hasEnded && failure is null) retry.EndAttempt(outcome);
+        if (hasEnded && failure is null) retry.EndAttempt(LastOutcome);
         return retry;
     }
 
@@ -60,7 +59,7 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
     private void End(CommandOutcome<TResult> attemptOutcome)
     {
         observer?.SetResult(attemptOutcome.ToOutcome());
-        outcome = attemptOutcome;
+        LastOutcome = attemptOutcome;
         hasEnded = true;
     }
 }

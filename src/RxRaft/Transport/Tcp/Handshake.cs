@@ -130,7 +130,7 @@ internal static class Handshake
     {
         try
         {
-            return parser.ParseFrom(bytes);
+            return bytes.IsSingleSegment ? parser.ParseFrom(bytes.FirstSpan) : parser.ParseFrom(bytes);
         }
         catch (InvalidProtocolBufferException failure)
         {

@@ -70,6 +70,9 @@ internal sealed class SocketThread : SynchronizationContext, IDisposable
     /// <inheritdoc cref="Post(SendOrPostCallback, object)"/>
     public void Post(Action action) => Post(static state => ((Action)state!)(), action);
 
+    /// <inheritdoc cref="Post(SendOrPostCallback, object)"/>
+    public void Post(IThreadPoolWorkItem work) => Post(static state => ((IThreadPoolWorkItem)state!).Execute(), work);
+
     /// <summary>Starts an async method on this thread. Code that awaits the result does not continue here, unless it asks for it.</summary>
     public Task<T> Run<T>(Func<Task<T>> start)
     {

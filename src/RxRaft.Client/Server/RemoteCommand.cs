@@ -1,0 +1,40 @@
+using RxRaft.Client.Wire;
+
+namespace RxRaft.Client;
+
+/// <summary>One attempt of a remote client's command, which waits for its outcome at a node.</summary>
+/// <remarks>It has no task and no continuation of its own. All outcomes that arrive together are written by one continuation.</remarks>
+internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
+{
+    private readonly ReplyTarget target;
+    private readonly Func<CommandOutcome<TResult>, Reply> createReply;
+    private TaskCompletionSource<RequestOutcome<TResult>>? observer;
+
+    public RemoteCommand(RequestId request, ReplyTarget target, Func<CommandOutcome<TResult>, Reply> createReply) =>
+        (Request, this.target, this.createReply) = (request, target, createReply);
+
+    /// <summary>Null if the attempt is not measured.</summary>
+    public LatencySampler.Sample? Latency { get; init; }
+
+    /// <summary>Returns the outcome for metrics. Call it before the attempt.</summary>
+    public Task<RequestOutcome<TResult>> ObserveAttempt() => (observer = new()).Task;
+
+    public override void OnOutcome(CommandOutcome<TResult> outcome)
+    {
+        LastOutcome = outcome;
+        Latency?.Stop();
+        observer?.SetResult(outcome.ToOutcome());
+        target.Send(CreateReply);
+    }
+
+    /// <remarks>Only the end of the connection cancels an attempt, so there is no reply.</remarks>
+    public override void OnFailure(Exception failure) => observer?.SetFailure(failure);
+
+    protected override void OnAnswered(CommandOutcome<TResult> answer, PendingRequests table)
+    {
+        table.DecrementCount();
+        EndWait(answer);
+    }
+
+    private Reply CreateReply() => createReply(LastOutcome);
+}
