@@ -37,6 +37,7 @@ internal sealed class NodeConnection : IDisposable
     private long elapsedTicks;
     private int unansweredPings;
     private int awaitedReplies;     // the receivers that are no subscriptions
+    private bool isShared;          // whether the latest request was sent while another one waited
 
     public NodeConnection(IDisposable socket, MessageStream messages, Proto.Welcome welcome)
     {
@@ -94,15 +95,15 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="receiver">Gets the replies.</param>
     public void Send(ulong id, Request request, IReplyReceiver receiver)
     {
-        var isAlone = false;
+        bool isAlone;
         lock (gate)
         {
             receivers.Add(id, receiver);
             ScheduleCheck(receiver.Deadline);
-            if (receiver is not CallbackReceiver) isAlone = ++awaitedReplies == 1;
+            isAlone = receiver is not CallbackReceiver && CountRequest();
         }
 
-        // Waking the thread of the connection takes longer than one write, but lets many callers share theirs.
+        // Waking the thread of the connection takes longer than one write, but lets many callers share their write and their commit.
         request.Id = id;
         if (isAlone) requests.AddAndWrite(request);
         else requests.Add(request);
@@ -152,6 +153,16 @@ internal sealed class NodeConnection : IDisposable
         messages.Dispose();
         socket.Dispose();
         closed.Cancel();
+    }
+
+    /// <summary>Counts a new request, and returns whether it seems to be that of a single caller. Call it within the lock.</summary>
+    /// <remarks>The previous request counts too: the first of many callers that were answered together also finds no other.</remarks>
+    private bool CountRequest()
+    {
+        var wasPreviousShared = isShared;
+        awaitedReplies++;
+        isShared = awaitedReplies > 1;
+        return !isShared && !wasPreviousShared;
     }
 
     private IReplyReceiver? FindReceiver(ulong id)

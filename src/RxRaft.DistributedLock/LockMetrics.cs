@@ -8,6 +8,7 @@ internal sealed partial class LockMetrics
 {
     private readonly ILogger logger;
     private readonly Histogram<double>? acquireDuration;
+    private volatile RaftNode<LockTable, LockCommand, LockResult>? voter;
     private long held, waiting, lost, expired;
 
     public LockMetrics(string cluster, IMeterFactory? meterFactory, ILoggerFactory loggerFactory)
@@ -22,7 +23,7 @@ internal sealed partial class LockMetrics
         meter.CreateObservableUpDownCounter("rxraft.lock.waiting", () => Volatile.Read(ref waiting), "{call}", "Attempts in progress");
         meter.CreateObservableCounter("rxraft.lock.lost", () => Volatile.Read(ref lost), "{handle}", "Handles that have lost their lock");
         meter.CreateObservableCounter(
-            "rxraft.lock.expired", () => Volatile.Read(ref expired), "{request}", "Holders and waiters of the group that have expired");
+            "rxraft.lock.expired", CountExpired, "{request}", "Holders and waiters of the group that have expired");
     }
 
     public void RecordAttemptStarted() => Interlocked.Increment(ref waiting);
@@ -43,8 +44,7 @@ internal sealed partial class LockMetrics
     public void AddHeld(int count) => Interlocked.Add(ref held, count);
 
     /// <summary>Counts the expired requests by the state of a voter, until that stops.</summary>
-    public IDisposable Watch(RaftNode<LockTable, LockCommand, LockResult> node) =>
-        node.AppliedStates.Subscribe(applied => Volatile.Write(ref expired, applied.State.ExpiredCount), _ => { });
+    public void Watch(RaftNode<LockTable, LockCommand, LockResult> node) => voter = node;
 
     public void RecordLost(Lease lease, string reason)
     {
@@ -52,6 +52,20 @@ internal sealed partial class LockMetrics
 
         // A logger may block, and the caller has to report the loss of other locks in time.
         ThreadPool.QueueUserWorkItem(_ => TryLogLost(lease, reason));
+    }
+
+    private long CountExpired()
+    {
+        try
+        {
+            if (voter is { } node) Volatile.Write(ref expired, node.ReadStale().State.ExpiredCount);
+        }
+        catch (Exception)
+        {
+            // The voter has no state yet, or has stopped. The last count stays.
+        }
+
+        return Volatile.Read(ref expired);
     }
 
     private void TryLogLost(Lease lease, string reason)

@@ -60,10 +60,10 @@ public static class RaftLockServiceCollectionExtensions
     private sealed class MetricsService(IObservable<RaftNode<LockTable, LockCommand, LockResult>> started, LockMetrics metrics)
         : IHostedService
     {
-        /// <remarks>The subscriptions end with the node.</remarks>
+        /// <remarks>The subscription ends with the node.</remarks>
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            started.Subscribe(node => metrics.Watch(node), _ => { });
+            started.Subscribe(metrics.Watch, _ => { });
             return Task.CompletedTask;
         }
 

@@ -79,7 +79,7 @@ public sealed record SnapshotPolicy
 
     /// <summary>One text for each invalid value, with its name.</summary>
     internal Seq<string> Problems =>
-        Seq<(bool IsInvalid, string Text)>(
+        ProblemList.Of(
             (Entries <= 0, DescribeProblem(nameof(Entries), Entries, "above 0")),
             (Bytes <= 0, DescribeProblem(nameof(Bytes), Bytes, "above 0")),
             (ExpansionFactor is not (>= 0 and <= 1000), DescribeProblem(nameof(ExpansionFactor), ExpansionFactor, "0 to 1000")),
@@ -88,8 +88,7 @@ public sealed record SnapshotPolicy
             (MaxCatchUpBytes <= 0, DescribeProblem(nameof(MaxCatchUpBytes), MaxCatchUpBytes, "above 0")),
             (MinCatchUpBytesPerSecond <= 0, DescribeProblem(nameof(MinCatchUpBytesPerSecond), MinCatchUpBytesPerSecond, "above 0")),
             (CatchUpGracePeriod <= TimeSpan.Zero, DescribeProblem(nameof(CatchUpGracePeriod), CatchUpGracePeriod, "above 0")),
-            (TrailingEntries < 0, DescribeProblem(nameof(TrailingEntries), TrailingEntries, "at least 0")))
-        .Filter(problem => problem.IsInvalid).Map(problem => problem.Text).Strict();
+            (TrailingEntries < 0, DescribeProblem(nameof(TrailingEntries), TrailingEntries, "at least 0")));
 
     private static string DescribeProblem<T>(string name, T value, string expected) =>
         TextFormat.Invariant($"{nameof(ProtocolSettings.Snapshots)}.{name} is {value}: it must be {expected}");

@@ -48,7 +48,7 @@ internal static class StateMachineStalls
     private static string? FindProblem(NodeState state, NodeId node, ApplyProgress follower)
     {
         if (HasStopped(state)) return "has stopped applying";
-        if (SpaceShortage.IsLogFull(state)) return "cannot be saved in a snapshot";
+        if (SpaceShortage.IsLogFull(state)) return "has a full log, because its snapshots fail or take too long";
 
         // Nodes apply different batches, so their applied indexes differ even if the same command hangs on all of them.
         if (state.StateMachine.Stall.Case is StalledWork stall)
