@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace RxRaft.Client;
 
-/// <summary>Writes messages to a connection in their order; those that have waited, together. Thread-safe.</summary>
+/// <summary>Writes messages to a connection, in order. Waiting messages are written together. Thread-safe.</summary>
 /// <param name="stream">The connection. It ends if a message cannot be created or written.</param>
 /// <param name="kind">The kind of all frames.</param>
 /// <param name="createMessage">Called just before an item is written, so waiting items need little memory. Null skips the item.</param>

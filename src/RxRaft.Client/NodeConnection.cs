@@ -36,7 +36,7 @@ internal sealed class NodeConnection : IDisposable
     private ulong lastId;
     private long elapsedTicks;
     private int unansweredPings;
-    private int awaitedReplies;     // the receivers that are no subscriptions
+    private int awaitedReplies;     // the receivers that are not subscriptions
     private bool isShared;          // whether the latest request was sent while another one waited
 
     public NodeConnection(IDisposable socket, MessageStream messages, Proto.Welcome welcome)
@@ -72,7 +72,7 @@ internal sealed class NodeConnection : IDisposable
 
     /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
     /// <param name="request">It is copied, so that it can be repeated.</param>
-    /// <param name="onReply">Must be quick: it runs where the connection is read. It is not called when the connection ends.</param>
+    /// <param name="onReply">Must be quick: it runs where the connection is read or written. Not called when that ends.</param>
     public IDisposable Send(Request request, Action<Reply> onReply) => Send(request, onReply, out _);
 
     /// <summary>Like <see cref="Send(Request, Action{Reply})"/>, and returns the id for <see cref="GrantCredit"/>.</summary>
@@ -100,10 +100,10 @@ internal sealed class NodeConnection : IDisposable
         {
             receivers.Add(id, receiver);
             ScheduleCheck(receiver.Deadline);
-            isAlone = receiver is not CallbackReceiver && CountRequest();
+            isAlone = receiver is not CallbackReceiver && CountAndCheckIfAlone();
         }
 
-        // Waking the thread of the connection takes longer than one write, but lets many callers share their write and their commit.
+        // A single caller writes at once, which is faster. The requests of many are written together, and so share their commit.
         request.Id = id;
         if (isAlone) requests.AddAndWrite(request);
         else requests.Add(request);
@@ -156,8 +156,8 @@ internal sealed class NodeConnection : IDisposable
     }
 
     /// <summary>Counts a new request, and returns whether it seems to be that of a single caller. Call it within the lock.</summary>
-    /// <remarks>The previous request counts too: the first of many callers that were answered together also finds no other.</remarks>
-    private bool CountRequest()
+    /// <remarks>The previous request must have been alone too. Otherwise the first of many callers would seem to be the only one.</remarks>
+    private bool CountAndCheckIfAlone()
     {
         var wasPreviousShared = isShared;
         awaitedReplies++;

@@ -10,10 +10,11 @@ namespace RxRaft.Client;
 /// <remarks>
 /// It runs on a <see cref="SocketThread"/>, which other clients may share. Reads, observations and feeds run the
 /// application's code, so they run elsewhere. Each of the three has its own queue, and delays neither the others nor commands and pings.
+/// The replies to commands are written where the node's own callers continue.
 /// </remarks>
 internal sealed class ClientConnection
 {
-    /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is written.</summary>
+    /// <summary>A request holds one permit, and one more for each <see cref="BytesPerPermit"/>, until its reply is created.</summary>
     private const int MaxPermits = 1_024, BytesPerPermit = 16 << 10;
 
     private const int MaxObservations = 4_096, MaxObservationMebibytes = 16;
@@ -42,7 +43,7 @@ internal sealed class ClientConnection
     {
         (this.stream, this.client, this.handler, this.limits) = (stream, client, handler, limits);
         replies = CreateQueue(stream.Thread.Post);
-        commandReplies = CreateQueue(handler.RunContinuation);
+        commandReplies = CreateQueue(handler.QueueContinuation);
         readReplies = CreateQueue(RunSlowWriter);
         observationReplies = CreateQueue(RunSlowWriter);
         feedReplies = CreateQueue(RunSlowWriter);
@@ -80,18 +81,23 @@ internal sealed class ClientConnection
         while (true)
         {
             await stream.ReceiveAsync(ended).ConfigureAwait(false);
-            while (stream.TryRead(Proto.Kind.ClientRequest, Request.Parser, limits.MaxFrameBytes) is var (request, bytes))
+            try
             {
-                if (TryControlObservation(request)) continue;
+                while (stream.TryRead(Proto.Kind.ClientRequest, Request.Parser, limits.MaxFrameBytes) is var (request, bytes))
+                {
+                    if (TryControlObservation(request)) continue;
 
-                var cost = Math.Min(MaxPermits, 1 + bytes / BytesPerPermit);
-                if (!permits.TryTake(cost)) await WaitForPermitsAsync(cost, ended).ConfigureAwait(false);
-                hasQueuedCommands |= request.Command is not null;
-                if (request.Read is { } query) arrivedReads.Add((request.Id, cost, query));
-                else _ = AnswerAsync(request, cost, ended);
+                    var cost = Math.Min(MaxPermits, 1 + bytes / BytesPerPermit);
+                    if (!permits.TryTake(cost)) await WaitForPermitsAsync(cost, ended).ConfigureAwait(false);
+                    hasQueuedCommands |= request.Command is not null;
+                    if (request.Read is { } query) arrivedReads.Add((request.Id, cost, query));
+                    else _ = AnswerAsync(request, cost, ended);
+                }
             }
-
-            StartRequests(ended);
+            finally
+            {
+                StartRequests(ended);       // also before a malformed frame, or its commands would wait for those of another client
+            }
         }
     }
 
@@ -134,6 +140,7 @@ internal sealed class ClientConnection
             try
             {
                 await permits.WaitAsync(cost).WaitAsync(busy.Token).ContinueOn(stream.Thread);
+                lastBytesAt = Stopwatch.GetTimestamp();     // the client takes its replies, so it is not silent
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

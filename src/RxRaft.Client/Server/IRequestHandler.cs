@@ -30,7 +30,7 @@ internal interface IRequestHandler
     void ProcessCommands();
 
     /// <summary>Runs work after the state machine has answered the commands that it is applying.</summary>
-    void RunContinuation(IThreadPoolWorkItem work);
+    void QueueContinuation(IThreadPoolWorkItem work);
 
     /// <summary>Makes one attempt for several reads that have already arrived, and returns the function that answers each.</summary>
     Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken);

@@ -15,7 +15,7 @@ internal sealed class Permits(int count)
         return true;
     }
 
-    /// <summary>Completes when so many permits are free, or earlier; on the thread that releases them.</summary>
+    /// <summary>Completes when this many permits are free, or earlier; on the thread that releases them.</summary>
     public Task WaitAsync(int permits)
     {
         var waiter = new TaskCompletionSource();
@@ -25,6 +25,8 @@ internal sealed class Permits(int count)
 
     public void Release(int permits)
     {
+        if (permits == 0) return;       // the waiter would take it for progress
+
         Interlocked.Add(ref free, permits);
         if (Volatile.Read(ref released) is not null) Interlocked.Exchange(ref released, null)?.SetResult();
     }

@@ -3,7 +3,7 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>One attempt of a remote client's command, which waits for its outcome at a node.</summary>
-/// <remarks>It has no task and no continuation of its own. All outcomes that arrive together are written by one continuation.</remarks>
+/// <remarks>It needs no continuation of its own: one continuation writes all outcomes that arrive together.</remarks>
 internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
 {
     private readonly ReplyTarget target;
@@ -28,10 +28,21 @@ internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
     }
 
     /// <remarks>Only the end of the connection cancels an attempt, so there is no reply.</remarks>
-    public override void OnFailure(Exception failure) => observer?.SetFailure(failure);
+    public override void OnFailure(Exception failure)
+    {
+        Latency?.Stop();
+        observer?.SetFailure(failure);
+    }
 
     protected override void OnAnswered(CommandOutcome<TResult> answer, PendingRequests table)
     {
+        // The listeners of metrics and traces are code of the application.
+        if (observer is not null)
+        {
+            base.OnAnswered(answer, table);
+            return;
+        }
+
         table.DecrementCount();
         EndWait(answer);
     }

@@ -111,10 +111,10 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public void ProcessCommands() => Requests.ProcessQueue();
 
-    public void RunContinuation(IThreadPoolWorkItem work)
+    public void QueueContinuation(IThreadPoolWorkItem work)
     {
         if (node.Runtime.Threads is ThreadPolicy threads) threads.QueueContinuation(work);
-        else Requests.RunContinuation(work);
+        else ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);      // virtual time would run it within the step
     }
 
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)

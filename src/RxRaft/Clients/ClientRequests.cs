@@ -48,7 +48,7 @@ internal sealed class ClientRequests : IRequestChannel
     public void Propose<TResult>(ClientCommand<TResult> command, IdempotencyKey? key)
     {
         command.BeginWait(Pending);
-        CheckAttempt(command, isQueued: Queue.TryAdd(command, key, Pending));
+        EndIfRefusedOrCancelled(command, isQueued: Queue.TryAdd(command, key, Pending));
         ProcessQueue();
     }
 
@@ -67,7 +67,7 @@ internal sealed class ClientRequests : IRequestChannel
         attempt.BeginWait(Pending);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.Add(payload);
-        CheckAttempt(attempt, isPending);
+        EndIfRefusedOrCancelled(attempt, isPending);
     }
 
     /// <summary>Lets the node process the queued attempts, now or soon.</summary>
@@ -92,7 +92,7 @@ internal sealed class ClientRequests : IRequestChannel
         attempt.BeginWait(Pending);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.AddRead(attempt.Request);
-        CheckAttempt(attempt, isPending);
+        EndIfRefusedOrCancelled(attempt, isPending);
         ProcessQueue();
         return attempt.Task;
     }
@@ -127,7 +127,7 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Ends an attempt that could not be queued, or was cancelled meanwhile.</summary>
     /// <param name="attempt">The attempt.</param>
     /// <param name="isQueued">False if an earlier attempt of the same request is still pending, as with remote clients and streams.</param>
-    private static void CheckAttempt<T>(PendingRequest<T> attempt, bool isQueued)
+    private static void EndIfRefusedOrCancelled<T>(PendingRequest<T> attempt, bool isQueued)
     {
         if (isQueued) attempt.CancelIfRequested();
         else attempt.EndWait(new RequestOutcome<T>.Unknown());
@@ -143,7 +143,7 @@ internal interface IRequestThreads
     /// <summary>Decides where a client continues after a pause: at once on the timer's thread, or on another.</summary>
     TaskCreationOptions PauseTaskOptions { get; }
 
-    /// <summary>Flushes the <see cref="RequestQueue"/>, now or soon. Called after each new request.</summary>
+    /// <summary>Flushes the <see cref="RequestQueue"/>, now or soon. Called after one or more new requests.</summary>
     void OnRequestQueued();
 
     /// <summary>Runs the code of a client that got its answer.</summary>

@@ -84,6 +84,34 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     [Fact]
+    public async Task Command_before_a_malformed_frame_is_passed_to_the_node()
+    {
+        var frames = new SendBuffer();
+        MessageWriter.WritePlainMessage(Proto.Kind.ClientRequest, new Request { Id = 1, Command = new() }, frames);
+        new FrameHeader(Proto.Kind.ClientRequest, MessageLength: int.MaxValue, 0).Write(frames.GetSpan(FrameHeader.HeaderLength));
+        frames.Advance(FrameHeader.HeaderLength);
+        await clientSide.WriteAsync(frames.WrittenMemory);
+
+        await Assert.ThrowsAsync<InvalidFrameException>(() => Serve(TimeSpan.FromHours(1)));
+
+        Assert.Equal(1, node.ProcessCount);
+    }
+
+    [Fact]
+    public void Wait_for_permits_ends_only_when_some_are_released()
+    {
+        var permits = new Permits(count: 2);
+        Assert.True(permits.TryTake(2));
+        var wait = permits.WaitAsync(1);
+
+        permits.Release(0);
+        Assert.False(wait.IsCompleted);
+
+        permits.Release(1);
+        Assert.True(wait.IsCompleted && !permits.TryTake(2) && permits.TryTake(1));
+    }
+
+    [Fact]
     public async Task Reads_share_a_linearizable_read_only_if_they_arrive_before_it_begins()
     {
         Send(5, new() { Read = new() });
@@ -289,7 +317,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         public void ProcessCommands() => Interlocked.Increment(ref processCount);
 
-        public void RunContinuation(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+        public void QueueContinuation(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
         public async Task<Func<Wire.Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
         {

@@ -53,7 +53,7 @@ internal class PolledStream(Socket socket) : NetworkStream(socket, ownsSocket: f
             }
 
             hasWaited = true;
-            await Thread.WaitAsync(Socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+            await Thread.WaitAsync(Socket, SelectMode.SelectWrite, cancellationToken).ContinueOn(Thread);
         }
     }
 
