@@ -44,7 +44,10 @@ internal static class Compaction
     }
 
     /// <summary>Whether new entries must wait, because the log has become full before the running snapshot has ended.</summary>
-    /// <remarks>They would need memory twice: in the log, and for the old values that they replace, which the snapshot keeps.</remarks>
+    /// <remarks>
+    /// They would need memory twice: in the log, and for the old values that they replace, which the snapshot keeps. Unlike in
+    /// <see cref="SpaceShortage.IsLogFull"/>, entries before the last snapshot do not count: they are kept for a slow follower.
+    /// </remarks>
     public static bool MustEntriesWait(NodeState state) =>
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
         && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Settings.Snapshots.LogLimit;

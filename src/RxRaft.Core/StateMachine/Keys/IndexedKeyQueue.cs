@@ -7,14 +7,10 @@ namespace RxRaft.Protocol;
 /// <remarks>
 /// Keys are numbered as they arrive. A bucket has the number of its latest key, and each key that of the one before it. So removing the
 /// oldest key changes nothing in the index: a search ends at a number below the first one. A dictionary would take twice the memory.
-/// Beside the number, a bucket has a Bloom filter of its keys. Most searches are for a new key, and so read no other memory.
 /// </remarks>
 internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLevel)
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
-
-    /// <summary>The low bits of a bucket are its filter, and the others its number.</summary>
-    private const int FilterBits = 16;
 
     private readonly List<KeyedResult<TResult>[]> chunks = [];      // the first one has the first key
     private long first = ChunkLength;                               // not 0, which is the number in an empty bucket
@@ -44,10 +40,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     {
         if (Count >= buckets.Length || Count < buckets.Length / 8) RebuildIndex();
 
-        var bucket = buckets[GetPlace(unchecked((long)lower))];
-        if ((bucket & GetFilterBit(upper)) == 0) return null;
-
-        for (var number = bucket >> FilterBits; number >= first; number = previous[GetPlace(number)])
+        for (var number = buckets[GetPlace(unchecked((long)lower))]; number >= first; number = previous[GetPlace(number)])
         {
             ref var key = ref GetKey(number);
             if (key.Lower == lower && key.Upper == upper) return key.Outcome;
@@ -76,8 +69,6 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         return key;
     }
 
-    private static long GetFilterBit(ulong upper) => 1L << (int)(upper % FilterBits);
-
     private ref KeyedResult<TResult> GetKey(long number) =>
         ref chunks[(int)(number / ChunkLength - first / ChunkLength)][number % ChunkLength];
 
@@ -93,11 +84,8 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     private void AddToIndex(long number)
     {
-        ref var key = ref GetKey(number);
-        ref var bucket = ref buckets[GetPlace(unchecked((long)key.Lower))];
-        var latest = bucket >> FilterBits;
-        var filter = latest >= first ? bucket & ((1 << FilterBits) - 1) : 0;
-        previous[GetPlace(number)] = latest;
-        bucket = (number << FilterBits) | filter | GetFilterBit(key.Upper);
+        ref var bucket = ref buckets[GetPlace(unchecked((long)GetKey(number).Lower))];
+        previous[GetPlace(number)] = bucket;
+        bucket = number;
     }
 }

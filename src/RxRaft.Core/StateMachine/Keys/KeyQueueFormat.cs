@@ -5,12 +5,12 @@ using static RxRaft.Protocol.SnapshotBytes;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Writes the idempotency keys of one snapshot after the other, and reads them. Not thread-safe.</summary>
+/// <summary>Writes and reads the idempotency keys of snapshots. Use one instance for all snapshots. Not thread-safe.</summary>
 /// <remarks>
 /// A key is in all snapshots of its lifetime. So the compressed outcomes of a full chunk, which never changes, are kept for the next one.
 /// <code>
 /// lifetime, feature level, number of keys
-/// for each group of keys:  number of keys, length of the outcomes, block with the outcomes in Brotli
+/// for each group of keys:  number of keys, length of the outcomes, block with the outcomes; in Brotli if it is shorter
 ///                          for each key: upper and lower half of the hash (fixed)
 /// the outcomes:            for each key: time since the previous key of the group or since 0, outcome
 /// </code>
@@ -35,6 +35,7 @@ internal sealed class KeyQueueFormat<TResult>
         var queue = new IndexedKeyQueue<TResult>(lifetime: new((long)ReadNumber(ref bytes)), featureLevel: (int)ReadNumber(ref bytes));
         var count = ReadNumber(ref bytes);
         while ((ulong)queue.Count < count) ReadGroup(outcomes, queue, ref bytes);
+        Require((ulong)queue.Count == count, "a queue has as many keys as its groups");
         return queue.ToImmutable();
     }
 
@@ -60,7 +61,7 @@ internal sealed class KeyQueueFormat<TResult>
         }
     }
 
-    /// <summary>Creates a group of the first keys; of at least one.</summary>
+    /// <summary>Creates a group from the first keys. It has at least one key.</summary>
     private static Group CreateGroup(
         ReadOnlySpan<KeyedResult<TResult>> keys, int featureLevel, StoredOutcomeFormat<TResult> outcomes, ArrayBufferWriter<byte> buffer)
     {
@@ -73,11 +74,28 @@ internal sealed class KeyQueueFormat<TResult>
             previous = keys[count].AppliedAt;
         }
 
-        var length = buffer.WrittenCount;
-        var compressed = buffer.GetSpan(BrotliEncoder.GetMaxCompressedLength(length));
-        var fits = BrotliEncoder.TryCompress(buffer.WrittenSpan, compressed, out var compressedLength, FastQuality, WindowBits);
-        Require(fits, "compressed bytes are within their maximum length");
-        return new(count, length, compressed[..compressedLength].ToArray(), HasDropped: outcomes.DroppedCount > droppedBefore);
+        return new(count, buffer.WrittenCount, Compress(buffer.WrittenSpan), HasDropped: outcomes.DroppedCount > droppedBefore);
+    }
+
+    /// <summary>Returns the same bytes if they do not become shorter, and in a browser, where .NET has no Brotli.</summary>
+    private static byte[] Compress(ReadOnlySpan<byte> plain)
+    {
+        if (OperatingSystem.IsBrowser()) return plain.ToArray();
+
+        var compressed = new byte[plain.Length - 1];
+        var isShorter = BrotliEncoder.TryCompress(plain, compressed, out var length, FastQuality, WindowBits);
+        return isShorter ? compressed[..length] : plain.ToArray();
+    }
+
+    private static byte[] Decompress(byte[] block, ulong length)
+    {
+        if ((ulong)block.Length == length) return block;
+
+        Require(length <= 2 * StoredOutcomeFormat<TResult>.MaxResultBytes, "a group of keys has a limited size");
+        var plain = new byte[length];
+        var isValid = BrotliDecoder.TryDecompress(block, plain, out var plainLength);
+        Require(isValid && plainLength == plain.Length, "a snapshot is complete");
+        return plain;
     }
 
     private static void WriteGroup(IBufferWriter<byte> writer, Group group, ReadOnlySpan<KeyedResult<TResult>> keys)
@@ -93,12 +111,7 @@ internal sealed class KeyQueueFormat<TResult>
     private static void ReadGroup(StoredOutcomeFormat<TResult> outcomes, IndexedKeyQueue<TResult> queue, ref SequenceReader<byte> bytes)
     {
         var (count, length) = (ReadNumber(ref bytes), ReadNumber(ref bytes));
-        Require(length <= 2 * StoredOutcomeFormat<TResult>.MaxResultBytes, "a group of keys has a limited size");
-        var plain = new byte[length];
-        var isValid = BrotliDecoder.TryDecompress(ReadBlock(ref bytes), plain, out var plainLength);
-        Require(isValid && plainLength == plain.Length, "a snapshot is complete");
-
-        var group = new SequenceReader<byte>(new(plain));
+        var group = new SequenceReader<byte>(new(Decompress(ReadBlock(ref bytes), length)));
         for (var time = TimeSpan.Zero; count > 0; count--)
         {
             time += new TimeSpan((long)ReadNumber(ref group));
@@ -106,11 +119,13 @@ internal sealed class KeyQueueFormat<TResult>
             var compact = outcome is RequestOutcome<TResult>.Applied(var result) ? new CommandOutcome<TResult>(result, null) : outcome;
             queue.Add(new(Upper: ReadFixed(ref bytes), Lower: ReadFixed(ref bytes), time, compact));
         }
+
+        Require(group.End, "a group has one outcome for each key");
     }
 
     /// <param name="Count">The number of keys.</param>
     /// <param name="Length">Of the outcomes before their compression, in bytes.</param>
-    /// <param name="Outcomes">Compressed.</param>
+    /// <param name="Outcomes">As the snapshot has them.</param>
     /// <param name="HasDropped">Whether a result was left out. Each snapshot tries it again, and reports that.</param>
     private sealed record Group(int Count, int Length, byte[] Outcomes, bool HasDropped);
 }
