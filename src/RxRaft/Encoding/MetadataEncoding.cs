@@ -69,27 +69,6 @@ internal static class MetadataEncoding
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),
         };
 
-    public static Proto.IdempotencyKey ToProto(IdempotencyKey key) => new()
-    {
-        HashUpper = (ulong)(key.Hash >> 64),
-        HashLower = unchecked((ulong)key.Hash),
-        Lifetime  = key.Lifetime.Ticks,
-        MaxKeys   = key.MaxKeys,
-        KnownTime = key.KnownTime.Ticks,
-        CallAge   = key.CallAge.Ticks,
-    };
-
-    public static IdempotencyKey FromProto(Proto.IdempotencyKey proto) =>
-        proto is { Lifetime: > 0 and <= TimeSpan.TicksPerDay, MaxKeys: > 0, KnownTime: >= 0, CallAge: >= 0 }
-        ? new(new(proto.HashUpper, proto.HashLower), new(proto.Lifetime), proto.MaxKeys)
-        {
-            KnownTime = new(proto.KnownTime),
-            CallAge   = new(proto.CallAge),
-        }
-        : throw new InvalidFrameException(
-            $"A key has lifetime {proto.Lifetime} and max_keys {proto.MaxKeys}: they must be above 0, and the lifetime at most one day. "
-            + $"Its known_time is {proto.KnownTime} and its call_age {proto.CallAge}: they must not be negative");
-
     public static Proto.NodeMetadata ToProto(NodeMetadata metadata)
     {
         var proto = new Proto.NodeMetadata

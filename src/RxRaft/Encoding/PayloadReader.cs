@@ -16,6 +16,7 @@ internal ref struct PayloadReader
     private DeltaReader firstUnanswered;
     private ColumnReader<uint> commandLengths;
     private ColumnReader<uint> maxSessions;
+    private KeyReader keys;
     private ReadOnlySequence<byte> attachment;
     private byte[] commandBuffer = [];
     private int commandBufferOffset;
@@ -23,7 +24,6 @@ internal ref struct PayloadReader
     private int nextConfiguration;
     private int nextTime;
     private int nextWallClock;
-    private int nextKey;
     private int nextLifetime;
 
     /// <summary>Checks and counts the runs of payloads.</summary>
@@ -41,6 +41,7 @@ internal ref struct PayloadReader
         firstUnanswered = new(columns.FirstUnanswered);
         commandLengths  = new(columns.CommandLength);
         maxSessions     = new(columns.MaxSessions);
+        keys            = new(columns);
         Count           = CountPayloads(maxPayloads, withTerms);
     }
 
@@ -65,7 +66,7 @@ internal ref struct PayloadReader
     {
         Kind.Command => ReadCommand(TimeSpan.Zero, wallClock: 0, key: null),
         Kind.TimedCommand => ReadCommand(ReadTime(), ReadWallClock(), key: null),
-        Kind.KeyedCommand => ReadCommand(ReadTime(), ReadWallClock(), ReadKey()),
+        Kind.KeyedCommand => ReadCommand(ReadTime(), ReadWallClock(), keys.Next()),
         Kind.Noop => Payload.Noop.Instance,
         Kind.CheckState => Payload.CheckState.Instance,
         Kind.ClockTick => new Payload.ClockTick(ReadTime()),
@@ -117,11 +118,11 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("configurations", nextConfiguration, columns.Configurations.Count);
         RequireColumnFullyRead("time_since_previous", nextTime, columns.TimeSincePrevious.Count);
         RequireColumnFullyRead("wall_clock", nextWallClock, columns.WallClock.Count);
-        RequireColumnFullyRead("keys", nextKey, columns.Keys.Count);
         RequireColumnFullyRead("session_lifetime", nextLifetime, columns.SessionLifetime.Count);
+        keys.RequireFullyRead();
     }
 
-    private static void RequireColumnFullyRead(string column, int readCount, int valueCount)
+    public static void RequireColumnFullyRead(string column, int readCount, int valueCount)
     {
         if (readCount != valueCount)
             throw new InvalidFrameException($"Column {column} has {valueCount} values, but the payloads use only {readCount}");
@@ -198,11 +199,11 @@ internal ref struct PayloadReader
 
     private IdempotencyKey[] ReadKeysWithoutTimes(int count)
     {
-        var keys = new IdempotencyKey[count];
-        for (var i = 0; i < count; i++) keys[i] = ReadKey();
+        var read = new IdempotencyKey[count];
+        for (var i = 0; i < count; i++) read[i] = keys.Next();
         nextTime += count;
         nextWallClock += count;
-        return keys;
+        return read;
     }
 
     private TimeSpan ReadTime() => nextTime < columns.TimeSincePrevious.Count && columns.TimeSincePrevious[nextTime] >= 0
@@ -212,10 +213,6 @@ internal ref struct PayloadReader
     private long ReadWallClock() => nextWallClock < columns.WallClock.Count
         ? ControlMessageReader.ReadWallClock(columns.WallClock[nextWallClock++])
         : throw new InvalidFrameException($"Column wall_clock has only {nextWallClock} values, but the commands need more");
-
-    private IdempotencyKey ReadKey() => nextKey < columns.Keys.Count
-        ? MetadataEncoding.FromProto(columns.Keys[nextKey++])
-        : throw new InvalidFrameException($"Column keys has only {nextKey} values, but the commands need more");
 
     /// <summary>
     /// Returns the bytes of the next command. Commands share an array of limited size, so that a command that is kept for

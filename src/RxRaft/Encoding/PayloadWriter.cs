@@ -11,6 +11,7 @@ internal ref struct PayloadWriter
     private DeltaWriter firstUnanswered;
     private ColumnWriter<uint> commandLengths;
     private ColumnWriter<uint> maxSessions;
+    private KeyWriter keys;
     private Kind kind;
     private ulong term;
     private uint runLength;
@@ -24,6 +25,7 @@ internal ref struct PayloadWriter
         firstUnanswered = new(columns.FirstUnanswered);
         commandLengths  = new(columns.CommandLength);
         maxSessions     = new(columns.MaxSessions);
+        keys            = new(columns);
     }
 
     /// <summary>Total length of the commands, in bytes.</summary>
@@ -79,8 +81,8 @@ internal ref struct PayloadWriter
         columns.Configurations.Clear();
         columns.TimeSincePrevious.Clear();
         columns.WallClock.Clear();
-        columns.Keys.Clear();
         columns.SessionLifetime.Clear();
+        KeyWriter.Clear(columns);
     }
 
     private void EndRun(bool withTerm)
@@ -156,11 +158,11 @@ internal ref struct PayloadWriter
         if (kind != Kind.Command) AddTimesAndKey(command.TimeSincePrevious, command.WallClock, command.Key);
     }
 
-    private readonly void AddTimesAndKey(TimeSpan sincePrevious, long wallClock, IdempotencyKey? key)
+    private void AddTimesAndKey(TimeSpan sincePrevious, long wallClock, IdempotencyKey? key)
     {
         columns.TimeSincePrevious.Add(sincePrevious.Ticks);
         columns.WallClock.Add(wallClock);
-        if (key is not null) columns.Keys.Add(MetadataEncoding.ToProto(key.Value));
+        if (key is not null) keys.Add(key.Value);
     }
 
     private void Add(Payload.OpenSession openSession)

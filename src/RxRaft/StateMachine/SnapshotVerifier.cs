@@ -43,7 +43,7 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (bytes.Length > maxBytes) return;
 
-        var copy = Deserialize(() => stateMachine.StateSerializer.DeserializeSequence(bytes), "state");
+        var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
 
         const string Remedy = "correct the serializer or, if that member is only a cache, leave it out in GetComparedValue";
@@ -59,8 +59,12 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
     private void VerifyResult(TResult result, ReadOnlyMemory<byte> bytes)
     {
         var own = bytes.ToArray();          // the buffer will be reused
-        var copy = Deserialize(() => stateMachine.ResultSerializer.Deserialize(own), "result");
-        if (AreKnownToBeEqual(result, copy)) return;
+        var copy = Deserialize(stateMachine.ResultSerializer, own, static (format, data) => format.Deserialize(data), "result");
+        if (!AreKnownToBeEqual(result, copy)) CompareMembers(result, copy);
+    }
+
+    private static void CompareMembers(TResult result, TResult copy)
+    {
         if (Evaluate(() => ValueDigest.ComputeForContent(result) == ValueDigest.ComputeForContent(copy), "result")) return;
 
         var path = Evaluate(() => ValueDifference.Find(result, copy, "result"), "result");
@@ -80,11 +84,11 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         }
     }
 
-    private static T Deserialize<T>(Func<T> read, string name)
+    private static T Deserialize<T, TBytes>(ISerializer<T> serializer, TBytes bytes, Func<ISerializer<T>, TBytes, T> read, string name)
     {
         try
         {
-            return read();
+            return read(serializer, bytes);
         }
         catch (OutOfMemoryException failure)
         {

@@ -64,8 +64,7 @@ internal static class LogDecoding
         LogEncoding.ClockTick => new Payload.ClockTick(bytes.ReadTime()),
         LogEncoding.Command => bytes.ReadCommand(TimeSpan.Zero, wallClock: 0, key: null),
         LogEncoding.TimedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), key: null),
-        LogEncoding.KeyedCommand => bytes.ReadCommand(
-            bytes.ReadTime(), bytes.ReadWallClock(), bytes.ReadMessage(Proto.IdempotencyKey.Parser, MetadataEncoding.FromProto)),
+        LogEncoding.KeyedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), bytes.ReadKey()),
         LogEncoding.OpenSession => bytes.ReadOpenSession(),
         LogEncoding.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
@@ -79,6 +78,16 @@ internal static class LogDecoding
             WallClock = wallClock,
             Key = key,
         };
+
+    private static IdempotencyKey ReadKey(this StorageByteReader bytes)
+    {
+        var hash = new UInt128(upper: bytes.ReadUInt64(), lower: bytes.ReadUInt64());
+        var maxKeys = bytes.ReadVarint();
+        var lifetime = bytes.ReadTime();
+        return maxKeys is > 0 and <= int.MaxValue && lifetime.Ticks is > 0 and <= TimeSpan.TicksPerDay
+            ? new(hash, lifetime, (int)maxKeys) { KnownTime = bytes.ReadTime(), CallAge = bytes.ReadTime() }
+            : throw bytes.CreateException($"a key with the lifetime {lifetime}, of at most {maxKeys} keys");
+    }
 
     private static TimeSpan ReadTime(this StorageByteReader bytes) =>
         bytes.ReadVarint() is <= long.MaxValue and var ticks ? new((long)ticks) : throw bytes.CreateException("a negative time");

@@ -98,7 +98,15 @@ internal static class LogEncoding
         if (key is null && time == TimeSpan.Zero && wallClock == 0) return buffer.WriteKind(Command);
 
         buffer.WriteKind(key is null ? TimedCommand : KeyedCommand).WriteNumber((ulong)time.Ticks).WriteNumber((ulong)wallClock);
-        return key is null ? buffer : buffer.WriteMessage(MetadataEncoding.ToProto(key.Value));
+        return key is null ? buffer : buffer.Write(key.Value);
+    }
+
+    private static StorageByteWriter Write(this StorageByteWriter buffer, IdempotencyKey key)
+    {
+        buffer.WriteUInt64((ulong)(key.Hash >> 64));
+        buffer.WriteUInt64(unchecked((ulong)key.Hash));
+        return buffer.WriteNumber((ulong)key.MaxKeys).WriteNumber((ulong)key.Lifetime.Ticks)
+            .WriteNumber((ulong)key.KnownTime.Ticks).WriteNumber((ulong)key.CallAge.Ticks);
     }
 
     private static StorageByteWriter Write(

@@ -71,7 +71,7 @@ internal static class GeneratedMessages
         {
             TimeSincePrevious = new(form is 3 or 4 ? (long)(number / 2) : 0),
             WallClock = form is 3 or 4 ? (long)(number % Payload.Command.MaxWallClock) : 0,
-            Key = form >= 4 ? new(new(number, ~number), TimeSpan.FromDays(1), int.MaxValue) : null,
+            Key = form >= 4 ? CreateKey(number) : null,
         });
 
     public static readonly Gen<Payload> Register = Gen.Select(Request, Gen.Int[1, int.MaxValue], (request, maxSessions) =>
@@ -177,4 +177,11 @@ internal static class GeneratedMessages
 
     private static Gen<LeaseReport> Leases => Gen.Select(Gen.Int[0, 2], Gen.Int[0, 2], (withReads, more) =>
         new LeaseReport(TimeSpan.FromHours(6 * (withReads + more)), TimeSpan.FromHours(6 * withReads)));
+
+    private static IdempotencyKey CreateKey(ulong number) =>
+        new(new(number, ~number), TimeSpan.FromHours(24 - (int)(number % 2)), int.MaxValue - (int)(number % 3))
+        {
+            KnownTime = new((long)(number / 2)),
+            CallAge = new((long)(number / 3)),
+        };
 }
