@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Linq;
+using System.Text.Json;
 
 namespace RxRaft.Benchmarks;
 
@@ -22,4 +23,22 @@ internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>,
         var balance = accounts.GetValueOrDefault(deposit.Account) + deposit.Amount;
         return (accounts.SetItem(deposit.Account, balance), balance);
     }
+}
+
+/// <summary>The bank on raw bytes: it does its own work, and RxRaft only that of a raw command.</summary>
+internal sealed class RawBank : IStateMachine<ImmutableDictionary<string, long>, ReadOnlyMemory<byte>, long>
+{
+    private readonly Bank bank = new();
+
+    public ImmutableDictionary<string, long> InitialState => bank.InitialState;
+
+    public ISerializer<ImmutableDictionary<string, long>> StateSerializer => bank.StateSerializer;
+
+    public ISerializer<ReadOnlyMemory<byte>> CommandSerializer { get; } = new CountingStateMachine().CommandSerializer;
+
+    public ISerializer<long> ResultSerializer => bank.ResultSerializer;
+
+    public (ImmutableDictionary<string, long> State, long Result) Apply(
+        ImmutableDictionary<string, long> accounts, ReadOnlyMemory<byte> command, ApplyContext context) =>
+        bank.Apply(accounts, JsonSerializer.Deserialize<Deposit>(command.Span)!, context);
 }
