@@ -86,6 +86,7 @@ public sealed class HostingTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Process_has_more_waiters_than_a_client_has_observations()
     {
         using var hosts = new LockHosts(voters: 1);

@@ -10,6 +10,7 @@ public sealed class CustomStateMachineTests
         new(new SumStateMachine(), (random, _, _) => random.NextInt(100));
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Swarm_test_accepts_any_state_machine()
     {
         var correct = new SwarmTest<long, int, long>(SumWorkload with { FinalCommands = [0] });

@@ -13,6 +13,7 @@ public sealed class SwarmTestTests
     [InlineData(133)]
     [InlineData(447)]
     [InlineData(915)]
+    [Trait(Category.Name, Category.Slow)]
     public void Command_that_only_a_later_leader_rejects_has_an_unknown_outcome(ulong seed)
     {
         Assert.EndsWith(", different limits on some nodes", SwarmPlan.FromSeed(seed).ToString(), StringComparison.Ordinal);

@@ -12,6 +12,7 @@ public sealed class OutboxQueueTests
 
     /// <remarks>Looking at each item after each command would be a billion steps, which takes minutes.</remarks>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Backlog_of_failed_and_blocked_items_costs_no_time_per_command()
     {
         outbox = new("test", [.. Enumerable.Range(0, 100_000).Select(i =>
