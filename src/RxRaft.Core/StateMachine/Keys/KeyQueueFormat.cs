@@ -15,7 +15,6 @@ namespace RxRaft.Protocol;
 /// the outcomes:            for each key: time since the previous key of the group or since 0, outcome
 /// </code>
 /// </remarks>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's functions of spans are pure.")]
 internal sealed class KeyQueueFormat<TResult>
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
@@ -25,8 +24,6 @@ internal sealed class KeyQueueFormat<TResult>
 
     /// <summary>Larger groups are created anew each time, because they would add too much to the memory of their keys.</summary>
     private const int MaxKeptBytes = 32 * ChunkLength;
-
-    private const int FastQuality = 1, WindowBits = 16;
 
     private readonly ConditionalWeakTable<KeyedResult<TResult>[], Group> fullChunks = [];
 
@@ -83,17 +80,17 @@ internal sealed class KeyQueueFormat<TResult>
         if (OperatingSystem.IsBrowser()) return plain.ToArray();
 
         var compressed = new byte[plain.Length - 1];
-        var isShorter = BrotliEncoder.TryCompress(plain, compressed, out var length, FastQuality, WindowBits);
-        return isShorter ? compressed[..length] : plain.ToArray();
+        return BrotliBlocks.TryCompress(plain, compressed, out var length) ? compressed[..length] : plain.ToArray();
     }
 
     private static byte[] Decompress(byte[] block, ulong length)
     {
         if ((ulong)block.Length == length) return block;
+        if (OperatingSystem.IsBrowser()) throw new NotSupportedException("its keys are compressed, and a browser cannot read them");
 
         Require(length <= 2 * StoredOutcomeFormat<TResult>.MaxResultBytes, "a group of keys has a limited size");
         var plain = new byte[length];
-        var isValid = BrotliDecoder.TryDecompress(block, plain, out var plainLength);
+        var isValid = BrotliBlocks.TryDecompress(block, plain, out var plainLength);
         Require(isValid && plainLength == plain.Length, "a snapshot is complete");
         return plain;
     }
@@ -128,4 +125,19 @@ internal sealed class KeyQueueFormat<TResult>
     /// <param name="Outcomes">As the snapshot has them.</param>
     /// <param name="HasDropped">Whether a result was left out. Each snapshot tries it again, and reports that.</param>
     private sealed record Group(int Count, int Length, byte[] Outcomes, bool HasDropped);
+}
+
+/// <summary>The only code that names the library of Brotli, and it is never inlined. So a browser need not load that library.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's functions of spans are pure.")]
+internal static class BrotliBlocks
+{
+    private const int FastQuality = 1, WindowBits = 16;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool TryCompress(ReadOnlySpan<byte> plain, Span<byte> compressed, out int length) =>
+        BrotliEncoder.TryCompress(plain, compressed, out length, FastQuality, WindowBits);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool TryDecompress(ReadOnlySpan<byte> compressed, Span<byte> plain, out int length) =>
+        BrotliDecoder.TryDecompress(compressed, plain, out length);
 }
