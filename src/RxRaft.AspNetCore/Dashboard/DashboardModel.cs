@@ -99,9 +99,9 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     {
         null => Missing,
         0 => "0 ms",
-        < 0.001 => Invariant($"{seconds * 1000:0.00} ms"),
-        < 0.01 => Invariant($"{seconds * 1000:0.0} ms"),
-        < 1 => Invariant($"{seconds * 1000:0} ms"),
+        < 0.000995 => Invariant($"{seconds * 1000:0.00} ms"),       // each limit is where rounding would add a digit
+        < 0.00995 => Invariant($"{seconds * 1000:0.0} ms"),
+        < 0.9995 => Invariant($"{seconds * 1000:0} ms"),
         < 120 => Invariant($"{seconds:0.0} s"),
         < 7200 => Invariant($"{seconds / 60:0} min"),
         _ => Invariant($"{seconds / 3600:0} h"),
