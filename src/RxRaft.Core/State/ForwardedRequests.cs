@@ -22,8 +22,8 @@ public sealed record ForwardedRequests(
     public static readonly ForwardedRequests Empty = new([], None, [], [], []);
 
     /// <summary>
-    /// A request to transfer leadership that this node received as leader, and the target. The node has voted for the
-    /// target and waits to see whether it becomes leader.
+    /// A request to transfer leadership that this node received as leader, and the target. The node has stepped down for a
+    /// term that the target may win, and waits to see whether it does.
     /// </summary>
     public Option<(RequestId Request, NodeId Target)> UnresolvedTransfer { get; init; }
 

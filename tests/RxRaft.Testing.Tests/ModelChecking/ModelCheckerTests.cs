@@ -71,7 +71,7 @@ public sealed class ModelCheckerTests
 
     [Fact]
     public void Leadership_transfer_has_no_violation() =>
-        AssertExhaustive(3_687, 19, new() { Bounds = TwoTerms with { Timeouts = 1, Transfers = 1 }, ModelPreVoteMessages = false });
+        AssertExhaustive(3_704, 19, new() { Bounds = TwoTerms with { Timeouts = 1, Transfers = 1 }, ModelPreVoteMessages = false });
 
     [Fact]
     public void Read_has_no_violation() =>

@@ -104,10 +104,11 @@ internal static class LeadershipTransfer
     {
         if (leaderRequests.Transfer.Case is not PendingTransfer transfer) return state.ToTransition();
 
-        // If the node has voted for the target, the result is still open: answer when there is a leader.
+        // While the target may still win, answer when there is a leader. The reply of a voter can bring the new term before the
+        // target's request does, and then this node has not voted yet.
         var transferRequest = (transfer.Request, transfer.Target);
-        var hasVotedForTarget = transfer.IsTargetNotified && state.VotedFor.Is(transfer.Target);
-        var ended = hasVotedForTarget
+        var mayVoteForTarget = state.VotedFor.IsNone || state.VotedFor.Is(transfer.Target);
+        var ended = transfer.IsTargetNotified && state.LeaderId.IsNone && mayVoteForTarget
             ? (state with
             {
                 ForwardedRequests = state.ForwardedRequests with { UnresolvedTransfer = transferRequest },

@@ -220,7 +220,29 @@ public class LeadershipTransferTests
         var leader = ClientScenario.CreateLeader().TransferLeadership(S2).State;
 
         leader.TickAt(leader.GetStepDownTime()).Answer<RequestOutcome.Unknown>();
-        leader.Receive(S3, Messages.VoteRejected(5)).Answer<RequestOutcome.Unknown>();
+    }
+
+    [Fact]
+    public void Transfer_is_done_although_another_voter_brings_the_new_term_before_the_target_does()
+    {
+        var leader = ClientScenario.CreateLeader().TransferLeadership(S2);
+        var request = Messages.RequestVote(5, At(9, 9)) with { TransferRound = leader.MessageTo<TimeoutNow>(S2).Round };
+
+        var steppedDown = leader.State.Receive(S3, Messages.VoteRejected(5));
+        var voted = steppedDown.State.Receive(S2, request);
+        var followed = voted.State.Receive(S2, Messages.Heartbeat(5));
+
+        Assert.Empty(steppedDown.Answers());
+        Assert.Empty(voted.Answers());
+        Assert.Equal((Samples.Request(80), new RequestOutcome.Done()), Assert.Single(followed.Answers()));
+    }
+
+    [Fact]
+    public void Outcome_is_unknown_when_a_new_term_finds_no_leader()
+    {
+        var steppedDown = ClientScenario.CreateLeader().TransferLeadership(S2).State.Receive(S3, Messages.VoteRejected(5)).State;
+
+        steppedDown.TickAtDeadline().Answer<RequestOutcome.Unknown>();
     }
 
     /// <summary>Another leader, of a term in between, has notified it.</summary>
