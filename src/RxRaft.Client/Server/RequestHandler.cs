@@ -111,11 +111,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public void ProcessCommands() => Requests.ProcessQueue();
 
-    public void QueueContinuation(IThreadPoolWorkItem work)
-    {
-        if (node.Runtime.Threads is ThreadPolicy threads) threads.QueueContinuation(work);
-        else ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);      // virtual time would run it within the step
-    }
+    public void QueueContinuation(IThreadPoolWorkItem work) => node.Runtime.Threads.QueueContinuation(work);
 
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
     {

@@ -16,4 +16,8 @@ public readonly record struct IdempotencyKey(UInt128 Hash, TimeSpan Lifetime, in
 
     /// <summary>An upper bound for the time from the start of the call to the moment when this attempt was sent. Not negative.</summary>
     public TimeSpan CallAge { get; init; }
+
+    /// <summary>Whether all values are within their ranges. Check it for each key that is decoded.</summary>
+    internal bool IsValid =>
+        this is { Lifetime.Ticks: > 0 and <= TimeSpan.TicksPerDay, MaxKeys: > 0, KnownTime.Ticks: >= 0, CallAge.Ticks: >= 0 };
 }

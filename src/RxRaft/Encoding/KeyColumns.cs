@@ -50,9 +50,7 @@ internal struct KeyReader(Proto.Payloads columns)
             KnownTime = new(knownTimes.Next()),
             CallAge = new(callAges.Next()),
         };
-        return key is { Lifetime.Ticks: > 0 and <= TimeSpan.TicksPerDay, MaxKeys: > 0, KnownTime.Ticks: >= 0, CallAge.Ticks: >= 0 }
-            ? key
-            : throw new InvalidFrameException(DescribeInvalid(key));
+        return key.IsValid ? key : throw new InvalidFrameException(DescribeInvalid(key));
     }
 
     /// <exception cref="InvalidFrameException">Values are left.</exception>

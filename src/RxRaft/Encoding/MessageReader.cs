@@ -154,7 +154,8 @@ internal sealed class MessageReader
         return new(new Term(proto.Term), proposals.AsSeq()) { Sender = sender };
     }
 
-    private static T Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> bytes) where T : IMessage<T> =>
+    /// <exception cref="InvalidProtocolBufferException">The message is malformed.</exception>
+    public static T Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> bytes) where T : IMessage<T> =>
         bytes.IsSingleSegment ? parser.ParseFrom(bytes.FirstSpan) : parser.ParseFrom(bytes);
 
     private Proto.AppendEntries ResetAppendEntries()

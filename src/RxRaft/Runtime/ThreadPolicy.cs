@@ -110,7 +110,6 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         else QueueContinuation(continuation);
     }
 
-    /// <summary>Runs code after the current work item of the state machine, whatever the options say.</summary>
     public void QueueContinuation(IThreadPoolWorkItem continuation)
     {
         continuations.Enqueue(continuation);

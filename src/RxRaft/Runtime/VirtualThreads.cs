@@ -42,6 +42,10 @@ internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => continuation.Execute();
 
+    /// <remarks>Only real connections need it, so it need not stay in virtual time.</remarks>
+    public void QueueContinuation(IThreadPoolWorkItem continuation) =>
+        ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
+
     public void CancelLeaderWork(CancellationTokenSource source) => source.Cancel();
 
     public Task StopAsync() => Task.CompletedTask;

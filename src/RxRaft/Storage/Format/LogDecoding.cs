@@ -83,10 +83,14 @@ internal static class LogDecoding
     {
         var hash = new UInt128(upper: bytes.ReadUInt64(), lower: bytes.ReadUInt64());
         var maxKeys = bytes.ReadVarint();
-        var lifetime = bytes.ReadTime();
-        return maxKeys is > 0 and <= int.MaxValue && lifetime.Ticks is > 0 and <= TimeSpan.TicksPerDay
-            ? new(hash, lifetime, (int)maxKeys) { KnownTime = bytes.ReadTime(), CallAge = bytes.ReadTime() }
-            : throw bytes.CreateException($"a key with the lifetime {lifetime}, of at most {maxKeys} keys");
+        var key = new IdempotencyKey(hash, bytes.ReadTime(), unchecked((int)maxKeys))
+        {
+            KnownTime = bytes.ReadTime(),
+            CallAge = bytes.ReadTime(),
+        };
+        return maxKeys <= int.MaxValue && key.IsValid
+            ? key
+            : throw bytes.CreateException($"a key with the lifetime {key.Lifetime}, of at most {maxKeys} keys");
     }
 
     private static TimeSpan ReadTime(this StorageByteReader bytes) =>

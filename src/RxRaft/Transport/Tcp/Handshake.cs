@@ -130,7 +130,7 @@ internal static class Handshake
     {
         try
         {
-            return bytes.IsSingleSegment ? parser.ParseFrom(bytes.FirstSpan) : parser.ParseFrom(bytes);
+            return MessageReader.Parse(parser, bytes);
         }
         catch (InvalidProtocolBufferException failure)
         {
