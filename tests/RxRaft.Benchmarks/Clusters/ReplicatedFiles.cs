@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.IO;
+using System.Linq;
 using System.Net.Sockets;
 using System.Threading;
 using System.Threading.Tasks;
@@ -14,8 +15,8 @@ namespace RxRaft.Benchmarks;
 /// </summary>
 /// <remarks>
 /// It has the same threads as RxRaft: one on which callers continue, one for each file and one for each connection. It has no terms,
-/// indices, sessions, checksums, log in memory, state machine or results. The files have a fixed size of 64 MiB and are overwritten from
-/// the start.
+/// indices, sessions, checksums, log in memory, snapshots, results or tokens. The files have a fixed size of 64 MiB and are overwritten
+/// from the start. If commands are applied, the leader does that on the callers' thread, and followers do not wait for the commit.
 /// </remarks>
 internal sealed class ReplicatedFiles : IBenchmarkCluster
 {
@@ -30,21 +31,25 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
     private readonly List<Socket> sockets = [];
     private readonly long[] syncedFrames = new long[3];
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-benchmark-");
+    private readonly Action<ReadOnlyMemory<byte>>? applyAtLeader;
     private long frameNumber;
     private bool isClosed;
     private bool isSleeping;
+
+    private ReplicatedFiles(Action<ReadOnlyMemory<byte>>? applyAtLeader) => this.applyAtLeader = applyAtLeader;
 
     private sealed class PendingCommand(byte[] bytes) : TaskCompletionSource
     {
         public byte[] Bytes { get; } = bytes;
     }
 
-    public static Task<IBenchmarkCluster> StartAsync()
+    /// <param name="createReplica">Called for each node. Its result applies a command. By default nothing is applied.</param>
+    public static Task<IBenchmarkCluster> StartAsync(Func<Action<ReadOnlyMemory<byte>>>? createReplica = null)
     {
-        var cluster = new ReplicatedFiles();
+        var cluster = new ReplicatedFiles(createReplica?.Invoke());
         cluster.files.Add(new(cluster.GetPath("leader"), lastFrame => cluster.HandleSynced(0, lastFrame)));
-        cluster.AddFollower(1);
-        cluster.AddFollower(2);
+        cluster.AddFollower(1, createReplica?.Invoke());
+        cluster.AddFollower(2, createReplica?.Invoke());
         LoopbackConnection.StartThread(cluster.RunCallers);
         return Task.FromResult<IBenchmarkCluster>(cluster);
     }
@@ -83,7 +88,12 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
     {
         while (!isClosed)
         {
-            for (var i = 0; i < MaxCompletionsPerTurn && committedCommands.TryDequeue(out var command); i++) command.TrySetResult();
+            for (var i = 0; i < MaxCompletionsPerTurn && committedCommands.TryDequeue(out var command); i++)
+            {
+                applyAtLeader?.Invoke(command.Bytes);
+                command.TrySetResult();
+            }
+
             if (!waitingCommands.IsEmpty) ReplicateWaitingCommands();
             if (!committedCommands.IsEmpty || !waitingCommands.IsEmpty) continue;
 
@@ -101,11 +111,17 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
     {
         var commands = new List<PendingCommand>();
         while (waitingCommands.TryDequeue(out var command)) commands.Add(command);
-        var commandBytes = commands[0].Bytes.Length;
-        var frame = new byte[BatchedFile.HeaderBytes + commands.Count * commandBytes];
+        var contentBytes = commands.Sum(command => sizeof(int) + command.Bytes.Length);
+        var frame = new byte[BatchedFile.HeaderBytes + contentBytes];
         BinaryPrimitives.WriteInt64LittleEndian(frame, ++frameNumber);
-        BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(sizeof(long)), commands.Count * commandBytes);
-        for (var i = 0; i < commands.Count; i++) commands[i].Bytes.CopyTo(frame, BatchedFile.HeaderBytes + i * commandBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(sizeof(long)), contentBytes);
+        var free = frame.AsSpan(BatchedFile.HeaderBytes);
+        foreach (var command in commands)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(free, command.Bytes.Length);
+            command.Bytes.CopyTo(free[sizeof(int)..]);
+            free = free[(sizeof(int) + command.Bytes.Length)..];
+        }
 
         lock (pendingFrames) pendingFrames.Enqueue((frameNumber, [.. commands]));
         foreach (var follower in followers) follower.Send(frame);
@@ -129,7 +145,7 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
         WakeCallerThread();
     }
 
-    private void AddFollower(int node)
+    private void AddFollower(int node, Action<ReadOnlyMemory<byte>>? apply)
     {
         var (leaderSocket, followerSocket) = LoopbackConnection.Create();
         sockets.AddRange([leaderSocket, followerSocket]);
@@ -137,11 +153,11 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
 
         var file = new BatchedFile(GetPath($"{node}"), lastFrame => followerSocket.Send(BitConverter.GetBytes(lastFrame)));
         files.Add(file);
-        LoopbackConnection.StartThread(() => ReceiveFrames(followerSocket, file));
+        LoopbackConnection.StartThread(() => ReceiveFrames(followerSocket, file, apply));
         LoopbackConnection.StartThread(() => ReceiveAcknowledgements(leaderSocket, node));
     }
 
-    private static void ReceiveFrames(Socket socket, BatchedFile file)
+    private static void ReceiveFrames(Socket socket, BatchedFile file, Action<ReadOnlyMemory<byte>>? apply)
     {
         var stream = new BufferedStream(new NetworkStream(socket), 256 << 10);
         while (true)
@@ -152,6 +168,17 @@ internal sealed class ReplicatedFiles : IBenchmarkCluster
             header.CopyTo(frame, 0);
             stream.ReadExactly(frame.AsSpan(BatchedFile.HeaderBytes));
             file.Write(frame);
+            if (apply is not null) ApplyCommands(frame.AsMemory(BatchedFile.HeaderBytes), apply);
+        }
+    }
+
+    private static void ApplyCommands(ReadOnlyMemory<byte> content, Action<ReadOnlyMemory<byte>> apply)
+    {
+        while (!content.IsEmpty)
+        {
+            var length = BinaryPrimitives.ReadInt32LittleEndian(content.Span);
+            apply(content.Slice(sizeof(int), length));
+            content = content[(sizeof(int) + length)..];
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json;
+using System.Threading.Tasks;
 
 namespace RxRaft.Benchmarks;
 
@@ -25,20 +26,18 @@ internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>,
     }
 }
 
-/// <summary>The bank on raw bytes: it does its own work, and RxRaft only that of a raw command.</summary>
-internal sealed class RawBank : IStateMachine<ImmutableDictionary<string, long>, ReadOnlyMemory<byte>, long>
+/// <summary>A baseline for the bank: its own work at three replicas, with files and sockets, but without Raft.</summary>
+internal static class BankWithoutRaft
 {
-    private readonly Bank bank = new();
+    public static Task<IBenchmarkCluster> StartAsync() => ReplicatedFiles.StartAsync(CreateReplica);
 
-    public ImmutableDictionary<string, long> InitialState => bank.InitialState;
+    public static Task CommitAsync(this IBenchmarkCluster cluster, Deposit deposit) =>
+        cluster.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(deposit));
 
-    public ISerializer<ImmutableDictionary<string, long>> StateSerializer => bank.StateSerializer;
-
-    public ISerializer<ReadOnlyMemory<byte>> CommandSerializer { get; } = new CountingStateMachine().CommandSerializer;
-
-    public ISerializer<long> ResultSerializer => bank.ResultSerializer;
-
-    public (ImmutableDictionary<string, long> State, long Result) Apply(
-        ImmutableDictionary<string, long> accounts, ReadOnlyMemory<byte> command, ApplyContext context) =>
-        bank.Apply(accounts, JsonSerializer.Deserialize<Deposit>(command.Span)!, context);
+    private static Action<ReadOnlyMemory<byte>> CreateReplica()
+    {
+        var bank = new Bank();
+        var accounts = bank.InitialState;
+        return command => accounts = bank.Apply(accounts, JsonSerializer.Deserialize<Deposit>(command.Span)!, context: default).State;
+    }
 }

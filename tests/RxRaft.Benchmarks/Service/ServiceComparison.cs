@@ -95,14 +95,8 @@ internal static class ServiceComparison
             await MeasureAsync("RxRaft, raw bytes", () => node.ProposeAsync(bytes, token), duration);
         }
 
-        await using (var rawBank = new HostedCluster<ImmutableDictionary<string, long>, ReadOnlyMemory<byte>, long>(new RawBank()))
-        {
-            await rawBank.StartAsync();
-            var node = rawBank.Leader;
-            await MeasureAsync(
-                "RxRaft, the bank's work on raw bytes, no token",
-                () => node.ProposeAsync(JsonSerializer.SerializeToUtf8Bytes(DrawDeposit())), duration);
-        }
+        await using (var limit = await BankWithoutRaft.StartAsync())
+            await MeasureAsync("without Raft, the bank", () => limit.CommitAsync(DrawDeposit()), duration);
 
         var balance = new RemoteQuery<ImmutableDictionary<string, long>, string, long>(
             "balance", (accounts, name) => accounts.GetValueOrDefault(name));
