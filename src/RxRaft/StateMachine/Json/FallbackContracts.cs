@@ -25,7 +25,7 @@ internal sealed class FallbackContracts : IJsonTypeInfoResolver
             ? reflection.GetTypeInfo(type, options)
             : null;
 
-    private static bool IsScalar(Type type) =>
+    public static bool IsScalar(Type type) =>
         Type.GetTypeCode(type) != TypeCode.Object || type == typeof(Guid) || type == typeof(TimeSpan) || type == typeof(DateTimeOffset);
 
     private static bool IsAddedByExtension(Type type) =>

@@ -25,6 +25,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     private JsonSerializerOptions ReadOptions => field ??= UnknownMembers.Reject(Options);
 
+    private JsonTemplate[] Templates => field ??= JsonTemplate.CreateAll(Options.GetTypeInfo(typeof(T)));
+
     /// <summary>Creates a serializer for states, as <see cref="JsonStateMachine{TState, TCommand, TResult}"/> uses it.</summary>
     /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
     /// <remarks>
@@ -48,7 +50,14 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <exception cref="JsonException">
     /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null.
     /// </exception>
-    public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize<T>(bytes.Span, ReadOptions)!;
+    public T Deserialize(ReadOnlyMemory<byte> bytes)
+    {
+        var json = bytes.Span;
+        foreach (var template in Templates)
+            if (template.TryRead(json, out var value)) return (T)value!;
+
+        return JsonSerializer.Deserialize<T>(json, ReadOptions)!;
+    }
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
