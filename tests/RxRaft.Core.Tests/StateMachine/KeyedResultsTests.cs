@@ -69,9 +69,13 @@ public class KeyedResultsTests
         Assert.Equal("aa", restored.Apply(CreateCommand(Key with { KnownTime = Ms(60) }, after: 500)).Replica.State);
     }
 
-    /// <summary>The table grows, shrinks, and is often replaced by a copy. Few buckets are in use, so their chains are long.</summary>
-    [Fact]
-    public void Table_finds_exactly_the_keys_that_have_not_expired()
+    /// <summary>The table grows, shrinks, and is often replaced by a copy. Many keys have the same place in its index.</summary>
+    /// <param name="step">Between the hashes: they are all at the start of the index, spread over it, or all at its end.</param>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(uint.MaxValue / 50)]
+    [InlineData(uint.MaxValue)]
+    public void Table_finds_exactly_the_keys_that_have_not_expired(ulong step)
     {
         var (random, table, model) = (new Random(1), new KeyTable<int>(KeyedResults<int>.Empty), new Dictionary<UInt128, TimeSpan>());
         var now = TimeSpan.Zero;
@@ -81,7 +85,8 @@ public class KeyedResultsTests
             table.RemoveExpired(now);
             if (random.Next(500) == 0) table = new(table.ToImmutable());
 
-            var key = new IdempotencyKey(new((ulong)random.Next(100), (ulong)random.Next(50)), Ms(random.Next(2) == 0 ? 700 : 3_000), 1);
+            var hash = new UInt128((ulong)random.Next(100), (ulong)random.Next(50) * step);
+            var key = new IdempotencyKey(hash, Ms(random.Next(2) == 0 ? 700 : 3_000), 1);
             var isKnown = model.TryGetValue(key.Hash, out var end) && end >= now;
             Assert.Equal(isKnown, table.Find(key.Hash) is not null);
             if (isKnown) continue;

@@ -1,28 +1,27 @@
 using System.Collections.Generic;
-using System.Numerics;
 
 namespace RxRaft.Protocol;
 
 /// <summary>The mutable form of a <see cref="KeyQueue{TResult}"/>, with a hash index.</summary>
 /// <remarks>
-/// Keys are numbered as they arrive. A bucket has the number of its latest key, and each key that of the one before it. So removing the
-/// oldest key changes nothing in the index: a search ends at a number below the first one. A dictionary would take twice the memory.
+/// Keys are numbered as they arrive. The index uses linear probing, and has a part of each hash beside its number. So the search for a new
+/// key, which is the usual one, reads a single place in memory, and no key. A removed key stays in the index until that is built again.
 /// </remarks>
 internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLevel)
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
 
     private readonly List<KeyedResult<TResult>[]> chunks = [];      // the first one has the first key
-    private long first = ChunkLength;                               // not 0, which is the number in an empty bucket
-    private long[] buckets = [];                                    // as long as the next one: a power of two, or empty before a search
-    private long[] previous = [];
+    private long first;
+    private Slot[] index = [];                                      // empty until the first search
+    private int usedSlots;
 
     /// <summary>Continues an immutable queue. It shares all chunks but the last one, which another builder may be filling.</summary>
     public IndexedKeyQueue(KeyQueue<TResult> queue) : this(queue.Lifetime, queue.FeatureLevel)
     {
         chunks.AddRange(queue.Chunks);
         chunks[^1] = chunks[^1].AsSpan().ToArray();
-        first += queue.Start;
+        first = queue.Start;
         Count = queue.Count;
     }
 
@@ -32,17 +31,27 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public int Count { get; private set; }
 
+    /// <summary>Then later keys are left out, until a search builds it again.</summary>
+    private bool IsIndexFull => usedSlots >= index.Length / 4 * 3;
+
+    /// <summary>The keys can double before it is full.</summary>
+    private int NewIndexLength => (int)(Count * 8L / 3) + 8;
+
     public KeyQueue<TResult> ToImmutable() => new(lifetime, featureLevel, chunks.ToArray(), (int)(first % ChunkLength), Count);
 
     public bool HasExpiredKey(TimeSpan now) => Count > 0 && GetKey(first).AppliedAt + lifetime < now;
 
     public CommandOutcome<TResult>? Find(ulong upper, ulong lower)
     {
-        if (Count >= buckets.Length || Count < buckets.Length / 8) RebuildIndex();
+        if (IsIndexFull || NewIndexLength < index.Length / 8) RebuildIndex();
 
-        for (var number = buckets[GetPlace(unchecked((long)lower))]; number >= first; number = previous[GetPlace(number)])
+        var tag = GetTag(lower);
+        for (var place = GetFirstPlace(tag); index[place].Tag != 0; place = GetNextPlace(place))
         {
-            ref var key = ref GetKey(number);
+            var offset = GetOffset(index[place]);
+            if (index[place].Tag != tag || offset >= Count) continue;
+
+            ref var key = ref GetKey(first + offset);
             if (key.Lower == lower && key.Upper == upper) return key.Outcome;
         }
 
@@ -55,9 +64,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         if (number % ChunkLength == 0) chunks.Add(new KeyedResult<TResult>[ChunkLength]);
         GetKey(number) = key;
         Count++;
-
-        if (Count <= buckets.Length) AddToIndex(number);
-        else buckets = previous = [];       // the next search builds a larger one
+        if (!IsIndexFull) AddToIndex(GetSlot(number));
     }
 
     public KeyedResult<TResult> RemoveFirst()
@@ -72,20 +79,39 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     private ref KeyedResult<TResult> GetKey(long number) =>
         ref chunks[(int)(number / ChunkLength - first / ChunkLength)][number % ChunkLength];
 
-    private long GetPlace(long number) => number & (buckets.Length - 1);
+    private static uint GetTag(ulong lower) => unchecked((uint)lower) | 1;
+
+    private Slot GetSlot(long number) => new(GetTag(GetKey(number).Lower), unchecked((uint)number));
+
+    /// <summary>The distance from the first key; at least <see cref="Count"/> if the key was removed.</summary>
+    private uint GetOffset(Slot slot) => unchecked(slot.Number - (uint)first);
+
+    /// <summary>Grows with the tag, so that one index is copied into another from front to back.</summary>
+    private int GetFirstPlace(uint tag) => (int)((ulong)tag * (uint)index.Length >> 32);
+
+    private int GetNextPlace(int place) => place + 1 == index.Length ? 0 : place + 1;
 
     private void RebuildIndex()
     {
-        var length = BitOperations.RoundUpToPowerOf2((uint)Count + 1);
-        buckets = new long[length];
-        previous = new long[length];
-        for (var number = first; number < first + Count; number++) AddToIndex(number);
+        var old = index;
+        index = new Slot[NewIndexLength];
+        usedSlots = 0;
+        foreach (var slot in old)
+            if (slot.Tag != 0 && GetOffset(slot) < Count) AddToIndex(slot);
+
+        // The keys that were left out are the latest ones.
+        for (var number = first + usedSlots; number < first + Count; number++) AddToIndex(GetSlot(number));
     }
 
-    private void AddToIndex(long number)
+    private void AddToIndex(Slot slot)
     {
-        ref var bucket = ref buckets[GetPlace(unchecked((long)GetKey(number).Lower))];
-        previous[GetPlace(number)] = bucket;
-        bucket = number;
+        var place = GetFirstPlace(slot.Tag);
+        while (index[place].Tag != 0) place = GetNextPlace(place);
+        index[place] = slot;
+        usedSlots++;
     }
+
+    /// <param name="Tag">A part of the key's hash; 0 in a free slot.</param>
+    /// <param name="Number">The lower half of the key's number.</param>
+    private readonly record struct Slot(uint Tag, uint Number);
 }
