@@ -11,6 +11,9 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 {
     private readonly Seq<string> names = files.GetFileNames();
 
+    /// <summary>Holds one segment after the other. Only a full collection would free an array for each.</summary>
+    private byte[] buffer = [];
+
     public ToleratedDamage Tolerates { get; init; }
 
     /// <summary>
@@ -138,6 +141,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
         }
     }
 
+    /// <returns>Valid until the next call.</returns>
     private byte[] ReadFile(string name)
     {
         using var file = files.Open(name);
@@ -145,12 +149,12 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
             throw new StorageCorruptionException(
                 files.GetPath(name), 0, $"it has {file.Length} bytes, more than {System.Array.MaxLength}");
 
-        var bytes     = new byte[file.Length];
-        var readCount = file.Read(bytes, 0);
-        return readCount == bytes.Length
-            ? bytes
+        if (buffer.Length != file.Length) buffer = new byte[file.Length];
+        var readCount = file.Read(buffer, 0);
+        return readCount == buffer.Length
+            ? buffer
             : throw new StorageCorruptionException(
-                files.GetPath(name), readCount, $"only {readCount} of {bytes.Length} bytes can be read");
+                files.GetPath(name), readCount, $"only {readCount} of {buffer.Length} bytes can be read");
     }
 
     private string GetSegmentPath(ulong number) => files.GetPath(StorageFileNames.ForSegment(number));
