@@ -39,9 +39,12 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
                 + $"implement {nameof(ISerializer<>.DeserializeSequence)} in its serializer");
         if (maxBytes == 0) return;
 
-        var (digest, machineDependence) = Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state"), "state");
+        var dictionaries = new LargeDictionaries();
+        var (digest, machineDependence) =
+            Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state", dictionaries), "state");
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (bytes.Length > maxBytes) return;
+        if (!dictionaries.IsEmpty && ComputeDigestOfSharingCopy(bytes, dictionaries) == digest) return;
 
         var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
@@ -50,6 +53,20 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         throw new SerializationLossException(Evaluate(
             () => ValueDifference.DescribeLoss(stateMachine.GetComparedValue(state), stateMachine.GetComparedValue(copy), "state", Remedy),
             "state"));
+    }
+
+    /// <returns>Null if that fails. A whole copy then decides, and shows what differs.</returns>
+    private ulong? ComputeDigestOfSharingCopy(ReadOnlySequence<byte> bytes, LargeDictionaries dictionaries)
+    {
+        try
+        {
+            var copy = dictionaries.ShareWith(() => stateMachine.StateSerializer.DeserializeSequence(bytes));
+            return ValueDigest.CreateForCopies(dictionaries).ComputeForCopy(stateMachine.GetComparedValue(copy));
+        }
+        catch (Exception)
+        {
+            return null;
+        }
     }
 
     private static bool CanReadSequences(ISerializer<TState> serializer) =>

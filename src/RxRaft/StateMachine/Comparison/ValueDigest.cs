@@ -23,6 +23,7 @@ internal sealed class ValueDigest
 
     private readonly Purpose purpose;
     private readonly bool isCyclic;
+    private readonly LargeDictionaries? dictionaries;
     private readonly Dictionary<CacheKey, ulong> cache = [];
     private readonly System.Collections.Generic.HashSet<object> deepAncestors = new(ReferenceEqualityComparer.Instance);
     private Frame[] frames = new Frame[4];
@@ -30,7 +31,8 @@ internal sealed class ValueDigest
     private long partCount;
     private string? machineDependence;
 
-    private ValueDigest(Purpose purpose, bool isCyclic) => (this.purpose, this.isCyclic) = (purpose, isCyclic);
+    private ValueDigest(Purpose purpose, bool isCyclic, LargeDictionaries? dictionaries = null) =>
+        (this.purpose, this.isCyclic, this.dictionaries) = (purpose, isCyclic, dictionaries);
 
     private enum Purpose { Digest, Inspection, Content }
 
@@ -38,10 +40,13 @@ internal sealed class ValueDigest
     public static ulong Compute(object? value) => Run(value, Purpose.Digest).Digest;
 
     /// <summary>Computes the same digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
+    /// <param name="value">The value.</param>
+    /// <param name="path">Its name in the sentence.</param>
+    /// <param name="dictionaries">Gets those of the value.</param>
     /// <returns>The digest, and a sentence with the path of the first such part and the remedy; null if there is none.</returns>
-    public static (ulong Digest, string? MachineDependence) Inspect(object? value, string path)
+    public static (ulong Digest, string? MachineDependence) Inspect(object? value, string path, LargeDictionaries? dictionaries = null)
     {
-        var (digest, dependence) = Run(value, Purpose.Inspection);
+        var (digest, dependence) = Run(value, Purpose.Inspection, dictionaries);
         return (digest, dependence is null ? null : path + dependence);
     }
 
@@ -49,9 +54,23 @@ internal sealed class ValueDigest
     /// <remarks>For results: a serializer may read any collection back as a list, and no state machine sees that.</remarks>
     public static ulong ComputeForContent(object? value) => Run(value, Purpose.Content).Digest;
 
-    private static (ulong Digest, string? MachineDependence) Run(object? value, Purpose purpose)
+    /// <summary>Creates an instance for <see cref="ComputeForCopy"/>. It does not visit the items of these dictionaries again.</summary>
+    public static ValueDigest CreateForCopies(LargeDictionaries shared) => new(Purpose.Digest, isCyclic: false, shared);
+
+    /// <summary>Adds an item to the digest of a collection's items, which begins with 0. A sum does not depend on the order.</summary>
+    public static ulong AddItem(ulong digest, ulong item, bool isOrdered) =>
+        isOrdered ? StableHash.Add(digest, item) : digest + StableHash.Add(2, item);
+
+    /// <summary>Computes the same digest as <see cref="Compute"/>; null for a cyclic value, after which this instance is useless.</summary>
+    public ulong? ComputeForCopy(object? value)
     {
-        var traversal = new ValueDigest(purpose, isCyclic: false);
+        cache.Clear();      // it would keep the earlier values alive
+        return Traverse(value);
+    }
+
+    private static (ulong Digest, string? MachineDependence) Run(object? value, Purpose purpose, LargeDictionaries? dictionaries = null)
+    {
+        var traversal = new ValueDigest(purpose, isCyclic: false, dictionaries);
         if (traversal.Traverse(value) is { } digest) return (digest, traversal.machineDependence);
 
         traversal = new(purpose, isCyclic: true);
@@ -86,6 +105,7 @@ internal sealed class ValueDigest
 
         if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
         if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
+        if (shape.Kind is not null && dictionaries?.FindDigest(value) is { } shared) return shared;
         if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached)) return cached;
 
         if (depth == frames.Length) System.Array.Resize(ref frames, 2 * depth);
@@ -98,7 +118,10 @@ internal sealed class ValueDigest
         ref var frame = ref frames[--depth];
         var digest = frame.Complete();
         if (depth >= CyclicDepth) deepAncestors.Remove(frame.Value);
-        if (partCount - frame.FirstPart > MinCachedParts && frame.Value is not ValueType) cache[GetKey(frame.Value)] = digest;
+        if (partCount - frame.FirstPart <= MinCachedParts || frame.Value is ValueType) return digest;
+
+        cache[GetKey(frame.Value)] = digest;
+        if (purpose == Purpose.Inspection) dictionaries?.Consider(frame.Value, frame.PartsDigest, digest);
         return digest;
     }
 
@@ -122,6 +145,8 @@ internal sealed class ValueDigest
 
         public readonly long FirstPart => firstPart;
 
+        public readonly ulong PartsDigest => digest;
+
         public readonly string CurrentPartName => items is null ? $".{shape.Members[nextMember - 1].Name}" : "[]";
 
         public bool TryGetNextPart(out object? part)
@@ -138,9 +163,7 @@ internal sealed class ValueDigest
             return hasItem;
         }
 
-        // A sum does not depend on the order.
-        public void Add(ulong part) =>
-            digest = items is null || (shape.IsOrdered && !isContentOnly) ? StableHash.Add(digest, part) : digest + StableHash.Add(2, part);
+        public void Add(ulong part) => digest = AddItem(digest, part, isOrdered: items is null || (shape.IsOrdered && !isContentOnly));
 
         public readonly ulong Complete()
         {

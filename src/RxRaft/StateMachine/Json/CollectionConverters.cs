@@ -72,7 +72,10 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         var definition = typeToConvert.GetGenericTypeDefinition();
         var hasStringKeys = typeToConvert.GenericTypeArguments[0] == typeof(string);
         if (hasStringKeys && SortedClasses.Contains(definition)) return true;
-        return writesKinds && (Abstractions.ContainsKey(definition) || (hasStringKeys && HashClasses.Contains(definition)));
+        if (!writesKinds) return false;
+
+        var mayBeShared = definition == typeof(ImmutableDictionary<,>) || definition == typeof(ImmutableSortedDictionary<,>);
+        return mayBeShared || Abstractions.ContainsKey(definition) || (hasStringKeys && HashClasses.Contains(definition));
     }
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
@@ -218,10 +221,15 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         private readonly JsonTypeInfo<IReadOnlyDictionary<TKey, TValue>> readOnly = settings.Configure(
             JsonMetadataServices.CreateIReadOnlyDictionaryInfo<IReadOnlyDictionary<TKey, TValue>, TKey, TValue>(settings.Options, new()));
 
+        private readonly JsonTypeInfo<LargeDictionaries.Collector<TKey, TValue>> collector = settings.Configure(
+            JsonMetadataServices.CreateIDictionaryInfo<LargeDictionaries.Collector<TKey, TValue>, TKey, TValue>(
+                settings.Options, new() { ObjectCreator = () => [] }));
+
         protected override bool CanCreate(CollectionLabel label) => DictionaryFactory<TKey, TValue>.CanCreate(label);
 
-        protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label) =>
-            DictionaryFactory<TKey, TValue>.Create(label, JsonSerializer.Deserialize(ref reader, dictionary) ?? []);
+        protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label) => LargeDictionaries.MayShare(label)
+            ? (JsonSerializer.Deserialize(ref reader, collector) ?? []).Complete(label)
+            : DictionaryFactory<TKey, TValue>.Create(label, JsonSerializer.Deserialize(ref reader, dictionary) ?? []);
 
         protected override void WriteItems(Utf8JsonWriter writer, TCollection value) => JsonSerializer.Serialize(
             writer, value as IReadOnlyDictionary<TKey, TValue> ?? ((IDictionary<TKey, TValue>)value).AsReadOnly(), readOnly);

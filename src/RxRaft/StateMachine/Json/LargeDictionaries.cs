@@ -1,0 +1,114 @@
+using System.Collections;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Text.Json;
+
+namespace RxRaft;
+
+/// <summary>The large immutable dictionaries of a state. A copy that is read back from JSON can share them. Not thread-safe.</summary>
+/// <remarks>
+/// Most of a large state is in its dictionaries, and a second one would double the memory. So each item is read back, added to a digest,
+/// and dropped. If the digest and the label are those of a dictionary in the state, the copy gets that dictionary.
+/// </remarks>
+internal sealed class LargeDictionaries
+{
+    /// <summary>A dictionary with at most this many items is copied.</summary>
+    public const int MaxCopiedItems = 1_000;
+
+    [ThreadStatic]
+    private static LargeDictionaries? current;
+
+    private readonly Dictionary<(CollectionLabel Label, ulong ItemsDigest), object> byItems = [];
+    private readonly Dictionary<object, ulong> digests = new(ReferenceEqualityComparer.Instance);
+
+    public bool IsEmpty => byItems.Count == 0;
+
+    /// <summary>Whether a dictionary with this label must be read into a <see cref="Collector{TKey, TValue}"/>.</summary>
+    public static bool MayShare(CollectionLabel label) => current is not null && IsImmutable(label.Name);
+
+    /// <summary>Adds a part of the state, if it is such a dictionary.</summary>
+    /// <param name="collection">Any collection.</param>
+    /// <param name="itemsDigest">Of its items, combined by <see cref="ValueDigest.AddItem"/>.</param>
+    /// <param name="digest">Of the whole collection.</param>
+    public void Consider(object collection, ulong itemsDigest, ulong digest)
+    {
+        if (collection is not IDictionary || CollectionLabel.Find(collection) is not { } label || !IsImmutable(label.Name)) return;
+        if (((IDictionary)collection).Count <= MaxCopiedItems) return;
+
+        byItems[(label, itemsDigest)] = collection;
+        digests[collection] = digest;
+    }
+
+    /// <summary>Returns the digest of one of these dictionaries; null for any other object.</summary>
+    public ulong? FindDigest(object value) => digests.TryGetValue(value, out var digest) ? digest : null;
+
+    /// <summary>Reads a copy on this thread, and shares these dictionaries with it.</summary>
+    /// <exception cref="JsonException">The copy has a large dictionary that the state has not.</exception>
+    public T ShareWith<T>(Func<T> read)
+    {
+        var outer = current;
+        current = this;
+        try
+        {
+            return read();
+        }
+        finally
+        {
+            current = outer;
+        }
+    }
+
+    private static bool IsImmutable(string name) => name is nameof(ImmutableDictionary) or nameof(ImmutableSortedDictionary);
+
+    /// <summary>Gets the items from System.Text.Json. It keeps the first ones, and then only their digest.</summary>
+    public sealed class Collector<TKey, TValue> : Dictionary<TKey, TValue>, IDictionary<TKey, TValue> where TKey : notnull
+    {
+        private readonly LargeDictionaries originals = current!;
+        private ValueDigest? itemDigests;
+        private ulong orderedDigest;
+        private ulong unorderedDigest;
+
+        TValue IDictionary<TKey, TValue>.this[TKey key]
+        {
+            get => this[key];
+            set => Collect(key, value);
+        }
+
+        // Used instead of the indexer if the options forbid duplicate properties.
+        void IDictionary<TKey, TValue>.Add(TKey key, TValue value) => Collect(key, value);
+
+        /// <summary>Returns a new small dictionary, or the original of a large one.</summary>
+        public object Complete(CollectionLabel label)
+        {
+            if (itemDigests is null) return DictionaryFactory<TKey, TValue>.Create(label, this);
+
+            var digest = label.Name is nameof(ImmutableSortedDictionary) ? orderedDigest : unorderedDigest;
+            return originals.byItems.GetValueOrDefault((label, digest)) as IDictionary<TKey, TValue>
+                ?? throw new JsonException("The state has no dictionary with these items");
+        }
+
+        private void Collect(TKey key, TValue value)
+        {
+            if (Count < MaxCopiedItems)
+            {
+                this[key] = value;
+                return;
+            }
+
+            if (itemDigests is null)
+            {
+                itemDigests = ValueDigest.CreateForCopies(originals);
+                foreach (var item in this) AddToDigests(item);
+            }
+
+            AddToDigests(new(key, value));
+        }
+
+        private void AddToDigests(KeyValuePair<TKey, TValue> item)
+        {
+            var digest = itemDigests!.ComputeForCopy(item) ?? throw new JsonException("An item is cyclic");
+            orderedDigest = ValueDigest.AddItem(orderedDigest, digest, isOrdered: true);
+            unorderedDigest = ValueDigest.AddItem(unorderedDigest, digest, isOrdered: false);
+        }
+    }
+}
