@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Linq;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -83,8 +82,12 @@ public sealed class JsonTemplateTests
 
         foreach (var changed in GetChanges(json))
             foreach (var template in templates)
-                if (template.TryRead(changed, out var read))
-                    Assert.Equal(ValueDigest.Compute(JsonSerializer.Deserialize<T>(changed, serializer.Options)), ValueDigest.Compute(read));
+            {
+                if (!template.TryRead(changed, out var read)) continue;
+
+                var expected = JsonSerializer.Deserialize<T>(changed, serializer.Options);
+                Assert.Equal(ValueDigest.Compute(expected), ValueDigest.Compute(read));
+            }
     }
 
     private static IEnumerable<byte[]> GetChanges(byte[] json)
@@ -107,8 +110,8 @@ public sealed class JsonTemplateTests
     private sealed record Deposit(string Account, long Amount);
 
     private sealed record Scalars(
-        string Text, string? Missing, int Number, decimal Price, double Share, bool Flag, Guid Id, DateTime Time, DayOfWeek Day, char Letter,
-        long? Optional);
+        string Text, string? Missing, int Number, decimal Price, double Share, bool Flag, Guid Id, DateTime Time, DayOfWeek Day,
+        char Letter, long? Optional);
 
     private readonly record struct Point(int X, int Y);
 
