@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
@@ -29,13 +28,11 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
         Property is { PropertyType.IsByRefLike: false, GetMethod: { } getter } && !getter.IsDefined(typeof(CompilerGeneratedAttribute));
 
     /// <summary>Returns the data of a type and its base types, ordered by name, without what is marked as not serialized.</summary>
-    public static DataMember[] FindAll(Type type)
-    {
-        var members = new List<DataMember>();
-        for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
-            members.AddRange(declaring.GetFields(Declared).Select(Create).Where(member => member.HoldsData));
-        return [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
-    }
+    public static DataMember[] FindAll(Type type) =>
+        [.. GetFields(type).Select(Create).Where(member => member.HoldsData).OrderBy(member => member.Name, StringComparer.Ordinal)];
+
+    /// <summary>Returns all instance fields of a type and its base types.</summary>
+    public static FieldInfo[] GetFields(Type? type) => type is null ? [] : [.. type.GetFields(Declared), .. GetFields(type.BaseType)];
 
     /// <summary>Returns whether a name of a property or parameter refers to this member.</summary>
     public bool HasName(string? name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);

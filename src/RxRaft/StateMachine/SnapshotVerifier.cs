@@ -44,7 +44,7 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
             Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state", dictionaries), "state");
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (bytes.Length > maxBytes) return;
-        if (!dictionaries.IsEmpty && ComputeDigestOfSharingCopy(bytes, dictionaries) == digest) return;
+        if (dictionaries.CanBeShared && ComputeDigestOfSharingCopy(bytes, dictionaries) == digest) return;
 
         var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;

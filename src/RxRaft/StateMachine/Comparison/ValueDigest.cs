@@ -29,6 +29,7 @@ internal sealed class ValueDigest
     private Frame[] frames = new Frame[4];
     private int depth;
     private long partCount;
+    private long lastMutablePart;
     private string? machineDependence;
 
     private ValueDigest(Purpose purpose, bool isCyclic, LargeDictionaries? dictionaries = null) =>
@@ -41,8 +42,8 @@ internal sealed class ValueDigest
 
     /// <summary>Computes the same digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
     /// <param name="value">The value.</param>
-    /// <param name="path">Its name in the sentence.</param>
-    /// <param name="dictionaries">Gets those of the value.</param>
+    /// <param name="path">The name of the value in the returned sentence.</param>
+    /// <param name="dictionaries">Receives the large dictionaries that are found in the value.</param>
     /// <returns>The digest, and a sentence with the path of the first such part and the remedy; null if there is none.</returns>
     public static (ulong Digest, string? MachineDependence) Inspect(object? value, string path, LargeDictionaries? dictionaries = null)
     {
@@ -103,10 +104,15 @@ internal sealed class ValueDigest
         if (purpose == Purpose.Inspection && machineDependence is null && shape.FindMachineDependence(value) is { } dependence)
             machineDependence = $"{string.Concat(frames.Take(depth).Select(frame => frame.CurrentPartName))} {dependence}";
 
+        if (!shape.IsImmutable) lastMutablePart = partCount;
         if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
         if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
         if (shape.Kind is not null && dictionaries?.FindDigest(value) is { } shared) return shared;
-        if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached)) return cached;
+        if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached))
+        {
+            lastMutablePart = partCount;        // the cache does not say whether it has one
+            return cached;
+        }
 
         if (depth == frames.Length) System.Array.Resize(ref frames, 2 * depth);
         frames[depth++] = new(value, shape, partCount, isContentOnly: purpose == Purpose.Content);
@@ -121,7 +127,8 @@ internal sealed class ValueDigest
         if (partCount - frame.FirstPart <= MinCachedParts || frame.Value is ValueType) return digest;
 
         cache[GetKey(frame.Value)] = digest;
-        if (purpose == Purpose.Inspection) dictionaries?.Consider(frame.Value, frame.PartsDigest, digest);
+        if (purpose == Purpose.Inspection)
+            dictionaries?.AddIfLarge(frame.Value, frame.PartsDigest, digest, hasMutableParts: lastMutablePart > frame.FirstPart);
         return digest;
     }
 

@@ -38,6 +38,9 @@ internal sealed class ValueShape
     /// <summary>The kind of a collection; null for all other types.</summary>
     public CollectionKind? Kind { get; private init; }
 
+    /// <summary>Whether a value cannot be changed in place, unless one of its parts can. False if that is not certain.</summary>
+    public bool IsImmutable { get; private init; }
+
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
 
     /// <summary>Returns the shape of a value. A read-only view is replaced by the collection behind it, which has the comparer.</summary>
@@ -66,17 +69,20 @@ internal sealed class ValueShape
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(KeyValuePair<,>))]
     private static ValueShape Create(Type type)
     {
-        if (ScalarDigests.Find(type) is { } digest) return new() { GetScalarDigest = digest };
+        if (ScalarDigests.Find(type) is { } digest)
+            return new() { GetScalarDigest = digest, IsImmutable = type.IsValueType || type == typeof(string) };
         if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode))) return new() { Members = [("Json", type, ReadJson)] };
         if (type.IsAssignableTo(typeof(IEnumerable))) return CreateForCollection(type);
         if (IsOneOf(type, typeof(Memory<>), typeof(ReadOnlyMemory<>)) && type.GetMethod(nameof(Memory<>.ToArray)) is { } toArray)
             return new() { GetItems = value => (IEnumerable)toArray.Invoke(value, null)!, IsOrdered = true };
 
         var isTuple = type.IsAssignableTo(typeof(ITuple)) || IsOneOf(type, typeof(KeyValuePair<,>));
+        var (members, fields) = (DataMember.FindAll(type), DataMember.GetFields(type));
         return new()
         {
             TypeDigest = StableHash.Compute(isTuple ? "" : type.Name),
-            Members = [.. DataMember.FindAll(type).Select(CreateMember)],
+            Members = [.. members.Select(CreateMember)],
+            IsImmutable = members.Length == fields.Length && (type.IsValueType || fields.All(field => field.IsInitOnly)),
         };
     }
 
@@ -98,6 +104,8 @@ internal sealed class ValueShape
             TypeDigest = kind.IsPlainList ? 0 : StableHash.Compute(kind.Name),
             GetItems = GetItems,
             IsOrdered = kind.IsOrdered,
+            IsImmutable = !type.IsNested        // builders are nested
+                && (type.Namespace == typeof(ImmutableList).Namespace || (type.IsValueType && IsInNamespace(type, nameof(LanguageExt)))),
             Members = [.. ownMembers.Select(CreateMember)],
         };
     }

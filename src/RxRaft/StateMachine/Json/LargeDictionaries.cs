@@ -9,6 +9,7 @@ namespace RxRaft;
 /// <remarks>
 /// Most of a large state is in its dictionaries, and a second one would double the memory. So each item is read back, added to a digest,
 /// and dropped. If the digest and the label are those of a dictionary in the state, the copy gets that dictionary.
+/// Constructors and callbacks of the copy see it too, so nothing is shared if they could change its items.
 /// </remarks>
 internal sealed class LargeDictionaries
 {
@@ -20,8 +21,9 @@ internal sealed class LargeDictionaries
 
     private readonly Dictionary<(CollectionLabel Label, ulong ItemsDigest), object> byItems = [];
     private readonly Dictionary<object, ulong> digests = new(ReferenceEqualityComparer.Instance);
+    private bool areItemsMutable;
 
-    public bool IsEmpty => byItems.Count == 0;
+    public bool CanBeShared => byItems.Count > 0 && !areItemsMutable;
 
     /// <summary>Whether a dictionary with this label must be read into a <see cref="Collector{TKey, TValue}"/>.</summary>
     public static bool MayShare(CollectionLabel label) => current is not null && IsImmutable(label.Name);
@@ -30,20 +32,22 @@ internal sealed class LargeDictionaries
     /// <param name="collection">Any collection.</param>
     /// <param name="itemsDigest">Of its items, combined by <see cref="ValueDigest.AddItem"/>.</param>
     /// <param name="digest">Of the whole collection.</param>
-    public void Consider(object collection, ulong itemsDigest, ulong digest)
+    /// <param name="hasMutableParts">Whether a part of any of its items might be changed in place.</param>
+    public void AddIfLarge(object collection, ulong itemsDigest, ulong digest, bool hasMutableParts)
     {
         if (collection is not IDictionary || CollectionLabel.Find(collection) is not { } label || !IsImmutable(label.Name)) return;
         if (((IDictionary)collection).Count <= MaxCopiedItems) return;
 
         byItems[(label, itemsDigest)] = collection;
         digests[collection] = digest;
+        areItemsMutable |= hasMutableParts;
     }
 
     /// <summary>Returns the digest of one of these dictionaries; null for any other object.</summary>
     public ulong? FindDigest(object value) => digests.TryGetValue(value, out var digest) ? digest : null;
 
     /// <summary>Reads a copy on this thread, and shares these dictionaries with it.</summary>
-    /// <exception cref="JsonException">The copy has a large dictionary that the state has not.</exception>
+    /// <exception cref="JsonException">The copy has a large dictionary that is not in the state.</exception>
     public T ShareWith<T>(Func<T> read)
     {
         var outer = current;

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
 
@@ -15,7 +16,8 @@ public sealed class LargeDictionariesTests
     public void Large_immutable_dictionaries_are_shared()
     {
         AssertShared(Numbers.ToImmutableDictionary(number => $"a{number}", StringComparer.OrdinalIgnoreCase));
-        AssertShared(Numbers.ToImmutableDictionary(number => new Guid(number, 0, 0, new byte[8]), number => new[] { number }));
+        AssertShared(Numbers.ToImmutableDictionary(number => new Guid(number, 0, 0, new byte[8]), number => ImmutableList.Create(number)));
+        AssertShared(Numbers.ToImmutableDictionary(number => number, number => new Account("a", (number, Some(1m)))));
         AssertShared(Numbers.ToImmutableSortedDictionary(number => -number, number => $"{number}"));
         AssertShared<IReadOnlyDictionary<int, int>>(Numbers.ToImmutableDictionary(number => number));
     }
@@ -38,6 +40,26 @@ public sealed class LargeDictionariesTests
         var state = (Numbers.ToDictionary(number => number), Numbers.ToImmutableDictionary(number => number));
 
         Assert.NotSame(state.Item1, Assert.Single(Verify(state)).Item1);
+    }
+
+    [Fact]
+    public void Dictionaries_with_mutable_items_are_copied()
+    {
+        AssertCopied(number => new[] { number });
+        AssertCopied(_ => new byte[1]);
+        AssertCopied(_ => new Counter());
+        AssertCopied(_ => new WithCache());
+        AssertCopied(_ => ImmutableList.Create((1, new Counter())));
+    }
+
+    [Fact]
+    public void Callback_of_the_copy_cannot_change_the_state()
+    {
+        var state = new Resetting(Numbers.ToImmutableDictionary(number => number, _ => new Counter { Value = 5 }));
+
+        Assert.Throws<SerializationLossException>(() => Verify(state));
+
+        Assert.All(state.Counters.Values, counter => Assert.Equal(5, counter.Value));
     }
 
     [Theory]
@@ -84,6 +106,12 @@ public sealed class LargeDictionariesTests
 
     private static void AssertShared<T>(T state) where T : class => Assert.Same(state, Assert.Single(Verify(state)));
 
+    private static void AssertCopied<T>(Func<int, T> createItem)
+    {
+        var state = Numbers.ToImmutableDictionary(number => number, createItem);
+        Assert.NotSame(state, Assert.Single(Verify(state)));
+    }
+
     /// <returns>The copies that were compared with the state.</returns>
     private static List<T> Verify<T>(T state)
     {
@@ -111,5 +139,26 @@ public sealed class LargeDictionariesTests
     {
         public ImmutableSortedDictionary<int, int> Items { get; } =
             Items.WithComparers(Comparer<int>.Create((left, right) => right.CompareTo(left)));
+    }
+
+    private sealed record Account(string Name, (int Number, Option<decimal> Limit) Details);
+
+    private sealed class Counter
+    {
+        public int Value { get; set; }
+    }
+
+    private sealed record WithCache
+    {
+        [JsonIgnore]
+        public List<int> Cache { get; } = [];
+    }
+
+    private sealed record Resetting(ImmutableDictionary<int, Counter> Counters) : IJsonOnDeserialized
+    {
+        public void OnDeserialized()
+        {
+            foreach (var counter in Counters.Values) counter.Value = 0;
+        }
     }
 }
