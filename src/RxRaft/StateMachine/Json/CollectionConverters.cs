@@ -81,7 +81,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
         CreateConverter(typeToConvert, options, numberHandling: null);
 
-    /// <summary>Keeps two settings of properties working, which System.Text.Json supports only with its own converters.</summary>
+    /// <summary>Keeps three settings of properties working, which System.Text.Json supports only with its own converters.</summary>
     public void AdaptProperties(JsonTypeInfo contract)
     {
         var options = contract.Options;
@@ -90,6 +90,10 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
             var type = property.PropertyType;
             var selected = property.CustomConverter ?? options.Converters.FirstOrDefault(other => other.CanConvert(type));
             if (selected != this) continue;
+
+            // These options do not apply to collections.
+            if (property.Set is null && (options.IgnoreReadOnlyProperties || options.IgnoreReadOnlyFields))
+                property.ShouldSerialize ??= static (_, _) => true;
 
             if ((property.NumberHandling ?? contract.NumberHandling) is { } numberHandling)
             {

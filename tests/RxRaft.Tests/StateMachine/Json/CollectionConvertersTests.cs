@@ -136,6 +136,16 @@ public sealed class CollectionConvertersTests
     public void Unknown_member_of_an_item_is_still_rejected() => Assert.Throws<JsonException>(() =>
         SystemTextJsonSerializer<ImmutableSortedDictionary<string, Sums>>.ForState().Deserialize("""{"a":{"New":1}}"""u8.ToArray()));
 
+    [Fact]
+    public void Collections_are_written_even_if_read_only_properties_are_ignored()
+    {
+        var state = new GetOnly(ImmutableDictionary<int, int>.Empty.Add(1, 2), new() { ["a"] = 3 });
+
+        var restored = Restore(state, new() { IgnoreReadOnlyProperties = true });
+
+        Assert.Equal((2, 3), (restored.ByNumber[1], restored.ByName["a"]));
+    }
+
     private static T Restore<T>(T value, JsonSerializerOptions? options = null)
     {
         var serializer = SystemTextJsonSerializer<T>.ForState(options);
@@ -158,5 +168,12 @@ public sealed class CollectionConvertersTests
 
         [JsonExtensionData]
         public Dictionary<string, JsonElement> More { get; init; } = [];
+    }
+
+    private sealed class GetOnly(ImmutableDictionary<int, int> byNumber, Dictionary<string, int> byName)
+    {
+        public ImmutableDictionary<int, int> ByNumber { get; } = byNumber;
+
+        public Dictionary<string, int> ByName { get; } = byName;
     }
 }
