@@ -69,13 +69,21 @@ public class KeyedResultsTests
         Assert.Equal("aa", restored.Apply(CreateCommand(Key with { KnownTime = Ms(60) }, after: 500)).Replica.State);
     }
 
-    /// <summary>The table grows, shrinks, and is often replaced by a copy. Many keys have the same place in its index.</summary>
-    /// <param name="step">Between the hashes: they are all at the start of the index, spread over it, or all at its end.</param>
-    [Theory]
-    [InlineData(1)]
-    [InlineData(uint.MaxValue / 50)]
-    [InlineData(uint.MaxValue)]
-    public void Table_finds_exactly_the_keys_that_have_not_expired(ulong step)
+    [Fact]
+    public void Keys_with_similar_hashes_do_not_take_quadratic_time()
+    {
+        var (table, clock) = (new KeyTable<int>(KeyedResults<int>.Empty), System.Diagnostics.Stopwatch.StartNew());
+        for (var i = 0UL; i < 400_000; i++)
+        {
+            Assert.Null(table.Find(i));
+            table.Add(new(i, Ms(1_000), 1), TimeSpan.Zero, featureLevel: 1, new(0, null));
+            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30));      // it takes 0.1 s
+        }
+    }
+
+    /// <summary>The table grows, shrinks, and is often replaced by a copy. Many keys have the same tag in its index.</summary>
+    [Fact]
+    public void Table_finds_exactly_the_keys_that_have_not_expired()
     {
         var (random, table, model) = (new Random(1), new KeyTable<int>(KeyedResults<int>.Empty), new Dictionary<UInt128, TimeSpan>());
         var now = TimeSpan.Zero;
@@ -85,7 +93,7 @@ public class KeyedResultsTests
             table.RemoveExpired(now);
             if (random.Next(500) == 0) table = new(table.ToImmutable());
 
-            var hash = new UInt128((ulong)random.Next(100), (ulong)random.Next(50) * step);
+            var hash = new UInt128((ulong)random.Next(100), (ulong)random.Next(50));
             var key = new IdempotencyKey(hash, Ms(random.Next(2) == 0 ? 700 : 3_000), 1);
             var isKnown = model.TryGetValue(key.Hash, out var end) && end >= now;
             Assert.Equal(isKnown, table.Find(key.Hash) is not null);

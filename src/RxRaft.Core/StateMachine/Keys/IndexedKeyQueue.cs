@@ -4,8 +4,8 @@ namespace RxRaft.Protocol;
 
 /// <summary>The mutable form of a <see cref="KeyQueue{TResult}"/>, with a hash index.</summary>
 /// <remarks>
-/// Keys are numbered as they arrive. The index uses linear probing, and has a part of each hash beside its number. So the search for a new
-/// key, which is the usual one, reads a single place in memory, and no key. A removed key stays in the index until that is built again.
+/// Keys are numbered as they arrive. The index uses linear probing, and has a tag of each key beside its number. So the search for a new
+/// key, which is the usual one, reads a single place in memory, and no key. A removed key stays in the index until the next rebuild.
 /// </remarks>
 internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLevel)
 {
@@ -31,10 +31,10 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public int Count { get; private set; }
 
-    /// <summary>Then later keys are left out, until a search builds it again.</summary>
+    /// <summary>While the index is full, new keys are not indexed. The next search rebuilds it.</summary>
     private bool IsIndexFull => usedSlots >= index.Length / 4 * 3;
 
-    /// <summary>The keys can double before it is full.</summary>
+    /// <summary>Leaves room for twice the current number of keys.</summary>
     private int NewIndexLength => (int)(Count * 8L / 3) + 8;
 
     public KeyQueue<TResult> ToImmutable() => new(lifetime, featureLevel, chunks.ToArray(), (int)(first % ChunkLength), Count);
@@ -79,7 +79,10 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     private ref KeyedResult<TResult> GetKey(long number) =>
         ref chunks[(int)(number / ChunkLength - first / ChunkLength)][number % ChunkLength];
 
-    private static uint GetTag(ulong lower) => unchecked((uint)lower) | 1;
+    /// <summary>
+    /// Has a seed for each process, so that a client cannot choose keys that crowd into one part of the index. No result depends on it.
+    /// </summary>
+    private static uint GetTag(ulong lower) => unchecked((uint)HashCode.Combine((uint)lower, (uint)(lower >> 32))) | 1;
 
     private Slot GetSlot(long number) => new(GetTag(GetKey(number).Lower), unchecked((uint)number));
 
@@ -111,7 +114,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         usedSlots++;
     }
 
-    /// <param name="Tag">A part of the key's hash; 0 in a free slot.</param>
+    /// <param name="Tag">Computed from the key's hash; 0 in a free slot.</param>
     /// <param name="Number">The lower half of the key's number.</param>
     private readonly record struct Slot(uint Tag, uint Number);
 }
