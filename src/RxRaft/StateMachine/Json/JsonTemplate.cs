@@ -12,8 +12,8 @@ namespace RxRaft;
 
 /// <summary>Reads a scalar, or a record of scalars, from JSON that is exactly as this program writes it. Thread-safe.</summary>
 /// <remarks>
-/// Every node reads every command, and System.Text.Json spends most of that time on being ready for any JSON. Here the text between the
-/// values is known in advance, and only compared. The converters of System.Text.Json read all values but the plainest.
+/// Every node reads every command, and System.Text.Json spends most of that time on handling arbitrary JSON. Here the text between the
+/// values is known in advance, and only compared. Its converters still read all values except plain strings and positive integers.
 /// A template never rejects anything: whatever does not match is left to the serializer.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
@@ -36,7 +36,7 @@ internal sealed class JsonTemplate
     {
         if (contract.Options.ReferenceHandler is not null) return [];
         if (ScalarReader.Find(contract, contract.NumberHandling) is { } scalar)
-            return [new(start: "", [new(Prefix: [], scalar, Place: 0)], end: "", values => values[0])];
+            return [new(start: "", [new(Prefix: [], scalar, ValueIndex: 0)], end: "", values => values[0])];
         if (contract.PolymorphismOptions is not { } union) return ForRecord(contract, "{") is { } template ? [template] : [];
 
         var start = $"{{{Quote(union.TypeDiscriminatorPropertyName)}:";
@@ -55,7 +55,7 @@ internal sealed class JsonTemplate
         {
             var values = new object?[members.Length];
             foreach (var member in members)
-                if (!TrySkip(ref json, member.Prefix) || !member.Reader.TryRead(ref json, out values[member.Place])) return false;
+                if (!TrySkip(ref json, member.Prefix) || !member.Reader.TryRead(ref json, out values[member.ValueIndex])) return false;
             if (!json.SequenceEqual(end)) return false;
 
             result = create(values);
@@ -87,7 +87,7 @@ internal sealed class JsonTemplate
             .OrderBy(property => property.AssociatedParameter!.Position).ToArray();
         var settable = properties.Except(arguments).ToArray();
         if (contract.CreateObject is null && constructor?.GetParameters().Length != arguments.Length) return null;
-        if (arguments.Any(property => property.AssociatedParameter!.IsMemberInitializer)) return null;
+        if (contract.Properties.Any(property => property.AssociatedParameter?.IsMemberInitializer == true)) return null;
         if (settable.Any(property => property.Set is null)) return null;
 
         JsonPropertyInfo[] inOrderOfUse = [.. arguments, .. settable];
@@ -118,31 +118,34 @@ internal sealed class JsonTemplate
         name is string text ? $"\"{JsonEncodedText.Encode(text)}\"" : TextFormat.Invariant($"{name}");
 
     /// <param name="Prefix">The text before the value.</param>
-    /// <param name="Place">The index of the value among those from which the record is created.</param>
-    private readonly record struct Member(byte[] Prefix, ScalarReader Reader, int Place);
+    /// <param name="ValueIndex">The index of the value among those from which the record is created.</param>
+    private readonly record struct Member(byte[] Prefix, ScalarReader Reader, int ValueIndex);
 
     private abstract class ScalarReader
     {
         /// <returns>Null unless the type is a scalar that is written as usual.</returns>
         public static ScalarReader? Find(JsonTypeInfo contract, JsonNumberHandling? numbers)
         {
-            var (type, converter) = (contract.Type, contract.Converter);
-            var isUsual = (converter is UtcDateTimeConverter || converter.GetType().Assembly == typeof(JsonConverter).Assembly)
-                && !(numbers ?? contract.Options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString);
-            return isUsual && FallbackContracts.IsScalar(Nullable.GetUnderlyingType(type) ?? type)
-                ? (ScalarReader)Activator.CreateInstance(typeof(ScalarReader<>).MakeGenericType(type), converter, contract.Options)!
+            var (type, options) = (contract.Type, contract.Options);
+            var scalar = Nullable.GetUnderlyingType(type) ?? type;
+            var hasDefaultFormat = FallbackContracts.IsScalar(scalar)
+                && IsBuiltIn(contract.Converter) && IsBuiltIn(options.GetTypeInfo(scalar).Converter)
+                && !(numbers ?? options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString);
+            return hasDefaultFormat
+                ? (ScalarReader)Activator.CreateInstance(typeof(ScalarReader<>).MakeGenericType(type), contract.Converter, options)!
                 : null;
         }
 
         /// <summary>Reads the value with which the JSON begins, and removes it.</summary>
         public abstract bool TryRead(ref ReadOnlySpan<byte> json, out object? value);
+
+        private static bool IsBuiltIn(JsonConverter converter) =>
+            converter is UtcDateTimeConverter || converter.GetType().Assembly == typeof(JsonConverter).Assembly;
     }
 
     private sealed class ScalarReader<T>(JsonConverter<T> converter, JsonSerializerOptions options) : ScalarReader
     {
-#pragma warning disable SYSLIB0020 // The option is obsolete, but still works.
         private readonly bool readsNull = default(T) is null && !options.RespectNullableAnnotations && !options.IgnoreNullValues;
-#pragma warning restore SYSLIB0020
 
         public override bool TryRead(ref ReadOnlySpan<byte> json, out object? value)
         {

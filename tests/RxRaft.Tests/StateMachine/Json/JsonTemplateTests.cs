@@ -53,6 +53,7 @@ public sealed class JsonTemplateTests
         Assert.Empty(CreateTemplates<WithConverter>());
         Assert.Empty(CreateTemplates<WithComputedProperty>());
         Assert.Empty(CreateTemplates<Tuple<int[]>>());
+        Assert.Empty(CreateTemplates<Tuple<long?>>(new() { Converters = { new NegatingConverter() } }));
         Assert.Empty(CreateTemplates<Deposit>(new() { ReferenceHandler = ReferenceHandler.Preserve }));
         Assert.Empty(CreateTemplates<Deposit>(new() { NumberHandling = JsonNumberHandling.WriteAsString }));
     }
@@ -141,6 +142,13 @@ public sealed class JsonTemplateTests
     private sealed record WithComputedProperty(int Value)
     {
         public int Twice => 2 * Value;
+    }
+
+    private sealed class NegatingConverter : JsonConverter<long>
+    {
+        public override long Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => -reader.GetInt64();
+
+        public override void Write(Utf8JsonWriter writer, long value, JsonSerializerOptions options) => writer.WriteNumberValue(-value);
     }
 
     private sealed record Positive(int Value)
