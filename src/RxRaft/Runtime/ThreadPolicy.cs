@@ -35,7 +35,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private const int ReaderPauseChecks = 20;
 
     private static readonly TimeSpan StepTimeSlice = TimeSpan.FromMicroseconds(200);
-    private static readonly TimeSpan WorkTimeSlice = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan ReaderTimeSlice = TimeSpan.FromMilliseconds(1);
 
     private readonly RequestQueue requests;
     private readonly Action flushRequests;
@@ -131,7 +131,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
         watch.Start();
         var startedAt = Stopwatch.GetTimestamp();
-        do stateMachine.RunNext(); while (stateMachine.NeedsThread && Stopwatch.GetElapsedTime(startedAt) < WorkTimeSlice);
+        do stateMachine.RunNext(); while (stateMachine.NeedsThread && Stopwatch.GetElapsedTime(startedAt) < ReaderTimeSlice);
         var client = HasSingleClient && !isStopped && continuations.TryDequeue(out var next) ? next : null;
         WakeThreads();
         client?.Execute();
@@ -189,12 +189,10 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     private void RunOnContinuationThread()
     {
-        var startedAt = Stopwatch.GetTimestamp();
         for (var count = 1; count <= MaxContinuationsPerBatch && continuations.TryDequeue(out var continuation); count++)
         {
             continuation.Execute();
             continuationProgress.Add(1);
-            if (count % 16 == 0 && Stopwatch.GetElapsedTime(startedAt) > WorkTimeSlice) break;
         }
 
         if (!requests.IsEmpty) FlushRequests();
