@@ -13,7 +13,7 @@ namespace RxRaft;
 internal sealed class SnapshotWorker<TState, TCommand, TResult>(
     SnapshotVerifier<TState, TCommand, TResult> verifier, IStorage storage, IScheduler scheduler)
 {
-    private const int MinBytesForCollection = 4 << 20;
+    private const int MinSnapshotBytesForGC = 4 << 20;
 
     /// <summary>A result that is dropped from one snapshot is dropped from the next ones too, until it expires.</summary>
     private readonly ReportLimit dropLimit = new(maxReportsPerPeriod: 1, TimeSpan.FromMinutes(10));
@@ -34,14 +34,14 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
             .SelectMany(result => Report(dropped, last.Index).Add(result));
     }
 
-    /// <summary>Collects the young generations after a large snapshot, once nothing refers to its state any more.</summary>
+    /// <summary>Collects the young generations after a large snapshot. It is queued, so that the old state is garbage by then.</summary>
     /// <remarks>
     /// Each change of an immutable state leaves garbage in generation 1, and the server collector of .NET 10 lets that grow to several
-    /// times the state. With a million accounts the peak was a third higher without this, and a pause of 2 s could cost the leadership.
+    /// times the state. Without this, a million accounts needed a third more memory, and pauses of 2 s could cost the leadership.
     /// </remarks>
     private void CollectGarbageSoon(Snapshot snapshot)
     {
-        if (snapshot.Size < MinBytesForCollection) return;
+        if (snapshot.Size < MinSnapshotBytesForGC) return;
 
         scheduler.Schedule(static () =>
         {

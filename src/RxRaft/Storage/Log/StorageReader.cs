@@ -11,7 +11,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 {
     private readonly Seq<string> names = files.GetFileNames();
 
-    /// <summary>Holds one segment after the other. Only a full collection would free an array for each.</summary>
+    /// <summary>Reused for files of equal length, because only a full garbage collection frees large arrays.</summary>
     private byte[] buffer = [];
 
     public ToleratedDamage Tolerates { get; init; }
