@@ -4,7 +4,6 @@
   <assembly fullname="RxRaft.Core" preserve="all" />
 
   <assembly fullname="RxRaft">
-    <type fullname="RxRaft.*Options" />
     <type fullname="RxRaft.Recording.*Codec*" />
     <type fullname="RxRaft.CollectionConverters/*" />
     <type fullname="RxRaft.LanguageExtConverters/*" />

@@ -15,6 +15,7 @@ namespace RxRaft.Protocol;
 /// the outcomes:            for each key: time since the previous key of the group or since 0, outcome
 /// </code>
 /// </remarks>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's functions of spans are pure.")]
 internal sealed class KeyQueueFormat<TResult>
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
@@ -24,6 +25,8 @@ internal sealed class KeyQueueFormat<TResult>
 
     /// <summary>Larger groups are created anew each time, because they would add too much to the memory of their keys.</summary>
     private const int MaxKeptBytes = 32 * ChunkLength;
+
+    private const int FastQuality = 1, WindowBits = 16;
 
     private readonly ConditionalWeakTable<KeyedResult<TResult>[], Group> fullChunks = [];
 
@@ -80,7 +83,8 @@ internal sealed class KeyQueueFormat<TResult>
         if (OperatingSystem.IsBrowser()) return plain.ToArray();
 
         var compressed = new byte[plain.Length - 1];
-        return BrotliBlocks.TryCompress(plain, compressed, out var length) ? compressed[..length] : plain.ToArray();
+        var isShorter = BrotliEncoder.TryCompress(plain, compressed, out var length, FastQuality, WindowBits);
+        return isShorter ? compressed[..length] : plain.ToArray();
     }
 
     private static byte[] Decompress(byte[] block, ulong length)
@@ -90,7 +94,7 @@ internal sealed class KeyQueueFormat<TResult>
 
         Require(length <= 2 * StoredOutcomeFormat<TResult>.MaxResultBytes, "a group of keys has a limited size");
         var plain = new byte[length];
-        var isValid = BrotliBlocks.TryDecompress(block, plain, out var plainLength);
+        var isValid = BrotliDecoder.TryDecompress(block, plain, out var plainLength);
         Require(isValid && plainLength == plain.Length, "a snapshot is complete");
         return plain;
     }
@@ -125,19 +129,4 @@ internal sealed class KeyQueueFormat<TResult>
     /// <param name="Outcomes">As the snapshot has them.</param>
     /// <param name="HasDropped">Whether a result was left out. Each snapshot tries it again, and reports that.</param>
     private sealed record Group(int Count, int Length, byte[] Outcomes, bool HasDropped);
-}
-
-/// <summary>The only code that names the library of Brotli, and it is never inlined. So a browser need not load that library.</summary>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's functions of spans are pure.")]
-internal static class BrotliBlocks
-{
-    private const int FastQuality = 1, WindowBits = 16;
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    public static bool TryCompress(ReadOnlySpan<byte> plain, Span<byte> compressed, out int length) =>
-        BrotliEncoder.TryCompress(plain, compressed, out length, FastQuality, WindowBits);
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    public static bool TryDecompress(ReadOnlySpan<byte> compressed, Span<byte> plain, out int length) =>
-        BrotliDecoder.TryDecompress(compressed, plain, out length);
 }
