@@ -4,7 +4,7 @@
     <type fullname="RxRaft.Hosting.*Options" />
   </assembly>
 
-  <!-- Named here, so that a program without a host does not keep sockets and TLS for them. -->
+  <!-- Listed here and not in RxRaft, so that a program without a host can trim these options, and with them sockets and TLS. -->
   <assembly fullname="RxRaft">
     <type fullname="RxRaft.*Options" />
   </assembly>

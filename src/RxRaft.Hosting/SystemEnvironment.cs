@@ -1,10 +1,14 @@
+using System.IO;
 using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Hosting;
 
 /// <summary>The real machine: files, TCP, threads and the system's clock.</summary>
-internal sealed class SystemEnvironment(ILoggerFactory loggerFactory) : INodeEnvironment
+internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvironment? host = null, IConfiguration? configuration = null)
+    : INodeEnvironment
 {
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
 
@@ -47,6 +51,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory) : INodeEnv
 
         var journal = Journal.Open(journalOptions.Directory, journalOptions);
         logger.JournalOpened(resolved.NodeId, journal.Directory);
+        LogIfWatched(resolved.NodeId, journal.Directory);
         journal.Problems.Subscribe(problem => logger.JournalIncomplete(resolved.NodeId, problem));
         return journal;
     }
@@ -65,6 +70,21 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory) : INodeEnv
         logger.StorageRecovered(
             resolved.NodeId, recovery.EntryCount, recovery.ChangeCount, recovery.SegmentCount, recovery.IsNew);
         recovery.TornTail.IfSome(tail => logger.TornWriteRemoved(resolved.NodeId, tail.File, tail.Length, tail.Offset));
+        LogIfWatched(resolved.NodeId, directory);
         return (storage, storage.Dispose);
+    }
+
+    /// <remarks>
+    /// To reload appsettings.json, a default host of .NET 10 watches its content root with all subdirectories (PhysicalFileProvider). So
+    /// each write below it wakes a thread. operations/running.md has the cost.
+    /// </remarks>
+    private void LogIfWatched(NodeId node, string directory)
+    {
+        var isReloadOff = bool.FalseString.Equals(configuration?["hostBuilder:reloadConfigOnChange"], StringComparison.OrdinalIgnoreCase);
+        if (isReloadOff || host?.ContentRootPath is not { Length: > 0 } root) return;
+
+        var path = Path.GetRelativePath(root, directory);
+        var isOutside = Path.IsPathRooted(path) || path.Split(Path.DirectorySeparatorChar)[0] == "..";
+        if (!isOutside) logger.DirectoryInContentRoot(node, directory);
     }
 }

@@ -36,6 +36,11 @@ internal static partial class LogMessages
         + "and after a restart of all nodes the data is gone. Use this only for tests")]
     public static partial void InMemoryStorageUsed(this ILogger logger, NodeId node);
 
+    [LoggerMessage(44, LogLevel.Information,
+        "{Node} writes to {Directory}, inside the content root. A default host watches all files there, which can cost a fifth of the "
+        + "throughput: move the directory, or set the environment variable DOTNET_hostBuilder__reloadConfigOnChange=false")]
+    public static partial void DirectoryInContentRoot(this ILogger logger, NodeId node, string directory);
+
     [LoggerMessage(5, LogLevel.Information,
         "{Node} recovered {Entries} entries in {Changes} changes from {Segments} segments; new storage: {IsNew}")]
     public static partial void StorageRecovered(
