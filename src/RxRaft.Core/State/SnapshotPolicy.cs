@@ -42,8 +42,9 @@ public sealed record SnapshotPolicy
 
     /// <summary>
     /// The largest serialized state, in bytes, that is read back and compared before its snapshot replaces log entries. That needs
-    /// memory for a second copy of the state. A larger state is used unverified, with a warning. 0 turns it off. The results that are
-    /// stored for retries are always read back. Default: null, which means 1/32 of the memory of the process, and at most 64 MiB.
+    /// memory for a second copy of the state; with JSON, large immutable dictionaries are not copied if all their items are immutable.
+    /// A state above this limit is used unverified, with a warning. 0 turns it off. The results that are stored for retries are always
+    /// read back. Default: null, which means 1/32 of the memory of the process, and at most 64 MiB.
     /// </summary>
     public long? MaxVerifiedBytes { get; init; }
 

@@ -110,7 +110,7 @@ internal sealed class ValueDigest
         if (shape.Kind is not null && dictionaries?.FindDigest(value) is { } shared) return shared;
         if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached))
         {
-            lastMutablePart = partCount;        // the cache does not say whether it has one
+            lastMutablePart = partCount;        // the cache does not record mutability, so assume a mutable part
             return cached;
         }
 

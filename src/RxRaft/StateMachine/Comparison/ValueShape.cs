@@ -38,7 +38,7 @@ internal sealed class ValueShape
     /// <summary>The kind of a collection; null for all other types.</summary>
     public CollectionKind? Kind { get; private init; }
 
-    /// <summary>Whether a value cannot be changed in place, unless one of its parts can. False if that is not certain.</summary>
+    /// <summary>Whether the value itself cannot be changed in place; its parts are judged separately. False if unknown.</summary>
     public bool IsImmutable { get; private init; }
 
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
@@ -70,7 +70,7 @@ internal sealed class ValueShape
     private static ValueShape Create(Type type)
     {
         if (ScalarDigests.Find(type) is { } digest)
-            return new() { GetScalarDigest = digest, IsImmutable = type.IsValueType || type == typeof(string) };
+            return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
         if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode))) return new() { Members = [("Json", type, ReadJson)] };
         if (type.IsAssignableTo(typeof(IEnumerable))) return CreateForCollection(type);
         if (IsOneOf(type, typeof(Memory<>), typeof(ReadOnlyMemory<>)) && type.GetMethod(nameof(Memory<>.ToArray)) is { } toArray)
@@ -94,7 +94,11 @@ internal sealed class ValueShape
 
         var kind = CollectionKind.For(type);
         if (kind is { IsOrdered: true, HasKeys: false } && type.IsAssignableTo(typeof(IEnumerable<byte>)))
-            return new() { GetScalarDigest = value => StableHash.Compute(GetItems(value).Cast<byte>().ToArray()) };
+            return new()
+            {
+                GetScalarDigest = value => StableHash.Compute(GetItems(value).Cast<byte>().ToArray()),
+                IsImmutable = IsImmutableCollection(type),
+            };
 
         var ownMembers = DataMember.FindAll(type).Where(member =>
             !IsLibraryType(member.Field.DeclaringType!) && member is { IsAutoProperty: true, Property.GetMethod.IsPublic: true });
@@ -104,11 +108,16 @@ internal sealed class ValueShape
             TypeDigest = kind.IsPlainList ? 0 : StableHash.Compute(kind.Name),
             GetItems = GetItems,
             IsOrdered = kind.IsOrdered,
-            IsImmutable = !type.IsNested        // builders are nested
-                && (type.Namespace == typeof(ImmutableList).Namespace || (type.IsValueType && IsInNamespace(type, nameof(LanguageExt)))),
+            IsImmutable = IsImmutableCollection(type),
             Members = [.. ownMembers.Select(CreateMember)],
         };
     }
+
+    private static bool IsImmutableScalar(Type type) =>
+        type.IsValueType ? type != typeof(Memory<byte>) : type == typeof(string) || type == typeof(Uri) || type == typeof(Version);
+
+    private static bool IsImmutableCollection(Type type) => !type.IsNested        // builders are nested
+        && (type.Namespace == typeof(ImmutableList).Namespace || (type.IsValueType && IsInNamespace(type, nameof(LanguageExt))));
 
     private static (string, Type, Func<object, object?>) CreateMember(DataMember member)
     {

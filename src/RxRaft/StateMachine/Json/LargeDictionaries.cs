@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <remarks>
 /// Most of a large state is in its dictionaries, and a second one would double the memory. So each item is read back, added to a digest,
 /// and dropped. If the digest and the label are those of a dictionary in the state, the copy gets that dictionary.
-/// Constructors and callbacks of the copy see it too, so nothing is shared if they could change its items.
+/// The copy's constructors and callbacks get the original dictionary, so nothing is shared if any item is mutable.
 /// </remarks>
 internal sealed class LargeDictionaries
 {

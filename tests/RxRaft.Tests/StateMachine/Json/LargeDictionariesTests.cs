@@ -18,6 +18,7 @@ public sealed class LargeDictionariesTests
         AssertShared(Numbers.ToImmutableDictionary(number => $"a{number}", StringComparer.OrdinalIgnoreCase));
         AssertShared(Numbers.ToImmutableDictionary(number => new Guid(number, 0, 0, new byte[8]), number => ImmutableList.Create(number)));
         AssertShared(Numbers.ToImmutableDictionary(number => number, number => new Account("a", (number, Some(1m)))));
+        AssertShared(Numbers.ToImmutableDictionary(number => number, _ => (ImmutableArray.Create<byte>(1), new Version(1, 2))));
         AssertShared(Numbers.ToImmutableSortedDictionary(number => -number, number => $"{number}"));
         AssertShared<IReadOnlyDictionary<int, int>>(Numbers.ToImmutableDictionary(number => number));
     }
@@ -47,6 +48,7 @@ public sealed class LargeDictionariesTests
     {
         AssertCopied(number => new[] { number });
         AssertCopied(_ => new byte[1]);
+        AssertCopied(_ => new byte[1].AsMemory());
         AssertCopied(_ => new Counter());
         AssertCopied(_ => new WithCache());
         AssertCopied(_ => ImmutableList.Create((1, new Counter())));
