@@ -59,7 +59,7 @@ public abstract record ClusterConfiguration
     /// <summary>Creates a configuration with these voters and no learners.</summary>
     /// <exception cref="ArgumentException">An id occurs twice.</exception>
     public static ClusterConfiguration Of(params ReadOnlySpan<ulong> voters) =>
-        OfNodes(toSeq(voters.ToArray()).Map(id => new NodeId(id)));
+        OfNodes(System.Array.ConvertAll(voters.ToArray(), id => new NodeId(id)));
 
     /// <summary>Creates a configuration with these voters and learners.</summary>
     /// <param name="voters">At least one; otherwise a node rejects this configuration at its start.</param>

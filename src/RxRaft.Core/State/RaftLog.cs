@@ -13,11 +13,11 @@ public sealed class RaftLog : IEquatable<RaftLog>
 {
     private readonly Seq<LogChunk> chunks;      // full and consecutive; the tail follows them
     private readonly LogChunk tail;             // not full yet
-    private readonly Seq<(LogIndex Index, ClusterConfiguration Configuration)> configurations;      // the snapshot's, then later ones
+    private readonly Seq<ConfigurationEntry> configurations;      // the snapshot's, then later ones
 
     private RaftLog(
         Snapshot snapshot, LogPosition basePosition, Seq<LogChunk> chunks, LogChunk tail, LogPosition last, long size,
-        Seq<(LogIndex Index, ClusterConfiguration Configuration)> configurations)
+        Seq<ConfigurationEntry> configurations)
     {
         (Snapshot, Base, Last, Size) = (snapshot, basePosition, last, size);
         (this.chunks, this.tail, this.configurations) = (chunks, tail, configurations);
@@ -37,7 +37,7 @@ public sealed class RaftLog : IEquatable<RaftLog>
 
     internal static RaftLog FromSnapshot(Snapshot snapshot, LogPosition basePosition, long size) => new(
         snapshot, basePosition, [], LogChunk.CreateEmpty(basePosition.Index, size), basePosition, size,
-        Seq1((snapshot.LastIncluded.Index, snapshot.Configuration)));
+        Seq1(new ConfigurationEntry(snapshot.LastIncluded.Index, snapshot.Configuration)));
 
     /// <summary>The snapshot that replaces the entries no longer in the log.</summary>
     public Snapshot Snapshot { get; }
@@ -121,7 +121,7 @@ public sealed class RaftLog : IEquatable<RaftLog>
             Require(run.First.Index == last.Index.Next && run.First.Term >= last.Term);
             (last, size) = (run.Last, size + run.Size);
             if (run.First.Payload is Payload.Configure(var configuration))
-                newConfigurations = newConfigurations.Add((run.First.Index, configuration));
+                newConfigurations = newConfigurations.Add(new(run.First.Index, configuration));
         }
 
         var (newChunks, newTail, copied, copiedSize) = (chunks, tail, 0, 0L);
@@ -171,7 +171,7 @@ public sealed class RaftLog : IEquatable<RaftLog>
         var kept = chunks.CopyLast(chunks.Count - number);
         if (!isInTail) kept = kept[0].RemoveUpTo(basePosition.Index).Cons(kept.CopyLast(kept.Count - 1)).Strict();
         var later = configurations.Filter(configured => configured.Index > snapshot.LastIncluded.Index);
-        var newConfigurations = (snapshot.LastIncluded.Index, snapshot.Configuration).Cons(later).Strict();
+        var newConfigurations = new ConfigurationEntry(snapshot.LastIncluded.Index, snapshot.Configuration).Cons(later).Strict();
         return new(
             snapshot, basePosition, kept, isInTail ? tail.RemoveUpTo(basePosition.Index) : tail, Last, Size, newConfigurations);
     }
@@ -284,6 +284,9 @@ public sealed class RaftLog : IEquatable<RaftLog>
         while (found > 0 && configurations[found].Index > index) found--;
         return found;
     }
+
+    /// <summary>A class, because a <c>Seq</c> of a struct would need extra JIT compilation at the start.</summary>
+    private sealed record ConfigurationEntry(LogIndex Index, ClusterConfiguration Configuration);
 }
 
 /// <summary>Consecutive entries of a log. The last entry of a full chunk has an index divisible by <see cref="Capacity"/>.</summary>

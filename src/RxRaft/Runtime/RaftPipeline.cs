@@ -65,14 +65,14 @@ public static class RaftPipeline
             var transitions = inputQueue
                 .ProcessInputs(inputSources with { Local = inputSources.Local.Add(feedback) }, now)
                 .Scan(boot, (last, input) => step(last.State, input))
-                .StartWith(boot)
+                .Prepend(boot)
                 .Publish();
 
             var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Settings.Limits.BacklogLimit / 16);
             var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue, mergeLimit);
 
             // Ticks subscribe after Connect and miss the first `boot`, so it is repeated for them.
-            var ticks = transitions.StartWith(boot).Select(transition => transition.State).ScheduleTicks(now, timers);
+            var ticks = transitions.Select(transition => transition.State).Prepend(boot.State).ScheduleTicks(now, timers);
 
             // The order matters: observers see a step before its effects start, and ticks start only when the pipeline can receive them.
             return new CompositeDisposable(
@@ -94,7 +94,11 @@ public static class RaftPipeline
             .Scan(MonotonicTime.Zero, (timerDue, state) =>
                 timerDue <= state.Now || state.NextDeadline < timerDue ? state.NextDeadline : timerDue)
             .DistinctUntilChanged()
-            .Select(due => Observable.Defer(() => Observable.Timer(due - now(), scheduler)).DoWhile(() => now() < due))
-            .Switch()
-            .Select(_ => new Input.Tick());
+            .Select(due => Observable.Create<Input>(ticks => scheduler.Schedule(due - now(), repeatAfter =>
+            {
+                var remaining = due - now();
+                ticks.OnNext(new Input.Tick());
+                if (remaining > TimeSpan.Zero) repeatAfter(remaining);
+            })))
+            .Switch();
 }

@@ -15,7 +15,7 @@ public sealed class InMemoryNetwork
     public InMemoryNetwork(ClusterConfiguration cluster)
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        inboxes = new(NodeMap.From(toSeq(cluster.Members).Map(node => (node, CreateInbox())).Strict()));
+        inboxes = new(cluster.MemberSet.Fold(NodeMap.Empty<Subject<Seq<Input.Receive>>>(), (map, node) => map.Add(node, CreateInbox())));
     }
 
     /// <summary>

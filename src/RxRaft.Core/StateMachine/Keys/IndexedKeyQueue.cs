@@ -80,7 +80,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         ref chunks[(int)(number / ChunkLength - first / ChunkLength)][number % ChunkLength];
 
     /// <summary>
-    /// Has a seed for each process, so that a client cannot choose keys that crowd into one part of the index. No result depends on it.
+    /// Has a random seed per process, so that a client cannot choose keys that crowd one part of the index. The seed affects only speed.
     /// </summary>
     private static uint GetTag(ulong lower) => unchecked((uint)HashCode.Combine((uint)lower, (uint)(lower >> 32))) | 1;
 

@@ -15,7 +15,7 @@ namespace RxRaft.Protocol;
 /// the outcomes:            for each key: time since the previous key of the group or since 0, outcome
 /// </code>
 /// </remarks>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's functions of spans are pure.")]
+[System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's span-based methods are pure.")]
 internal sealed class KeyQueueFormat<TResult>
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;

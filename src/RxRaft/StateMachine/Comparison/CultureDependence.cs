@@ -35,7 +35,8 @@ internal static class CultureDependence
     /// <param name="comparer">An <c>IComparer</c> or <c>IEqualityComparer</c> of the key.</param>
     /// <param name="key">The type of the keys.</param>
     public static bool IsFoundIn(object comparer, Type key) =>
-        ByComparer.GetOrAdd(comparer, static (comparer, key) => new(Invoke(nameof(InspectComparer), key, comparer)), key).Value;
+        !StringComparer.IsWellKnownOrdinalComparer(comparer as IEqualityComparer<string?>, out _)
+        && ByComparer.GetOrAdd(comparer, static (comparer, key) => new(Invoke(nameof(InspectComparer), key, comparer)), key).Value;
 
     /// <summary>Inspects the order that keys have without a comparer.</summary>
     public static bool IsFoundInDefaultOrder(Type key) =>

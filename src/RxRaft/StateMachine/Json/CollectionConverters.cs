@@ -91,7 +91,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
             var selected = property.CustomConverter ?? options.Converters.FirstOrDefault(other => other.CanConvert(type));
             if (selected != this) continue;
 
-            // These options do not apply to collections.
+            // System.Text.Json writes read-only collections despite these options, but only with its own converters.
             if (property.Set is null && (options.IgnoreReadOnlyProperties || options.IgnoreReadOnlyFields))
                 property.ShouldSerialize ??= static (_, _) => true;
 

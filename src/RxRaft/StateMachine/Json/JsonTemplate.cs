@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
@@ -13,16 +12,12 @@ namespace RxRaft;
 /// <summary>Reads a scalar, or a record of scalars, from JSON that is exactly as this program writes it. Thread-safe.</summary>
 /// <remarks>
 /// Every node reads every command, and System.Text.Json spends most of that time on handling arbitrary JSON. Here the text between the
-/// values is known in advance, and only compared. Its converters still read all values except plain strings and positive integers.
-/// A template never rejects anything: whatever does not match is left to the serializer.
+/// values is known in advance, and only compared. The serializer's converters still read all values except plain strings and positive
+/// integers. A template never rejects anything: whatever does not match is left to the serializer.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal sealed class JsonTemplate
 {
-    /// <summary>The characters of ASCII that stand for themselves in a string.</summary>
-    private static readonly SearchValues<byte> PlainText =
-        SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Except(['"', '\\']).Select(character => (byte)character)]);
-
     private readonly byte[] start;
     private readonly Member[] members;
     private readonly byte[] end;
@@ -157,13 +152,19 @@ internal sealed class JsonTemplate
         private static bool TryReadPlainText(ref ReadOnlySpan<byte> json, out object? value)
         {
             value = null;
-            var length = json is [(byte)'"', .. var rest] ? rest.IndexOfAnyExcept(PlainText) : -1;
-            if (length < 0 || json[length + 1] != '"') return false;
+            if (json is not [(byte)'"', ..]) return false;
 
-            value = Encoding.Latin1.GetString(json.Slice(1, length));
-            json = json[(length + 2)..];
+            var end = 1;
+            while (end < json.Length && IsPlainText(json[end])) end++;
+            if (json[end..] is not [(byte)'"', ..]) return false;
+
+            value = Encoding.Latin1.GetString(json[1..end]);
+            json = json[(end + 1)..];
             return true;
         }
+
+        /// <summary>Whether a byte is an ASCII character that needs no escaping in a JSON string.</summary>
+        private static bool IsPlainText(byte character) => (char)character is >= ' ' and <= '~' and not ('"' or '\\');
 
         private static bool TryReadInteger(ref ReadOnlySpan<byte> json, out object? value)
         {
