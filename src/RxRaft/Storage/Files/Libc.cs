@@ -19,15 +19,20 @@ internal static class Libc
     /// <summary>EWOULDBLOCK: the error of locking a file that is already locked.</summary>
     public static readonly int WouldBlockError = IsLinux ? 11 : 35;
 
-    /// <summary>Makes the written bytes of a file durable.</summary>
+    /// <summary>Makes the written bytes of a file durable, and its length.</summary>
+    /// <param name="file">An open file or directory.</param>
+    /// <param name="path">For the message of an error.</param>
+    /// <param name="isDataOnly">
+    /// Whether a crash may lose its times and its owner. Then Linux need not commit the journal of the file system for an overwrite.
+    /// </param>
     /// <remarks>
     /// <c>RandomAccess.FlushToDisk</c> of .NET 10 reports no error when fsync fails: see findings/dotnet-ignores-failed-fsync.sh.
     /// </remarks>
     /// <exception cref="IOException">The bytes may not be durable.</exception>
-    public static void Sync(SafeFileHandle file, string path)
+    public static void Sync(SafeFileHandle file, string path, bool isDataOnly = false)
     {
         // On macOS, fsync alone may leave the bytes in the memory of the drive.
-        while ((IsMacOS ? Fcntl(file, FullFsyncCommand) : Fsync(file)) < 0)
+        while ((IsMacOS ? Fcntl(file, FullFsyncCommand) : IsLinux && isDataOnly ? Fdatasync(file) : Fsync(file)) < 0)
             if (Marshal.GetLastPInvokeError() != InterruptedError) throw CreateException("fsync", path);
     }
 
@@ -102,6 +107,9 @@ internal static class Libc
 
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static extern int Fsync(SafeFileHandle file);
+
+    [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
+    private static extern int Fdatasync(SafeFileHandle file);
 
     [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static extern int Fcntl(SafeFileHandle file, int command);

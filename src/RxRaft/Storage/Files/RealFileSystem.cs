@@ -159,10 +159,10 @@ internal sealed class RealFileSystem : IFileSystem
         var path = GetPath(name);
         var file = File.OpenHandle(path, mode, Access, FileShare.ReadWrite | FileShare.Delete);
         if (mode is FileMode.CreateNew && NewFileOwner is { } owner) Libc.TrySetOwner(file, owner);
-        return new(file, path, OnRead);
+        return new(file, path, OnRead, syncsOwner: NewFileOwner is not null);
     }
 
-    private sealed class RealFile(SafeFileHandle handle, string path, Action<int>? onRead) : IFile
+    private sealed class RealFile(SafeFileHandle handle, string path, Action<int>? onRead, bool syncsOwner) : IFile
     {
         public long Length => RandomAccess.GetLength(handle);
 
@@ -179,7 +179,7 @@ internal sealed class RealFileSystem : IFileSystem
 
         public void Sync()
         {
-            if (IsUnix) Libc.Sync(handle, path);
+            if (IsUnix) Libc.Sync(handle, path, isDataOnly: !syncsOwner);
             else RandomAccess.FlushToDisk(handle);
         }
 
