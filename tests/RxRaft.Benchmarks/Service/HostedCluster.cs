@@ -43,7 +43,7 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     public async Task StartAsync()
     {
         hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(StartHostAsync));
-        await Task.WhenAll(hosts.Select(host => GetNode(host).ReadAsync(_ => 0)));
+        await WaitForLeaderAsync();
     }
 
     public RemoteClient<TState, TCommand, TResult> Connect() =>
@@ -52,6 +52,7 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     /// <returns>The time from the start of the follower to its first read.</returns>
     public async Task<TimeSpan> RestartFollowerAsync()
     {
+        await WaitForLeaderAsync();     // a forced collection may have paused all nodes for longer than the election timeout
         var index = Leader.Id.Value == 1 ? 1 : 0;
         await StopAsync(hosts[index]);
         var clock = Stopwatch.StartNew();
@@ -71,6 +72,8 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
         await host.StopAsync();
         host.Dispose();
     }
+
+    private async Task WaitForLeaderAsync() => await Task.WhenAll(hosts.Select(host => GetNode(host).ReadAsync(_ => 0)));
 
     private Task<IHost> StartHostAsync(int id) => StartHostAsync(machine, id, directory.FullName, addresses, queries);
 }
