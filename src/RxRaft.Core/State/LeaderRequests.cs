@@ -1,7 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The pending requests of clients and operators at a leader. They end when the node steps down.</summary>
-/// <param name="Reads">Reads that wait until a quorum answers their round, oldest first.</param>
+/// <param name="Reads">Reads that wait until a quorum answers their round. There is at most one such round.</param>
 /// <param name="QueuedReads">
 /// Reads that wait for those in <paramref name="Reads"/>, or for the first commit of the term. They will share one round.
 /// </param>

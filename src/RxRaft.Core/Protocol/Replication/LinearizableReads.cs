@@ -79,15 +79,11 @@ internal static class LinearizableReads
     {
         if (state.Role is not Leader leader || leader.Requests.Reads.IsEmpty) return state.ToTransition();
 
-        var ready = leader.Requests.Reads.Filter(reads => reads.Round <= confirmedRound).Strict();
-        if (ready.IsEmpty) return state.ToTransition();
+        var reads = leader.Requests.Reads.Head;
+        if (reads.Round > confirmedRound) return state.ToTransition();
 
-        var waiting = leader.Requests.Reads.Filter(reads => reads.Round > confirmedRound).Strict();
-        var updated = state with { Role = leader with { Requests = leader.Requests with { Reads = waiting } } };
-        return ready
-            .Fold(updated.ToTransition(), (transition, reads) =>
-                transition.Then(now => CompleteReads(now, reads.ReadIndex, reads.Requests)))
-            .Then(StartRoundForQueuedReads);
+        var updated = state with { Role = leader with { Requests = leader.Requests with { Reads = [] } } };
+        return CompleteReads(updated, reads.ReadIndex, reads.Requests).Then(StartRoundForQueuedReads);
     }
 
     /// <summary>Starts a round for the queued reads, unless earlier reads still wait for their round.</summary>
@@ -125,7 +121,7 @@ internal static class LinearizableReads
     /// Answers a follower's reads if the leader has not replied within an election timeout. The clients must retry.
     /// </summary>
     public static Transition ExpireForwardedReads(NodeState state) =>
-        state.ForwardedRequests.ActiveReadRound.Exists(active => state.Now >= active.Deadline)
+        state.ForwardedRequests.ActiveReadRound.Case is (Round, MonotonicTime deadline) && state.Now >= deadline
             ? (state with { ForwardedRequests = state.ForwardedRequests with { ActiveReadRound = None, ActiveReads = [] } })
                 .Answer(state.ForwardedRequests.ActiveReads, new RequestOutcome.NotLeader(state.LeaderId))
                 .Then(SendReadIndex)
@@ -144,7 +140,7 @@ internal static class LinearizableReads
     /// <summary>Serves the reads of local clients, and sends the read index to followers.</summary>
     private static Transition CompleteReads(NodeState state, LogIndex readIndex, Seq<ReadRequest> reads)
     {
-        var local = reads.Bind(read => read is ReadRequest.Local request ? Seq1(request.Request) : []).Strict();
+        var local = reads.Fold(Seq<RequestId>(), static (found, read) => read is ReadRequest.Local(var id) ? found.AddCompact(id) : found);
         var effects = local.IsEmpty ? Seq<Effect>() : Seq1<Effect>(new Effect.ServeReads(local));
         var completed = reads.Fold(new Transition(state, effects, []), (transition, read) =>
             read is ReadRequest.Remote(var follower, var round)

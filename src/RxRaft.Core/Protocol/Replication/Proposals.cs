@@ -88,7 +88,7 @@ internal static class Proposals
     /// <param name="state">A follower that has just received a message from its leader.</param>
     public static Transition ExpireForwardedRequests(NodeState state)
     {
-        if (ReferenceEquals(state.ForwardedRequests, ForwardedRequests.Empty)) return state.ToTransition();
+        if (state.ForwardedRequests.Proposals.IsEmpty) return LinearizableReads.ExpireForwardedReads(state);
 
         var expired = state.ForwardedRequests.Proposals.Filter(deadline => state.Now >= deadline);
         var remaining = expired.Keys.Fold(state.ForwardedRequests, (forwarded, request) => forwarded.RemoveProposal(request));
