@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -11,8 +12,7 @@ namespace RxRaft;
 public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 {
     private readonly RaftClient<TCommand, TResult> client;
-    private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
-    private readonly StateStream<(LogIndex Index, TState State)> statesForUsers;
+    private readonly Subject<(LogIndex Index, TState State)> states = new();
     private readonly StateMachineProgress progress = new();
 
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
@@ -23,9 +23,6 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         Streams = new(channel, MeasureAttempt);
         Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
-        var initial = (LogIndex.Zero, stateMachine.InitialState);
-        statesForUsers = runtime.Observers.CreateStream<(LogIndex, TState)>(initial, new() { IsFrequent = true });
-        states = new(initial, statesForUsers);
         var monitor = new StateMachineMonitor(
             progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
         var timers = new TimerRunner<TState, TCommand, TResult>(
@@ -49,7 +46,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// than 100 ms for a batch skips to the latest state. So wait for a condition that stays true, not for one particular state.
     /// </para>
     /// </remarks>
-    public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(statesForUsers);
+    public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(Feed.States);
 
     internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
@@ -59,12 +56,19 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     internal NodeFeed<TState, TCommand, TResult> Feed { get; }
 
     /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
-    internal (LogIndex Index, TState State) LatestState => states.Latest;
+    internal (LogIndex Index, TState State) LatestState
+    {
+        get
+        {
+            var (entry, state) = Feed.Window.Latest;
+            return (entry.Index, state);
+        }
+    }
 
     /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
     internal TimeSpan ElapsedTime => progress.ElapsedTime;
 
-    /// <summary>Every state, on the thread that applies commands, for RxRaft itself: an observer that throws halts the node.</summary>
+    /// <summary>Every later state, on the thread that applies commands, for tests: an observer that throws halts the node.</summary>
     internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();
 
     /// <summary>Proposes a command and returns its result. Retries if necessary, and never applies the command twice.</summary>
@@ -169,7 +173,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public (LogIndex Index, TState State) ReadStale()
     {
         Runtime.View.ThrowIfStopped(CancellationToken.None);
-        return states.Latest is { Index.Value: > 0 } latest
+        return LatestState is { Index.Value: > 0 } latest
             ? latest
             : throw new RaftRequestException(
                 new RequestOutcome.Rejected(RejectionCause.NoState, $"{Id} has applied nothing since its start; use another node"));

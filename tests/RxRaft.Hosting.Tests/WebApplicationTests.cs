@@ -107,7 +107,7 @@ public sealed class WebApplicationTests
         await using var hosts = CreateHosts();
         var leader = await hosts.StartAll("RequestTimeout=00:00:00.3", "Health:ReadTimeout=00:00:00.2");
         var node = GetNode(hosts, hosts.Ids.First(id => id != leader));
-        using var observer = node.UnguardedAppliedStates.Skip(1).Subscribe(_ => work.Run());
+        using var observer = node.UnguardedAppliedStates.Subscribe(_ => work.Run());
         try
         {
             _ = GetNode(hosts, leader).ProposeAsync("a");

@@ -298,9 +298,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private Reply ReadLatest(string name, Func<object?, int, ByteString> serialize, ClientVersion client)
     {
-        // From the feed, because its signal completes NextState.
-        if (node.Feed.Window.Latest is not ({ Index: { Value: > 0 } index }, var state))
-            return new() { Retry = $"{node.Id} has applied nothing since its start" };
+        var (index, state) = node.LatestState;
+        if (index == LogIndex.Zero) return new() { Retry = $"{node.Id} has applied nothing since its start" };
 
         // Only now, because the level may rise while a query is observed.
         if (FindRejection(client) is var (cause, reason)) return Rejections.CreateReply(cause, reason);

@@ -24,6 +24,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
     private (LogPosition Entry, TState State) latest = (LogPosition.Zero, initialState);
     private LogIndex restoredAt;
+    private StateStream<(LogIndex Index, TState State)>? states;
 
     /// <summary>Subscribers that keep up read the same page, one after the other.</summary>
     private (LogPosition After, LogPosition Last, CommandRing<TResult>.Copy Commands) latestCopy;
@@ -36,20 +37,26 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     /// <summary>The window has all commands after this index.</summary>
     private LogIndex Floor => LogIndex.Max(restoredAt, commands.LastRemoved);
 
-    /// <summary>Adds the next entries, which are all of one term.</summary>
-    /// <param name="applied">The commands among them that the state machine has applied.</param>
-    /// <param name="resultSize">The bytes that each of their results counts.</param>
-    /// <param name="last">The last entry.</param>
+    /// <summary>Returns the stream of states. The first call creates it, so a node without observers does not fill it.</summary>
+    public StateStream<(LogIndex Index, TState State)> GetStates(ObserverScheduler observers)
+    {
+        lock (gate) return states ??= new((latest.Entry.Index, latest.State), observers, new() { IsFrequent = true });
+    }
+
+    /// <summary>Adds the next entry.</summary>
+    /// <param name="applied">Null unless it is a command that the state machine has applied.</param>
+    /// <param name="resultSize">The bytes that its result counts.</param>
+    /// <param name="entry">Its position.</param>
     /// <param name="state">The state after it.</param>
-    /// <param name="isUpgrade">Whether this is a single entry that has changed the state without a command.</param>
-    public void Append(ReadOnlySpan<AppliedCommand<TResult>> applied, int resultSize, LogPosition last, TState state, bool isUpgrade)
+    /// <param name="isUpgrade">Whether the entry has changed the state without a command.</param>
+    public void Append(in AppliedCommand<TResult>? applied, int resultSize, LogPosition entry, TState state, bool isUpgrade)
     {
         lock (gate)
         {
-            if (last.Term != latest.Entry.Term) termStarts.Add(new(last.Term, latest.Entry.Index.Next));
-            if (isUpgrade) upgrades.Add((last, state));
-            foreach (ref readonly var command in applied) commands.Add(command, resultSize);
-            latest = (last, state);
+            if (entry.Term != latest.Entry.Term) termStarts.Add(entry);
+            if (isUpgrade) upgrades.Add((entry, state));
+            if (applied is { } command) commands.Add(command, resultSize);
+            SetLatest(entry, state);
 
             while (termStarts.Count > 1 && termStarts[1].Index <= Floor) termStarts.RemoveAt(0);
             while (upgrades.Count > 0 && upgrades[0].Entry.Index <= Floor) upgrades.RemoveAt(0);
@@ -66,7 +73,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             termStarts.Clear();
             termStarts.Add(last);
             restoredAt = last.Index;
-            latest = (last, state);
+            SetLatest(last, state);
         }
     }
 
@@ -97,6 +104,13 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             latestCopy = (after, last, copy);
             return new(last) { Commands = copy, IsAtEnd = isAtEnd };
         }
+    }
+
+    /// <summary>Call it within the lock, so that observers and <see cref="Latest"/> never disagree.</summary>
+    private void SetLatest(LogPosition entry, TState state)
+    {
+        latest = (entry, state);
+        states?.Publish((entry.Index, state));
     }
 
     private WindowPage<TState, TResult>? FindReset(LogPosition after)

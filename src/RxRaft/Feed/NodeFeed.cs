@@ -32,6 +32,9 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 
     public FeedWindow<TState, TResult> Window { get; }
 
+    /// <summary>The latest state and the later ones, for the observers of users.</summary>
+    public StateStream<(LogIndex Index, TState State)> States => Window.GetStates(Observers);
+
     public FeedSignal Signal { get; }
 
     public FeedConfirmations Confirmations { get; }
@@ -47,11 +50,11 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     /// <param name="entry">Its position.</param>
     /// <param name="state">The state after it.</param>
     /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
-    public void OnApplied(AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
+    public void OnApplied(in AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
         var isUpgrade = isConfiguration && !IsSame(Window.Latest.State, state);
-        if (command is { } applied) Window.Append([applied], resultSizes.Estimate(applied.Result), entry, state, isUpgrade);
-        else Window.Append([], resultSize: 0, entry, state, isUpgrade);
+        var resultSize = command is { Result: var result } ? resultSizes.Estimate(result) : 0;
+        Window.Append(command, resultSize, entry, state, isUpgrade);
         Signal.Raise();
     }
 
@@ -66,6 +69,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     {
         end = new(reason);
         Signal.Raise();
+        States.End(reason);
     }
 
     private static bool IsSame(TState before, TState after) =>

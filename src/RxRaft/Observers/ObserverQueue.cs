@@ -50,14 +50,14 @@ internal sealed class ObserverQueue<T> : IDisposable
     /// <summary>Delivers what was added so far on the calling thread. Later values go to the scheduler.</summary>
     public void Start() => DeliverBatch(mayPause: false);
 
-    public void Add(ReadOnlySpan<T> values)
+    public void Add(T value)
     {
         lock (gate)
         {
             if (hasEnded) return;
 
             if (waiting is [.., var last] && rules.IsReplaceable?.Invoke(last) == true) waiting.RemoveAt(waiting.Count - 1);
-            waiting.AddRange(values);
+            waiting.Add(value);
             if (IsSlow || (waiting.Count > Capacity && scheduler.IsConcurrent)) SkipToLatest();
             if (!TryPlanBatch()) return;
         }

@@ -24,7 +24,7 @@ internal sealed class StateStream<T>(T initialValue, ObserverScheduler scheduler
         var queue = new ObserverQueue<T>(observer, scheduler, rules);
         lock (gate)
         {
-            queue.Add([latest]);
+            queue.Add(latest);
             if (hasEnded) queue.End(error);
             else queues = queues.Add(queue);
         }
@@ -37,17 +37,17 @@ internal sealed class StateStream<T>(T initialValue, ObserverScheduler scheduler
         });
     }
 
-    /// <param name="values">At least one, in order.</param>
+    /// <param name="value">The new latest value.</param>
     /// <param name="isLast">Whether later values are ignored. A node may be stopped while another thread is within its step.</param>
-    public void Publish(ReadOnlySpan<T> values, bool isLast = false)
+    public void Publish(T value, bool isLast = false)
     {
         lock (gate)
         {
             if (hasLastValue) return;
 
             hasLastValue = isLast;
-            latest = values[^1];
-            foreach (var queue in queues) queue.Add(values);
+            latest = value;
+            foreach (var queue in queues) queue.Add(value);
         }
     }
 

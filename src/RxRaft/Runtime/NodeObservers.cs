@@ -18,7 +18,6 @@ internal sealed class NodeObservers
     private readonly ReplaySubject<Transition> transitions = new(bufferSize: 1);
     private readonly StateStream<NodeMoment> steps;
     private readonly StateStream<NodeMoment> standings;
-    private readonly ObserverScheduler scheduler;
     private readonly Action<string, Exception> reportFailure;
     private NodeState lastState;                // only steps use it
     private NodeMoment standing;
@@ -34,7 +33,7 @@ internal sealed class NodeObservers
         NodeState bootState, Func<MonotonicTime> now, IScheduler timers, ObserverScheduler scheduler,
         Action<string, Exception> reportFailure)
     {
-        (this.scheduler, this.reportFailure) = (scheduler, reportFailure);
+        this.reportFailure = reportFailure;
         lastState = bootState;
         standing = new(bootState, Lease: null, NodeChange.Standing);
         steps = new(standing, scheduler, new() { IsFrequent = true, IsReplaceable = moment => moment.Change == NodeChange.Progress });
@@ -70,14 +69,6 @@ internal sealed class NodeObservers
         return Guard(Observable.Using(KeepTimerRunning, _ => values), name);
     }
 
-    /// <summary>Creates a stream of other values. It ends with the node. Call it before the node starts.</summary>
-    public StateStream<T> CreateStream<T>(T initialValue, DeliveryRules<T> rules)
-    {
-        var stream = new StateStream<T>(initialValue, scheduler, rules);
-        EndWithNode(stream.End);
-        return stream;
-    }
-
     /// <summary>Ends another stream with the node: with the reason of a halt, or null. Call it before the node starts.</summary>
     public void EndWithNode(Action<Exception?> end) => endOtherStreams += end;
 
@@ -93,7 +84,7 @@ internal sealed class NodeObservers
     {
         var change = HasSameStanding(lastState, state) ? NodeChange.Progress : NodeChange.Standing;
         lastState = state;
-        steps.Publish([new(state, Lease: null, change)]);
+        steps.Publish(new(state, Lease: null, change));
         if (change == NodeChange.Standing)
             lock (gate) PublishStanding(standing with { State = state, Change = change });
         Leases.OnStep(state);
@@ -108,8 +99,8 @@ internal sealed class NodeObservers
         hasStopped = true;
         Leases.Stop();
         var last = new NodeMoment(ShowToUsers(state), Lease: null, NodeChange.Standing);
-        steps.Publish([last], isLast: true);
-        standings.Publish([last], isLast: true);
+        steps.Publish(last, isLast: true);
+        standings.Publish(last, isLast: true);
     }
 
     /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
@@ -143,6 +134,6 @@ internal sealed class NodeObservers
     private void PublishStanding(NodeMoment moment)
     {
         standing = moment;
-        standings.Publish([moment]);
+        standings.Publish(moment);
     }
 }

@@ -6,13 +6,13 @@ namespace RxRaft;
 /// <summary>Keeps the state of a state machine, applies committed entries to it, and answers their clients. Not thread-safe.</summary>
 /// <param name="stateMachine">Applies commands to states.</param>
 /// <param name="requests">The clients that wait for results.</param>
-/// <param name="states">Publishes every state with the index of its entry.</param>
+/// <param name="states">Gets every state with the index of its entry.</param>
 /// <param name="progress">Tells other threads what the state machine is doing.</param>
 /// <param name="clock">Limits how often failed commands are reported.</param>
 /// <param name="feed">Gets the applied commands, if there is one.</param>
 internal sealed class EntryApplier<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, PendingRequests requests,
-    LatestValueSubject<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
+    IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
     NodeFeed<TState, TCommand, TResult>? feed)
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
@@ -81,8 +81,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
         progress.ElapsedTime = replicatedState.ElapsedTime;
-        states.Publish((replicatedState.LastApplied, replicatedState.State));
-        feed?.OnRestored(snapshot.LastIncluded, replicatedState.State);
+        feed?.OnRestored(snapshot.LastIncluded, State);
+        states.OnNext((replicatedState.LastApplied, State));
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
     }
@@ -100,7 +100,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         AppliedCommand<TResult>? command = null;
         if (replicatedState.LastCommand == replicatedState.LastApplied) command = new(index, run.GetCommandBytes(offset), outcome.Result);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
-        states.Publish((index, State));
+        states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
     }
 

@@ -38,7 +38,7 @@ internal abstract record StateMachineWorkItem
 internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMachineWorker
 {
     private readonly PendingRequests requests;
-    private readonly LatestValueSubject<(LogIndex Index, TState State)> states;
+    private readonly IObserver<(LogIndex Index, TState State)> states;
     private readonly IScheduler scheduler;
     private readonly StateMachineProgress progress;
     private readonly EntryApplier<TState, TCommand, TResult> applier;
@@ -49,7 +49,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     /// <param name="stateMachine">Applies commands to states.</param>
     /// <param name="storage">Stores the snapshots.</param>
     /// <param name="requests">The clients that wait for results.</param>
-    /// <param name="states">Publishes every state with the index of its entry, and completes when the node ends.</param>
+    /// <param name="states">Gets every state with the index of its entry, and completes when the node ends.</param>
     /// <param name="scheduler">
     /// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that reads a connection.
     /// </param>
@@ -60,7 +60,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     /// <param name="feed">Gets the applied commands; by default they are not kept.</param>
     public StateMachineWorker(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
-        LatestValueSubject<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler,
+        IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler,
         SnapshotPolicy? policy = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null,
         NodeFeed<TState, TCommand, TResult>? feed = null)
     {
@@ -85,8 +85,8 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
             progress.OnCompleted();
             return results;
         })
-        .Do(_ => { }, states.Complete)
-        .Finally(() => states.Complete());
+        .Do(_ => { }, states.OnError)
+        .Finally(states.OnCompleted);
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {

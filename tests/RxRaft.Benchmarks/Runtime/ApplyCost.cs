@@ -77,7 +77,7 @@ internal static class ApplyCost
     private static Func<Action> ApplyWithWorker(Seq<LogEntry>[] batches, bool hasPendingRequests) => () =>
     {
         var requests = new PendingRequests(workItem => workItem.Execute());
-        var (work, states) = (new Subject<StateMachineWorkItem>(), new LatestValueSubject<(LogIndex, long)>((LogIndex.Zero, 0)));
+        var (work, states) = (new Subject<StateMachineWorkItem>(), new Subject<(LogIndex, long)>());
 
         // Not the immediate scheduler: in Rx 7 each of its calls takes longer than the last.
         var worker = new StateMachineWorker<long, byte, byte>(

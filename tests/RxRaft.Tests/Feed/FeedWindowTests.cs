@@ -68,12 +68,35 @@ public sealed class FeedWindowTests
         Assert.Equal(expected, new ResultSizes<string>(new SystemTextJsonSerializer<string>()).Estimate(new('x', length)));
 
     [Fact]
+    public void Stream_of_states_begins_at_the_latest_one_and_misses_none_while_another_thread_appends()
+    {
+        for (var round = 0; round < 50; round++)
+        {
+            var window = new FeedWindow<int, ulong>(0, new());
+            var observers = new ObserverTrampoline();
+            var indexes = new List<int>();
+            var writer = new Thread(() =>
+            {
+                for (var index = 1UL; index <= 5_000; index++) Append(window, index, length: 1);
+            });
+            writer.Start();
+            SpinWait.SpinUntil(() => window.Latest.Entry.Index > LogIndex.Zero);
+
+            using var subscription = window.GetStates(observers).Subscribe(applied => indexes.Add((int)applied.Index.Value));
+            writer.Join();
+
+            Assert.NotEqual(0, indexes[0]);
+            Assert.Equal(Enumerable.Sequence(indexes[0], endInclusive: 5_000, step: 1), indexes);
+        }
+    }
+
+    [Fact]
     public void Large_results_of_small_commands_push_old_ones_out()
     {
         var window = new FeedWindow<int, string>(0, new() { MaxFeedBytes = 2_500 });
 
         for (var index = 1UL; index <= 3; index++)
-            window.Append([new(new(index), new byte[1], "large")], resultSize: 1_000, GetPosition(index), state: 0, isUpgrade: false);
+            window.Append(new(new(index), new byte[1], "large"), resultSize: 1_000, GetPosition(index), state: 0, isUpgrade: false);
 
         Assert.Equal(ResetCause.TooOld, window.Read(LogPosition.Zero).Reset?.Cause);
         Assert.Equal(2, window.Read(GetPosition(1)).Commands.Count);
@@ -90,7 +113,7 @@ public sealed class FeedWindowTests
         var bytes = new byte[length];
         bytes.AsSpan().Fill((byte)index);
         var command = new AppliedCommand<ulong>(new(index), bytes, index);
-        window.Append([command], resultSize: 0, GetPosition(index), state: 0, isUpgrade: false);
+        window.Append(command, resultSize: 0, GetPosition(index), state: 0, isUpgrade: false);
         return command;
     }
 

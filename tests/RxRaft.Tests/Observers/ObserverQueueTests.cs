@@ -15,10 +15,10 @@ public sealed class ObserverQueueTests
         var seenAtError = 0;
         using var queue = Start(new(), Observer.Create<int>(values.Add, _ => seenAtError = values.Count));
 
-        queue.Add([1, 2]);
-        queue.Add([3]);
+        foreach (var value in new[] { 1, 2 }) queue.Add(value);
+        queue.Add(3);
         queue.End(new InvalidOperationException());
-        queue.Add([4]);
+        queue.Add(4);
         threads.RunAll();
 
         Assert.Equal([1, 2, 3], values);
@@ -34,7 +34,7 @@ public sealed class ObserverQueueTests
             if (value == 1) threads.Milliseconds += 101;
         }));
 
-        queue.Add([1, -1, 2, -2, 3, 4]);
+        foreach (var value in new[] { 1, -1, 2, -2, 3, 4 }) queue.Add(value);
         threads.RunAll();
 
         Assert.Equal([1, -2, 4], values);
@@ -49,7 +49,7 @@ public sealed class ObserverQueueTests
             threads.Milliseconds += 1_000;
         }));
 
-        queue.Add([1, 2, 3]);
+        foreach (var value in new[] { 1, 2, 3 }) queue.Add(value);
         threads.RunAll();
 
         Assert.Equal([1, 2, 3], values);
@@ -60,7 +60,7 @@ public sealed class ObserverQueueTests
     {
         using var queue = Start(new() { IsLoss = value => value == 7 });
 
-        for (var value = 0; value <= ObserverQueue<int>.Capacity; value++) queue.Add([value]);
+        for (var value = 0; value <= ObserverQueue<int>.Capacity; value++) queue.Add(value);
         threads.RunAll();
 
         Assert.Equal([7, ObserverQueue<int>.Capacity], values);
@@ -71,7 +71,7 @@ public sealed class ObserverQueueTests
     {
         using var queue = Start(new() { IsReplaceable = value => value % 10 != 0 });
 
-        foreach (var value in new[] { 1, 2, 10, 11, 20, 21, 22 }) queue.Add([value]);
+        foreach (var value in new[] { 1, 2, 10, 11, 20, 21, 22 }) queue.Add(value);
         threads.RunAll();
 
         Assert.Equal([10, 20, 22], values);
@@ -84,13 +84,13 @@ public sealed class ObserverQueueTests
 
         for (var value = 0; value < 100; value++)
         {
-            queue.Add([value]);
+            queue.Add(value);
             threads.RunNext();
         }
 
         Assert.Equal((100, 1), (values.Count, threads.UrgentCount));
         threads.RunAll();
-        queue.Add([100]);
+        queue.Add(100);
         Assert.Equal(2, threads.UrgentCount);
     }
 
@@ -98,7 +98,7 @@ public sealed class ObserverQueueTests
     public void Observer_gets_nothing_after_it_has_unsubscribed()
     {
         var queue = Start(new(), Observer.Create<int>(values.Add, () => values.Add(-1)));
-        queue.Add([1]);
+        queue.Add(1);
         queue.End(error: null);
 
         queue.Dispose();

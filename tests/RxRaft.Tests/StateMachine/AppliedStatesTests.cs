@@ -79,6 +79,20 @@ public sealed class AppliedStatesTests
     }
 
     [Fact]
+    public async Task First_observer_of_a_disposed_node_gets_the_last_state_and_the_end()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var node = cluster.Leader;
+        cluster.GetResult(node.ProposeAsync("a"));
+        await node.DisposeAsync();
+
+        var events = new List<string>();
+        node.AppliedStates.Subscribe(applied => events.AddRange(applied.State), () => events.Add("completed"));
+
+        Assert.Equal(["a", "completed"], events);
+    }
+
+    [Fact]
     public void Observer_that_throws_is_unsubscribed_and_affects_no_client_or_observer()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();

@@ -18,6 +18,7 @@ public sealed class StateMachineWorkerTests
 
     private readonly PendingRequests requests = new(workItem => workItem.Execute());
     private readonly Subject<StateMachineWorkItem> workItems = new();
+    private readonly Subject<(LogIndex Index, Arr<string> State)> states = new();
     private readonly List<string> events = [];
 
     [Fact]
@@ -55,7 +56,7 @@ public sealed class StateMachineWorkerTests
     public void Snapshot_that_is_too_large_for_its_serializer_fails_before_the_log_depends_on_it()
     {
         var worker = new StateMachineWorker<Arr<string>, string, int>(
-            ListStateMachine.Instance, new LargeSnapshotStorage(), requests, new(default),
+            ListStateMachine.Instance, new LargeSnapshotStorage(), requests, states,
             ImmediateScheduler.Instance, ImmediateScheduler.Instance);
         using var subscription = worker.Run(workItems)
             .Subscribe(input => events.Add($"discarded: {((Input.SnapshotFailed)input).Problem}"));
@@ -73,7 +74,7 @@ public sealed class StateMachineWorkerTests
         var snapshotScheduler = new TestScheduler();
         var storage = new EndlessSnapshotStorage();
         var worker = new StateMachineWorker<Arr<string>, string, int>(
-            ListStateMachine.Instance, storage, requests, new(default), ImmediateScheduler.Instance, snapshotScheduler);
+            ListStateMachine.Instance, storage, requests, states, ImmediateScheduler.Instance, snapshotScheduler);
         var subscription = worker.Run(workItems).Subscribe();
         workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
         snapshotScheduler.AdvanceBy(1);
@@ -91,7 +92,7 @@ public sealed class StateMachineWorkerTests
     {
         IStateMachineWorker worker = hasStateMachine
             ? new StateMachineWorker<Arr<string>, string, int>(
-                ListStateMachine.Instance, new FullStorage(), requests, new(default),
+                ListStateMachine.Instance, new FullStorage(), requests, states,
                 ImmediateScheduler.Instance, ImmediateScheduler.Instance)
             : new NullStateMachineWorker(new FullStorage(), new PendingRequests(_ => { }));
         var inputs = new List<Input>();
@@ -108,7 +109,7 @@ public sealed class StateMachineWorkerTests
     {
         var (background, digests) = (new TestScheduler(), new List<(ulong, ulong)>());
         var worker = new StateMachineWorker<Arr<string>, string, int>(
-            ListStateMachine.Instance, new InMemoryStorage(), requests, new(default), ImmediateScheduler.Instance, background);
+            ListStateMachine.Instance, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background);
         using var subscription = worker.Run(workItems).OfType<Input.DigestComputed>()
             .Subscribe(input => digests.Add((input.Digest.Index.Value, input.Digest.Value)));
 
@@ -127,7 +128,7 @@ public sealed class StateMachineWorkerTests
         var (background, machine, collections) = (new HistoricalScheduler(), ListStateMachine.Instance, int.MaxValue);
         var last = Command(2, 1, new string('a', 4 << 20));
         new StateMachineWorker<Arr<string>, string, int>(
-                machine, new InMemoryStorage(), requests, new(default), ImmediateScheduler.Instance, background)
+                machine, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background)
             .Run(workItems).OfType<Input.SnapshotTaken>()
             .Subscribe(_ => collections = GC.CollectionCount(generation: 1));
 
@@ -147,8 +148,7 @@ public sealed class StateMachineWorkerTests
 
     private void Run(ListStateMachine stateMachine)
     {
-        var states = new LatestValueSubject<(LogIndex Index, Arr<string> State)>(default);
-        states.Skip(1).Subscribe(
+        states.Subscribe(
             applied => events.Add($"{applied.Index} {string.Join(' ', applied.State)}"),
             failure => events.Add($"states: {failure.Message}"));
         new StateMachineWorker<Arr<string>, string, int>(

@@ -117,7 +117,8 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
 
     private void ObserveAppliedStates(NodeId node)
     {
-        LatestStates = LatestStates.Remove(node);
+        var (index, state) = this[node].LatestState;
+        OnStateApplied(node, index, state);
         this[node].UnguardedAppliedStates.Subscribe(applied => OnStateApplied(node, applied.Index, applied.State), _ => { });
     }
 
