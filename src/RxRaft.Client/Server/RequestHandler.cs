@@ -247,7 +247,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         try
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
-            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue, readableBytes: command.Command_.Span);
+            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue);
             return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }
         catch (Exception failure)

@@ -10,26 +10,20 @@ namespace RxRaft;
 /// <param name="FeatureLevel">The level that must be active before the command may enter the log.</param>
 internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel)
 {
-    /// <summary>Creating the hash function of the operating system takes longer than hashing a key.</summary>
-    [ThreadStatic]
-    private static IncrementalHash? keyHash;
-
     /// <summary>Null if the caller gave none.</summary>
     public CommandKey? Key { get; init; }
 
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
-    /// <param name="readableBytes">Bytes that were deserialized a moment ago. The same bytes are not deserialized again.</param>
     public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue,
-        ReadOnlySpan<byte> readableBytes = default)
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue)
     {
         var buffer = SerializationBuffer.Rent();
         stateMachine.CommandSerializer.Serialize(command, buffer);
         var bytes = queue.Store(buffer.WrittenSpan);                    // before it is deserialized: the value may keep its bytes
         buffer.Return();
 
-        if (bytes.IsEmpty || !bytes.Span.SequenceEqual(readableBytes)) stateMachine.CommandSerializer.Deserialize(bytes);
+        stateMachine.CommandSerializer.Deserialize(bytes);
         return new(bytes, GetFeatureLevel(stateMachine, command));
     }
 
@@ -62,14 +56,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
             ? FeatureLevels.DescribeInactive(state, FeatureLevel)
             : null;
 
-    private static UInt128 Hash(string text)
-    {
-        Span<byte> bytes = stackalloc byte[256];
-        keyHash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        keyHash.AppendData(Encoding.UTF8.TryGetBytes(text, bytes, out var length) ? bytes[..length] : Encoding.UTF8.GetBytes(text));
-        keyHash.GetHashAndReset(bytes);
-        return BinaryPrimitives.ReadUInt128BigEndian(bytes);
-    }
+    private static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }
 
 /// <summary>The idempotency key of a command, as its caller gave it.</summary>

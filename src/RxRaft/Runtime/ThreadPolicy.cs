@@ -28,9 +28,6 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDisposable
 {
-    /// <summary>After this many clients, the node processes what they have requested, so that the other nodes have work, too.</summary>
-    private const int MaxContinuationsPerBatch = 512;
-
     /// <summary>No reader is borrowed for this many checks after one has stalled.</summary>
     private const int ReaderPauseChecks = 20;
 
@@ -189,7 +186,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     private void RunOnContinuationThread()
     {
-        for (var count = 1; count <= MaxContinuationsPerBatch && continuations.TryDequeue(out var continuation); count++)
+        while (continuations.TryDequeue(out var continuation))
         {
             continuation.Execute();
             continuationProgress.Add(1);

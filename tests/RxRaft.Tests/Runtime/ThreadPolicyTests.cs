@@ -67,18 +67,6 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Requests_wait_for_at_most_512_clients()
-    {
-        requests.WaitingClients.Add(2);
-
-        Continue(() => Range(1, 2_000).Iter(number => Continue(() => Propose(number))));
-
-        var batches = steps.Select(step => Proposal.Unpack(((Input.Propose)step.Input).Proposals).Count);
-        Assert.True(SpinWait.SpinUntil(() => batches.Sum() == 2_000, Timeout));
-        Assert.InRange(batches.Max(), 2, 512);
-    }
-
-    [Fact]
     public void Request_behind_a_slow_client_is_processed_at_the_next_check()
     {
         using var slow = BlockContinuationThread();

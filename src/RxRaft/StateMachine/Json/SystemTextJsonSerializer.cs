@@ -41,9 +41,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
     public void Serialize(T value, IBufferWriter<byte> writer)
     {
-        var json = JsonWriters.Rent(writer);
+        using var json = new Utf8JsonWriter(writer);
         JsonSerializer.Serialize(json, value, Options);
-        JsonWriters.Return(json);
     }
 
     /// <inheritdoc/>
@@ -71,31 +70,5 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
         });
         var value = JsonSerializer.Deserialize<T>(ref reader, ReadOptions)!;
         return reader.Read() ? throw new JsonException("More JSON follows the value") : value;
-    }
-}
-
-/// <summary>Keeps a JSON writer for each thread. A converter may serialize another value within its call.</summary>
-file static class JsonWriters
-{
-    /// <summary>Never written. A spare writer must not keep its last destination alive.</summary>
-    private static readonly ArrayBufferWriter<byte> NoDestination = new();
-
-    [ThreadStatic]
-    private static Utf8JsonWriter? spare;
-
-    /// <summary>After an exception the writer need not be returned.</summary>
-    public static Utf8JsonWriter Rent(IBufferWriter<byte> destination)
-    {
-        var writer = spare ?? new(destination);
-        spare = null;
-        writer.Reset(destination);
-        return writer;
-    }
-
-    public static void Return(Utf8JsonWriter writer)
-    {
-        writer.Flush();
-        writer.Reset(NoDestination);
-        spare = writer;
     }
 }
