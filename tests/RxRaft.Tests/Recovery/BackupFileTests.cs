@@ -45,9 +45,9 @@ public sealed class BackupFileTests
     public async Task Newer_format_is_not_called_damaged()
     {
         var bytes = await CreateBytes();
-        BackupFile.CreateHeader(bytes.Length, version: 4).CopyTo(bytes, 0);
+        BackupFile.CreateHeader(bytes.Length, version: 5).CopyTo(bytes, 0);
 
-        Assert.StartsWith("b has format 4", Reject(bytes));
+        Assert.StartsWith("b has format 5", Reject(bytes));
     }
 
     [Fact]

@@ -28,7 +28,7 @@ internal static class LogDecoding
     {
         try
         {
-            return convert(parser.ParseFrom(bytes.ReadBytes(bytes.ReadCount(minItemLength: 1)).Span));
+            return convert(parser.ParseFrom(bytes.ReadBlock().Span));
         }
         catch (Exception failure) when (failure is InvalidProtocolBufferException or InvalidFrameException)
         {
@@ -50,14 +50,31 @@ internal static class LogDecoding
         if (lastKept.Value > ulong.MaxValue - (ulong)count) throw bytes.CreateException($"{count} entries after {lastKept}");
 
         var entries = new LogEntry[count];
-        for (var i = 0; i < count; i++)
-            entries[i] = new(new(new Term(bytes.ReadVarint()), lastKept + (i + 1)), bytes.ReadPayload());
+        for (var i = 0; i < count; i++) entries[i] = bytes.ReadEntry(lastKept + (i + 1), earlier: entries.AsSpan(0, i));
         var snapshot = file.Map(snapshotFile => snapshotFile.Snapshot);
         var lastLog  = new LogPosition(lastTerm, lastKept + count);
         return new(new(term, vote, snapshot, start, lastKept, entries.AsSeq(), lastLog) { Metadata = metadata }, file);
     }
 
-    private static Payload ReadPayload(this StorageByteReader bytes) => bytes.ReadByte() switch
+    /// <param name="earlier">The entries before it in the same change.</param>
+    private static LogEntry ReadEntry(this StorageByteReader bytes, LogIndex index, ReadOnlySpan<LogEntry> earlier)
+    {
+        var kind = bytes.ReadByte();
+        if (kind is not (LogEncoding.PackedCommand or LogEncoding.PackedKeyedCommand))
+        {
+            var payload = bytes.ReadPayload(kind);
+            return new(new(new Term(bytes.ReadVarint()), index), payload);
+        }
+
+        if (earlier is not [.., { Term: var term, Payload: Payload.Command previous }])
+            throw bytes.CreateException("a packed command that does not follow a command");
+
+        IdempotencyKey? key = kind == LogEncoding.PackedKeyedCommand ? bytes.ReadKey() : null;
+        var request = PackedCommands.GetRequest(previous, 0);
+        return new(new(term, index), new Payload.Command(request, previous.FirstUnanswered, bytes.ReadBlock()) { Key = key });
+    }
+
+    private static Payload ReadPayload(this StorageByteReader bytes, byte kind) => kind switch
     {
         LogEncoding.Noop => Payload.Noop.Instance,
         LogEncoding.CheckState => Payload.CheckState.Instance,
@@ -68,11 +85,11 @@ internal static class LogDecoding
         LogEncoding.OpenSession => bytes.ReadOpenSession(),
         LogEncoding.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
-        var kind => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.ClockTick}"),
+        _ => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.PackedKeyedCommand}"),
     };
 
     private static Payload.Command ReadCommand(this StorageByteReader bytes, TimeSpan time, long wallClock, IdempotencyKey? key) =>
-        new(bytes.ReadRequestId(), bytes.ReadVarint(), bytes.ReadBytes(bytes.ReadCount(minItemLength: 1)))
+        new(bytes.ReadRequestId(), bytes.ReadVarint(), bytes.ReadBlock())
         {
             TimeSincePrevious = time,
             WallClock = wallClock,
@@ -92,6 +109,8 @@ internal static class LogDecoding
             ? key
             : throw bytes.CreateException($"a key with the lifetime {key.Lifetime}, of at most {maxKeys} keys");
     }
+
+    private static ReadOnlyMemory<byte> ReadBlock(this StorageByteReader bytes) => bytes.ReadBytes(bytes.ReadCount(minItemLength: 1));
 
     private static TimeSpan ReadTime(this StorageByteReader bytes) =>
         bytes.ReadVarint() is <= long.MaxValue and var ticks ? new((long)ticks) : throw bytes.CreateException("a negative time");

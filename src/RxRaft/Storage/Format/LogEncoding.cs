@@ -8,9 +8,9 @@ internal static class LogEncoding
     /// <summary>The first byte of a record: its kind.</summary>
     public const byte Checkpoint = 1, Change = 2, CheckpointWithMetadata = 3, ChangeWithMetadata = 4;
 
-    /// <summary>The first byte of an entry's payload: its kind.</summary>
+    /// <summary>The first byte of an entry: its kind.</summary>
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6,
-        OpenOrderedSession = 7, ClockTick = 8;
+        OpenOrderedSession = 7, ClockTick = 8, PackedCommand = 9, PackedKeyedCommand = 10;
 
     private const int MaxStackBytes = 256;
 
@@ -67,29 +67,32 @@ internal static class LogEncoding
     private static void Write(this StorageByteWriter buffer, EntryRun run)
     {
         buffer.Write(run.First);
-        if (run is not ({ Payload: Payload.Command first }, { } packed)) return;
+        if (run.Packed is not { } packed) return;
 
         for (var i = 0; i < packed.Count; i++)
-            buffer.WriteNumber(run.First.Term.Value).WriteCommandKind(TimeSpan.Zero, wallClock: 0, packed.GetKey(i))
-                .Write(PackedCommands.GetRequest(first, i), first.FirstUnanswered, packed[i].Span);
+        {
+            if (packed.GetKey(i) is { } key) buffer.WriteKind(PackedKeyedCommand).Write(key);
+            else buffer.WriteKind(PackedCommand);
+            buffer.WriteBlock(packed[i].Span);
+        }
     }
 
     private static void Write(this StorageByteWriter buffer, LogEntry entry)
     {
-        buffer.WriteVarint(entry.Term.Value);
         _ = entry.Payload switch
         {
             Payload.Noop => buffer.WriteKind(Noop),
             Payload.CheckState => buffer.WriteKind(CheckState),
             Payload.ClockTick(var time) => buffer.WriteKind(ClockTick).WriteNumber((ulong)time.Ticks),
             Payload.Command command => buffer.WriteCommandKind(command.TimeSincePrevious, command.WallClock, command.Key)
-                .Write(command.Request, command.FirstUnanswered, command.Bytes.Span),
+                .Write(command.Request).WriteNumber(command.FirstUnanswered).WriteBlock(command.Bytes.Span),
             Payload.OpenSession(var request, var maxSessions) open =>
                 buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request)
                     .WriteNumber((ulong)maxSessions).WriteNumber((ulong)open.Lifetime.Ticks),
             Payload.Configure(var configuration) => buffer.WriteKind(Configure).Write(configuration),
             _ => throw Unreachable.Case(entry.Payload),
         };
+        buffer.WriteVarint(entry.Term.Value);
     }
 
     /// <summary>Writes the kind of a command, and the fields that only this kind has.</summary>
@@ -109,10 +112,9 @@ internal static class LogEncoding
             .WriteNumber((ulong)key.KnownTime.Ticks).WriteNumber((ulong)key.CallAge.Ticks);
     }
 
-    private static StorageByteWriter Write(
-        this StorageByteWriter buffer, RequestId request, ulong firstUnanswered, ReadOnlySpan<byte> command)
+    private static StorageByteWriter WriteBlock(this StorageByteWriter buffer, ReadOnlySpan<byte> bytes)
     {
-        buffer.Write(request).WriteNumber(firstUnanswered).WriteNumber((ulong)command.Length).WriteBytes(command);
+        buffer.WriteNumber((ulong)bytes.Length).WriteBytes(bytes);
         return buffer;
     }
 
@@ -139,7 +141,6 @@ internal static class LogEncoding
         var length = message.CalculateSize();
         var bytes = length <= MaxStackBytes ? stackalloc byte[length] : new byte[length];
         message.WriteTo(bytes);
-        buffer.WriteNumber((ulong)bytes.Length).WriteBytes(bytes);
-        return buffer;
+        return buffer.WriteBlock(bytes);
     }
 }

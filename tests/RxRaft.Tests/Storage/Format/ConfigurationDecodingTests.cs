@@ -63,10 +63,11 @@ public sealed class ConfigurationDecodingTests
     private static ClusterConfiguration DecodeFromStorage(ulong[] voters, ulong[] newVoters, ulong[] learners)
     {
         var buffer = new StorageByteWriter();
-        buffer.WriteBytes([LogEncoding.Change, 1, 0, 0, 0, 1, 1, 1, LogEncoding.Configure]);
+        buffer.WriteBytes([LogEncoding.Change, 1, 0, 0, 0, 1, 1, LogEncoding.Configure]);
         var configuration = ToProto(voters, newVoters, learners).ToByteArray();
         buffer.WriteVarint((ulong)configuration.Length);
         buffer.WriteBytes(configuration);
+        buffer.WriteVarint(1);      // the term of the entry
 
         var record = new StorageByteReader(buffer.Written.ToArray(), "log", 0).ReadRecord();
         var entry  = Assert.Single(Assert.IsType<LogRecord.Change>(record).Persist.Entries);
