@@ -20,7 +20,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
-    private const ulong Version = 7;
+    private const ulong Version = 8;
     private const ulong NoTime = ulong.MaxValue;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>

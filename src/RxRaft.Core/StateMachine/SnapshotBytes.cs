@@ -7,7 +7,7 @@ namespace RxRaft.Protocol;
 /// <summary>Writes and reads the numbers, blocks and texts of <see cref="ReplicatedStateFormat"/>.</summary>
 internal static class SnapshotBytes
 {
-    private const int MaxNumberLength = 10;
+    public const int MaxNumberLength = 10;
 
     /// <summary>Writes a varint: 7 bits per byte, the low bits first.</summary>
     public static void WriteNumber(IBufferWriter<byte> writer, ulong value)
@@ -53,9 +53,11 @@ internal static class SnapshotBytes
     }
 
     /// <summary>Returns a copy, to which a result may keep a reference.</summary>
-    public static byte[] ReadBlock(ref SequenceReader<byte> reader)
+    public static byte[] ReadBlock(ref SequenceReader<byte> reader) => ReadBytes(ref reader, length: ReadNumber(ref reader));
+
+    /// <inheritdoc cref="ReadBlock"/>
+    public static byte[] ReadBytes(ref SequenceReader<byte> reader, ulong length)
     {
-        var length = ReadNumber(ref reader);
         Require(length <= (ulong)reader.Remaining, "a snapshot is complete");
         var block = new byte[length];
         reader.TryCopyTo(block);

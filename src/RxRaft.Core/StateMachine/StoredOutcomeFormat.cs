@@ -36,7 +36,10 @@ internal sealed class StoredOutcomeFormat<TResult>(
 
     public int DroppedCount => Dropped.Match(dropped => dropped.Count, 0);
 
-    public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome)
+    public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome) => Write(writer, results: writer, outcome);
+
+    /// <summary>Writes the bytes of a result to <paramref name="results"/>, and all else, including their length, to the writer.</summary>
+    public void Write(IBufferWriter<byte> writer, IBufferWriter<byte> results, RequestOutcome<TResult> outcome)
     {
         if (outcome is RequestOutcome<TResult>.Failed(var type, var message))
         {
@@ -53,7 +56,8 @@ internal sealed class StoredOutcomeFormat<TResult>(
         else if (outcome is RequestOutcome<TResult>.Applied applied && TrySerialize(applied.Result))
         {
             WriteNumber(writer, RejectedMarker + (ulong)applied.FeatureLevel);
-            WriteBlock(writer, buffer.Written.Span);
+            WriteNumber(writer, (ulong)buffer.Written.Length);
+            results.Write(buffer.Written.Span);
         }
         else
         {
@@ -61,14 +65,19 @@ internal sealed class StoredOutcomeFormat<TResult>(
         }
     }
 
-    public RequestOutcome<TResult> Read(ref SequenceReader<byte> bytes)
+    public RequestOutcome<TResult> Read(ref SequenceReader<byte> bytes) => Read(ref bytes, results: ref bytes);
+
+    /// <summary>Reads an outcome whose result was written separately.</summary>
+    public RequestOutcome<TResult> Read(ref SequenceReader<byte> bytes, ref SequenceReader<byte> results)
     {
         var first = ReadNumber(ref bytes);
         if (first == LostMarker) return Lost;
         if (first == FailedMarker) return new RequestOutcome<TResult>.Failed(ReadText(ref bytes), ReadText(ref bytes));
-        if (first != RejectedMarker) return Deserialize(level: (int)(first - RejectedMarker), ReadBlock(ref bytes));
+        if (first == RejectedMarker)
+            return new RequestOutcome<TResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
 
-        return new RequestOutcome<TResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
+        var length = ReadNumber(ref bytes);
+        return Deserialize(level: (int)(first - RejectedMarker), ReadBytes(ref results, length));
     }
 
     private bool TrySerialize(TResult result)

@@ -19,7 +19,7 @@ public class KeyQueueFormatTests
     [InlineData(5_000)]     // several groups in a chunk
     public void Keys_are_read_back_from_each_snapshot_while_they_arrive_and_expire(int resultLength)
     {
-        foreach (var (added, removed) in new[] { (700, 0), (0, 0), (68, 100), (300, 412), (1, 556) })
+        foreach (var (added, removed) in new[] { (1_400, 0), (0, 0), (136, 200), (600, 824), (1, 1_112) })
         {
             Add(added, resultLength);
             for (var i = 0; i < removed; i++) queue.RemoveFirst();
@@ -61,7 +61,7 @@ public class KeyQueueFormatTests
     {
         Add(10 * ChunkLength);
 
-        Assert.InRange(Write(out _).Length / (double)queue.Count, 16, 19.5);
+        Assert.InRange(Write(out _).Length / (double)queue.Count, 16, 18);
     }
 
     private static KeyedResult<string?>[] GetKeys(KeyQueue<string?> keys) => [.. Enumerable.Range(0, keys.Count).Select(i => keys[i])];

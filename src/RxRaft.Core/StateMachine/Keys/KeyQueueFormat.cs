@@ -12,8 +12,10 @@ namespace RxRaft.Protocol;
 /// lifetime, feature level, number of keys
 /// for each group of keys:  number of keys, length of the outcomes, block with the outcomes; in Brotli if it is shorter
 ///                          for each key: upper and lower half of the hash (fixed)
-/// the outcomes:            for each key: time since the previous key of the group or since 0, outcome
+/// the outcomes:            block with the headers, then the bytes of all results
+/// the headers:             for each key: time since the previous key of the group or since 0, outcome without the bytes of its result
 /// </code>
+/// The headers are nearly all the same, so they compress best if no results lie between them.
 /// </remarks>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's span-based methods are pure.")]
 internal sealed class KeyQueueFormat<TResult>
@@ -26,7 +28,7 @@ internal sealed class KeyQueueFormat<TResult>
     /// <summary>Larger groups are created anew each time, because they would add too much to the memory of their keys.</summary>
     private const int MaxKeptBytes = 32 * ChunkLength;
 
-    private const int FastQuality = 1, WindowBits = 16;
+    private const int FastQuality = 2, WindowBits = 16;
 
     private readonly ConditionalWeakTable<KeyedResult<TResult>[], Group> fullChunks = [];
 
@@ -44,7 +46,7 @@ internal sealed class KeyQueueFormat<TResult>
         WriteNumber(writer, (ulong)queue.Lifetime.Ticks);
         WriteNumber(writer, (ulong)queue.FeatureLevel);
         WriteNumber(writer, (ulong)queue.Count);
-        var buffer = new ArrayBufferWriter<byte>();
+        var (headers, results) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
         var end = queue.Start + queue.Count;
         for (var next = queue.Start; next < end;)
         {
@@ -52,7 +54,7 @@ internal sealed class KeyQueueFormat<TResult>
             var keys = chunk.AsSpan(start, Math.Min(ChunkLength - start, end - next));
             if (keys.Length < ChunkLength || !fullChunks.TryGetValue(chunk, out var group))
             {
-                group = CreateGroup(keys, queue.FeatureLevel, outcomes, buffer);
+                group = CreateGroup(keys, queue.FeatureLevel, outcomes, headers, results);
                 if (group is { Count: ChunkLength, Outcomes.Length: <= MaxKeptBytes, HasDropped: false }) fullChunks.Add(chunk, group);
             }
 
@@ -63,18 +65,23 @@ internal sealed class KeyQueueFormat<TResult>
 
     /// <summary>Creates a group from the first keys. It has at least one key.</summary>
     private static Group CreateGroup(
-        ReadOnlySpan<KeyedResult<TResult>> keys, int featureLevel, StoredOutcomeFormat<TResult> outcomes, ArrayBufferWriter<byte> buffer)
+        ReadOnlySpan<KeyedResult<TResult>> keys, int featureLevel, StoredOutcomeFormat<TResult> outcomes,
+        ArrayBufferWriter<byte> headers, ArrayBufferWriter<byte> results)
     {
         var (count, previous, droppedBefore) = (0, TimeSpan.Zero, outcomes.DroppedCount);
-        buffer.ResetWrittenCount();
-        for (; count < keys.Length && buffer.WrittenCount < GroupBytes; count++)
+        headers.ResetWrittenCount();
+        results.ResetWrittenCount();
+        for (; count < keys.Length && headers.WrittenCount + results.WrittenCount < GroupBytes; count++)
         {
-            WriteNumber(buffer, (ulong)(keys[count].AppliedAt - previous).Ticks);
-            outcomes.Write(buffer, keys[count].Outcome.ToStored(featureLevel));
+            WriteNumber(headers, (ulong)(keys[count].AppliedAt - previous).Ticks);
+            outcomes.Write(headers, results, keys[count].Outcome.ToStored(featureLevel));
             previous = keys[count].AppliedAt;
         }
 
-        return new(count, buffer.WrittenCount, Compress(buffer.WrittenSpan), HasDropped: outcomes.DroppedCount > droppedBefore);
+        var plain = new ArrayBufferWriter<byte>(MaxNumberLength + headers.WrittenCount + results.WrittenCount);
+        WriteBlock(plain, headers.WrittenSpan);
+        plain.Write(results.WrittenSpan);
+        return new(count, plain.WrittenCount, Compress(plain.WrittenSpan), HasDropped: outcomes.DroppedCount > droppedBefore);
     }
 
     /// <summary>Returns the same bytes if they do not become shorter, and in a browser, where .NET has no Brotli.</summary>
@@ -113,15 +120,16 @@ internal sealed class KeyQueueFormat<TResult>
     {
         var (count, length) = (ReadNumber(ref bytes), ReadNumber(ref bytes));
         var group = new SequenceReader<byte>(new(Decompress(ReadBlock(ref bytes), length)));
+        var headers = new SequenceReader<byte>(new(ReadBlock(ref group)));
         for (var time = TimeSpan.Zero; count > 0; count--)
         {
-            time += new TimeSpan((long)ReadNumber(ref group));
-            var outcome = outcomes.Read(ref group);
+            time += new TimeSpan((long)ReadNumber(ref headers));
+            var outcome = outcomes.Read(ref headers, results: ref group);
             var compact = outcome is RequestOutcome<TResult>.Applied(var result) ? new CommandOutcome<TResult>(result, null) : outcome;
             queue.Add(new(Upper: ReadFixed(ref bytes), Lower: ReadFixed(ref bytes), time, compact));
         }
 
-        Require(group.End, "a group has one outcome for each key");
+        Require(headers.End && group.End, "a group has one outcome for each key");
     }
 
     /// <param name="Count">The number of keys.</param>

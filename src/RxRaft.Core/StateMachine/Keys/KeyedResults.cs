@@ -14,7 +14,7 @@ internal sealed record KeyedResults<TResult>(Seq<KeyQueue<TResult>> Queues, Time
 /// <param name="Start">The place of the first key in the first chunk.</param>
 internal sealed record KeyQueue<TResult>(TimeSpan Lifetime, int FeatureLevel, KeyedResult<TResult>[][] Chunks, int Start, int Count)
 {
-    public const int ChunkLength = 256;
+    public const int ChunkLength = 512;
 
     public KeyedResult<TResult> this[int index] => Chunks[(Start + index) / ChunkLength][(Start + index) % ChunkLength];
 }
