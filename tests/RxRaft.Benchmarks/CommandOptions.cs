@@ -40,3 +40,6 @@ internal static class CommandOptions
         return command;
     }
 }
+
+/// <summary>A wrong argument that only the benchmark itself can detect.</summary>
+internal sealed class UsageException(string message) : Exception(message);

@@ -6,13 +6,19 @@ namespace RxRaft.Benchmarks;
 /// <summary>Runs one benchmark.</summary>
 internal static class Program
 {
-    private static async Task<int> Main(string[] args)
+    /// <remarks>The measured start of a node must not include the parser of the command line.</remarks>
+    private static Task<int> Main(string[] args) => args is [StartCost.TurnArgument] ? StartCost.RunTurnAsync() : RunAsync(args);
+
+    private static async Task<int> RunAsync(string[] args)
     {
         var root = new Cli.RootCommand("Measures RxRaft, and compares it with other programs.")
         {
             CoreThroughput.CreateCommand(),
             ServiceComparison.CreateCommand(),
             StateCost.CreateCommand(),
+            DiskUsage.CreateCommand(),
+            KeySize.CreateCommand(),
+            StartCost.CreateCommand(),
             MemoryLimit.CreateCommand(),
             ClusterComparison.CreateCommand(),
             Ablation.CreateCommand(),
@@ -33,6 +39,7 @@ internal static class Program
             CreateMicrobenchmark("virtualtime"),
             ServiceComparison.CreateTurnCommand(),
             StateCost.CreateTurnCommand(),
+            Ablation.CreateTurnCommand(),
             MemoryLimit.CreateNodeCommand(),
             DotNextProcesses.CreateNodeCommand(),
             TimerDelay.CreateNodeCommand(),
@@ -40,11 +47,22 @@ internal static class Program
             LockComparison.CreateHolderCommand(),
         };
         var input = root.Parse(args is [] ? ["--help"] : args);
-        if (input.Errors is not [var error, ..])
-            return await input.InvokeAsync(new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+        if (input.Errors is [var error, ..])
+            return ReportUsage(input.UnmatchedTokens is [var token, ..] ? $"'{token}' is unknown here" : error.Message.TrimEnd('.'));
 
-        var problem = input.UnmatchedTokens is [var token, ..] ? $"'{token}' is unknown here" : error.Message.TrimEnd('.');
-        await Console.Error.WriteLineAsync($"{problem}: see --help");
+        try
+        {
+            return await input.InvokeAsync(new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+        }
+        catch (UsageException usage)
+        {
+            return ReportUsage(usage.Message);
+        }
+    }
+
+    private static int ReportUsage(string problem)
+    {
+        Console.Error.WriteLine($"{problem}: see --help");
         return 2;
     }
 

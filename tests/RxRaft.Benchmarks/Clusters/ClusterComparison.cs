@@ -20,6 +20,9 @@ internal static class ClusterComparison
 
     private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(0.7);
 
+    /// <summary>About 15 s for each library, as long as .NET needs to optimize its code.</summary>
+    private const int WarmUpRounds = 7;
+
     /// <param name="AllowSynchronousContinuations">Whether callers of RxRaft continue on the thread that completes their request.</param>
     /// <param name="HasObservers">Whether the first cluster has observers, and the second is RxRaft without them, not DotNext.</param>
     private sealed record Options(
@@ -39,24 +42,16 @@ internal static class ClusterComparison
         CreateFlag("--limit", "Compare one caller in memory, or --callers on disk, with programs without Raft.");
     private static readonly Cli.Option<bool> ObserversOption =
         CreateFlag("--observers", "Compare RxRaft with one observer on every stream of every node, with RxRaft without observers.");
-    private static readonly Cli.Option<bool> ServeOption =
-        CreateFlag("--serve", "Measure on requests from standard input, so that two builds can take turns.");
 
     public static Cli.Command CreateCommand() =>
         new Cli.Command("cluster", "Throughput and latency of whole clusters, compared with DotNext.")
         {
             QuickOption, SecsOption, RepsOption, OnlyOption, CallersOption, BytesOption, OursOption, InplaceOption,
-            LimitOption, ObserversOption, ServeOption,
+            LimitOption, ObserversOption,
         }.RunsAsync(RunAsync);
 
     private static async Task RunAsync(Cli.ParseResult input)
     {
-        if (input.GetValue(ServeOption))
-        {
-            await ClusterProcess.ServeAsync();
-            return;
-        }
-
         var isQuick     = input.GetValue(QuickOption);
         var duration    = TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? (isQuick ? 0.4 : 2));
         var sampleCount = input.GetValue(RepsOption) ?? (isQuick ? 3 : 5);
@@ -78,7 +73,7 @@ internal static class ClusterComparison
         {
             if (onlyStorage is not null && !onlyStorage.Equals($"{storage}", StringComparison.OrdinalIgnoreCase)) continue;
 
-            await WarmUpAsync(storage, rounds: isQuick ? 1 : 3, options);
+            await WarmUpAsync(storage, rounds: isQuick ? 1 : WarmUpRounds, options);
             var samples = await MeasureAsync(storage, options);
             foreach (var callerCount in options.Callers) Report(storage, callerCount, samples[callerCount]);
         }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json;
 using System.Threading.Tasks;
+using RxRaft.Client;
 
 namespace RxRaft.Benchmarks;
 
@@ -11,6 +12,9 @@ internal sealed record Deposit(string Account, long Amount)
 
     /// <summary>Returns one of a thousand accounts.</summary>
     public static string DrawAccount() => Names[Random.Shared.Next(Names.Length)];
+
+    /// <summary>Returns a deposit of 1 to one of these accounts.</summary>
+    public static Deposit Draw() => new(DrawAccount(), 1);
 }
 
 /// <summary>The state machine of the README.</summary>
@@ -24,6 +28,12 @@ internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>,
         var balance = accounts.GetValueOrDefault(deposit.Account) + deposit.Amount;
         return (accounts.SetItem(deposit.Account, balance), balance);
     }
+}
+
+internal static class BankQueries
+{
+    public static readonly RemoteQuery<ImmutableDictionary<string, long>, string, long> Balance =
+        new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
 }
 
 /// <summary>A baseline for the bank: its own work at three replicas, with files and sockets, but without Raft.</summary>

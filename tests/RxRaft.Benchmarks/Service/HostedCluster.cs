@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Diagnostics;
 using System.IO;
 using System.Linq;
@@ -17,7 +18,9 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     private readonly string[] addresses = ServiceProcess.CreateAddresses();
     private IHost[] hosts = [];
 
-    public RaftNode<TState, TCommand, TResult> Leader => hosts.Select(GetNode).First(node => node.Status.Role is NodeRole.Leader);
+    public RaftNode<TState, TCommand, TResult> Leader => Nodes.First(node => node.Status.Role is NodeRole.Leader);
+
+    public IEnumerable<RaftNode<TState, TCommand, TResult>> Nodes => hosts.Select(GetNode);
 
     public static async Task<IHost> StartHostAsync(
         IStateMachine<TState, TCommand, TResult> machine, int id, string directory, string[] addresses, params RemoteQuery[] queries)
@@ -49,6 +52,10 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     public RemoteClient<TState, TCommand, TResult> Connect() =>
         RemoteClient.Connect(new() { Cluster = new("service"), Addresses = addresses }, machine);
 
+    /// <summary>Returns the total length of a node's files. A running node may delete one at any time.</summary>
+    public long GetDiskBytes(RaftNode node) =>
+        new DirectoryInfo(Path.Combine(directory.FullName, $"{node.Id.Value}")).GetFiles().Sum(file => file.Exists ? file.Length : 0);
+
     /// <returns>The time from the start of the follower to its first read.</returns>
     public async Task<TimeSpan> RestartFollowerAsync()
     {
@@ -73,7 +80,7 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
         host.Dispose();
     }
 
-    private async Task WaitForLeaderAsync() => await Task.WhenAll(hosts.Select(host => GetNode(host).ReadAsync(_ => 0)));
+    private async Task WaitForLeaderAsync() => await Task.WhenAll(Nodes.Select(node => node.ReadAsync(_ => 0)));
 
     private Task<IHost> StartHostAsync(int id) => StartHostAsync(machine, id, directory.FullName, addresses, queries);
 }

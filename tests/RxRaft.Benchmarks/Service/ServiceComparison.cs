@@ -6,7 +6,6 @@ using System.Linq;
 using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
-using RxRaft.Client;
 using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
@@ -18,7 +17,7 @@ internal static class ServiceComparison
     private static readonly int[] Callers = [1, 64, 1_024];
 
     /// <summary>On two busy cores, .NET needs 10 to 15 s to optimize the code of a new process. Each row adds a little code.</summary>
-    private static readonly TimeSpan ProcessWarmUp = TimeSpan.FromSeconds(15), RowWarmUp = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan ProcessWarmUp = TimeSpan.FromSeconds(15), RowWarmUp = TimeSpan.FromSeconds(4);
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of turns of each side (3).");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
@@ -96,20 +95,19 @@ internal static class ServiceComparison
         }
 
         await using (var limit = await BankWithoutRaft.StartAsync())
-            await MeasureAsync("without Raft, the bank", () => limit.CommitAsync(DrawDeposit()), duration);
+            await MeasureAsync("without Raft, the bank", () => limit.CommitAsync(Deposit.Draw()), duration);
 
-        var balance = new RemoteQuery<ImmutableDictionary<string, long>, string, long>(
-            "balance", (accounts, name) => accounts.GetValueOrDefault(name));
+        var balance = BankQueries.Balance;
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), balance);
         await bank.StartAsync();
         await using var remote = bank.Connect();
         var leader = bank.Leader;
-        await MeasureAsync("RxRaft, the bank", () => leader.ProposeAsync(DrawDeposit(), token), duration);
-        await MeasureAsync("RxRaft, the bank by RemoteClient", () => remote.ProposeAsync(DrawDeposit(), token), duration);
+        await MeasureAsync("RxRaft, the bank", () => leader.ProposeAsync(Deposit.Draw(), token), duration);
+        await MeasureAsync("RxRaft, the bank by RemoteClient", () => remote.ProposeAsync(Deposit.Draw(), token), duration);
         await MeasureAsync("RxRaft, a read by RemoteClient", () => remote.ReadAsync(balance, Deposit.DrawAccount(), token), duration);
 
         // Last, because the keys stay in the state.
-        await MeasureAsync("RxRaft, the bank with keys", () => leader.ProposeAsync(DrawDeposit(), $"{Guid.NewGuid()}", token), duration);
+        await MeasureAsync("RxRaft, the bank with keys", () => leader.ProposeAsync(Deposit.Draw(), $"{Guid.NewGuid()}", token), duration);
     }
 
     private static async Task RunDotNextAsync(TimeSpan duration)
@@ -120,7 +118,7 @@ internal static class ServiceComparison
         await CommitSample.CommitAsync(new CallTarget(DepositAsync), callers: 64, ProcessWarmUp);
         await MeasureAsync("DotNext, the bank", DepositAsync, duration);
 
-        Task DepositAsync() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(DrawDeposit()), stop.Token);
+        Task DepositAsync() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(Deposit.Draw()), stop.Token);
     }
 
     private static async Task<string> RunEtcdAsync(TimeSpan duration)
@@ -147,8 +145,6 @@ internal static class ServiceComparison
         return Path.Combine(directory, "bin", "bank.dll");
     }
 
-    private static Deposit DrawDeposit() => new(Deposit.DrawAccount(), 1);
-
     private static async Task MeasureAsync(string name, Func<Task> call, TimeSpan duration)
     {
         var target = new CallTarget(call);
@@ -164,6 +160,10 @@ internal static class ServiceComparison
 /// <summary>Lets <see cref="CommitSample"/> measure any call. The call creates its own command.</summary>
 internal sealed class CallTarget(Func<Task> call) : IBenchmarkCluster
 {
+    /// <summary>Makes a call for each number from 0 to below the count, 512 at a time.</summary>
+    public static Task RepeatAsync(int count, Func<int, Task> call) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (number, _) => await call(number));
+
     public Task CommitAsync(byte[] command) => call();
 
     public ValueTask DisposeAsync() => default;

@@ -8,8 +8,10 @@ namespace RxRaft.Benchmarks;
 internal static class ServiceProcess
 {
     public static Command Create(params IEnumerable<string> arguments) =>
-        Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments])
-            .WithEnvironmentVariables(variables => variables.Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "1"));
+        Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments]).WithDefaultCollector();
+
+    public static Command WithDefaultCollector(this Command program) =>
+        program.WithEnvironmentVariables(variables => variables.Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "1"));
 
     /// <exception cref="InvalidOperationException">This process was started in another way.</exception>
     public static void RequireDefaultCollector()

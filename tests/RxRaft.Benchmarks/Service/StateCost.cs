@@ -9,6 +9,9 @@ namespace RxRaft.Benchmarks;
 /// <summary>Measures how speed, memory and the time of a restart depend on the size of the bank.</summary>
 internal static class StateCost
 {
+    /// <summary>The numbers of accounts.</summary>
+    public static readonly int[] Sizes = [1_000, 100_000, 1_000_000];
+
     private static readonly Cli.Option<int?> AccountsOption = CreateNumber<int>("--accounts", "Only this size (1,000 to 1,000,000).");
     private static readonly Cli.Option<bool> LimitOption = CreateFlag("--limit", "The same work with sockets and files, but without Raft.");
 
@@ -16,7 +19,7 @@ internal static class StateCost
         new Cli.Command("state", "The README's bank with more and more accounts.") { AccountsOption, LimitOption }.RunsAsync(async input =>
         {
             Console.WriteLine("| accounts | per second | p99 | live memory per node | peak | restart |\n|---|---|---|---|---|---|");
-            foreach (var accounts in input.GetValue(AccountsOption) is { } only ? [only] : new[] { 1_000, 100_000, 1_000_000 })
+            foreach (var accounts in input.GetValue(AccountsOption) is { } only ? [only] : Sizes)
                 Console.WriteLine(await ServiceProcess.Create("state-turn", $"{accounts}", $"{input.GetValue(LimitOption)}").RunAsync());
         });
 
@@ -50,8 +53,7 @@ internal static class StateCost
     /// <returns>The cells of a row, except the last one.</returns>
     private static async Task<string> MeasureAsync(int accounts, Func<Deposit, Task> commit)
     {
-        await Parallel.ForAsync(
-            0, accounts, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (number, _) => await DepositAsync(number));
+        await CallTarget.RepeatAsync(accounts, DepositAsync);
 
         var sample = await CommitSample.MeasureAsync(
             new CallTarget(() => DepositAsync(Random.Shared.Next(accounts))), callers: 64, TimeSpan.FromSeconds(20));

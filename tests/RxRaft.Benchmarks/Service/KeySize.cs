@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using System.Linq;
+using System.Threading.Tasks;
+using static RxRaft.Benchmarks.CommandOptions;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Measures the bytes of an idempotency key and its result: how much a node of the README's bank grows with each.</summary>
+internal static class KeySize
+{
+    /// <summary>Enough to fill the window of the feed and all buffers, which would otherwise grow together with the keys.</summary>
+    private const int WarmUpCommands = 600_000;
+
+    private static readonly Cli.Option<int?> KeysOption = CreateNumber<int>("--keys", "Number of keys (1,000,000).");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("keys", "The bytes of an idempotency key, in memory and in a snapshot.") { KeysOption }.RunsAsync(async input =>
+        {
+            Console.WriteLine("| deposits | bytes in memory | in a snapshot |\n|---|---|---|");
+            var keys = input.GetValue(KeysOption) ?? 1_000_000;
+            await MeasureAsync("of 0, so all results are the same", keys, () => 0);
+            await MeasureAsync("of 1", keys, () => 1);
+            await MeasureAsync("of 1 to 1,000", keys, () => Random.Shared.Next(1, 1_001));
+        });
+
+    private static async Task MeasureAsync(string name, int keys, Func<long> drawAmount)
+    {
+        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
+        await bank.StartAsync();
+        var leader = bank.Leader;
+        await CallTarget.RepeatAsync(WarmUpCommands, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), 0)));
+        var before = await MeasureNodeAsync();
+        await CallTarget.RepeatAsync(keys, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), drawAmount()), $"{Guid.NewGuid()}"));
+        var after = await MeasureNodeAsync();
+        Console.WriteLine($"| {name} | {(after.Memory - before.Memory) / keys:0} | {(after.Snapshot - before.Snapshot) / keys:0.0} |");
+
+        // After a snapshot at each node, so that the logs are short.
+        async Task<(double Memory, double Snapshot)> MeasureNodeAsync()
+        {
+            foreach (var node in bank.Nodes)
+            {
+                await node.ReadAsync(_ => 0);
+                await node.TakeSnapshotAsync();
+            }
+
+            return (GC.GetTotalMemory(forceFullCollection: true) / bank.Nodes.Count(), leader.State.Snapshot.Size);
+        }
+    }
+}
