@@ -14,7 +14,7 @@ internal static class EventDelivery
     {
         var queue = new ObserverQueue<T>(observer, ObserverThreads.Instance, new() { SkipsWhenSlow = false });
         queue.Start();
-        return new CompositeDisposable(queue, events.Subscribe(value => queue.Add(value), queue.End, () => queue.End(error: null)));
+        return new CompositeDisposable(queue, events.Subscribe(queue.Add, queue.End, () => queue.End(error: null)));
     });
 
     /// <summary>Makes the publisher of a <c>ReplaySubject</c> wait while a new observer gets the replayed values.</summary>

@@ -57,7 +57,7 @@ internal static class DiskUsage
     {
         public long SnapshotBytes { get; } = state.Snapshot.Size;
 
-        public long LogBytes { get; } = state.Log.GetSizeUpTo(state.Log.LastIndex) - state.Log.GetSizeUpTo(state.Log.Base.Index);
+        public long LogBytes { get; } = state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index);
 
         public ulong Entries { get; } = state.Log.LastIndex.Value - state.Log.Base.Index.Value;
 

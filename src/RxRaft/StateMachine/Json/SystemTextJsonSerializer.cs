@@ -41,8 +41,10 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
     public void Serialize(T value, IBufferWriter<byte> writer)
     {
-        using var json = new Utf8JsonWriter(writer);
+        // Not disposed: after an exception, that would flush into a destination that may just have failed.
+        var json = new Utf8JsonWriter(writer);
         JsonSerializer.Serialize(json, value, Options);
+        json.Flush();
     }
 
     /// <inheritdoc/>
