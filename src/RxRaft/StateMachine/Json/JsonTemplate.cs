@@ -1,7 +1,8 @@
-using System.Buffers.Text;
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -9,35 +10,54 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft;
 
-/// <summary>Reads a scalar, or a record of scalars, from JSON that is exactly as this program writes it. Thread-safe.</summary>
+/// <summary>Writes a scalar, or a record of scalars, exactly as System.Text.Json does, and reads such JSON. Thread-safe.</summary>
 /// <remarks>
-/// Every node reads every command, and System.Text.Json spends most of that time on handling arbitrary JSON. Here the text between the
-/// values is known in advance, and only compared. The serializer's converters still read all values except plain strings and positive
-/// integers. A template never rejects anything: whatever does not match is left to the serializer.
+/// Every node reads every command, and System.Text.Json spends most of its time on handling arbitrary JSON. Here the text between the
+/// values is known in advance, and only copied or compared. A template never rejects anything: what it cannot do is left to the serializer.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal sealed class JsonTemplate
 {
+    private const int MaxWrittenBytes = 256;
+
     private readonly byte[] start;
     private readonly Member[] members;
     private readonly byte[] end;
-    private readonly Func<object?[], object?> create;
+    private readonly Func<Span<object?>, object?> create;
 
-    private JsonTemplate(string start, Member[] members, string end, Func<object?[], object?> create) =>
+    private JsonTemplate(string start, Member[] members, string end, Func<Span<object?>, object?> create) =>
         (this.start, this.members, this.end, this.create) = (Encoding.UTF8.GetBytes(start), members, Encoding.UTF8.GetBytes(end), create);
+
+    /// <summary>The exact type of the values that the template writes; null if it only reads.</summary>
+    private Type? WrittenType { get; init; }
 
     /// <summary>Returns the template of a type, or one for each of its derived types. Types that are not simple enough have none.</summary>
     public static JsonTemplate[] CreateAll(JsonTypeInfo contract)
     {
         if (contract.Options.ReferenceHandler is not null) return [];
-        if (ScalarReader.Find(contract, contract.NumberHandling) is { } scalar)
-            return [new(start: "", [new(Prefix: [], scalar, ValueIndex: 0)], end: "", values => values[0])];
+        if (JsonScalar.Find(contract, contract.NumberHandling) is { } scalar) return [ForScalar(contract.Type, scalar)];
         if (contract.PolymorphismOptions is not { } union) return ForRecord(contract, "{") is { } template ? [template] : [];
 
         var start = $"{{{Quote(union.TypeDiscriminatorPropertyName)}:";
         return [.. union.DerivedTypes.Where(derived => derived.TypeDiscriminator is not null)
             .Select(derived => ForRecord(contract.Options.GetTypeInfo(derived.DerivedType), start + Quote(derived.TypeDiscriminator!)))
             .OfType<JsonTemplate>()];
+    }
+
+    /// <returns>False if the value is of another type, or is not simple or short enough. Then nothing was written.</returns>
+    public bool TryWrite(object? value, IBufferWriter<byte> writer)
+    {
+        if (value is null || value.GetType() != WrittenType) return false;
+
+        Span<byte> json = stackalloc byte[MaxWrittenBytes];
+        var free = json;
+        if (!JsonScalar.TryAppend(ref free, start)) return false;
+        foreach (var member in members)
+            if (!JsonScalar.TryAppend(ref free, member.Prefix) || !JsonScalar.TryWrite(ref free, member.GetValue!(value))) return false;
+        if (!JsonScalar.TryAppend(ref free, end)) return false;
+
+        writer.Write(json[..^free.Length]);
+        return true;
     }
 
     /// <returns>False if the JSON does not match, or is invalid.</returns>
@@ -48,9 +68,11 @@ internal sealed class JsonTemplate
 
         try
         {
-            var values = new object?[members.Length];
+            var onStack = new InlineArray8<object?>();
+            Span<object?> values = onStack;
+            if (members.Length > values.Length) values = new object?[members.Length];
             foreach (var member in members)
-                if (!TrySkip(ref json, member.Prefix) || !member.Reader.TryRead(ref json, out values[member.ValueIndex])) return false;
+                if (!TrySkip(ref json, member.Prefix) || !member.Scalar.TryRead(ref json, out values[member.ValueIndex])) return false;
             if (!json.SequenceEqual(end)) return false;
 
             result = create(values);
@@ -69,6 +91,12 @@ internal sealed class JsonTemplate
         json = json[text.Length..];
         return true;
     }
+
+    private static JsonTemplate ForScalar(Type type, JsonScalar scalar) =>
+        new(start: "", [new(Prefix: [], scalar, ValueIndex: 0, value => value)], end: "", values => values[0])
+        {
+            WrittenType = scalar.CanWrite ? type : null,
+        };
 
     private static JsonTemplate? ForRecord(JsonTypeInfo contract, string start)
     {
@@ -89,24 +117,35 @@ internal sealed class JsonTemplate
         var members = new Member[properties.Length];
         for (var i = 0; i < members.Length; i++)
         {
-            if (FindReader(contract, properties[i]) is not { } reader) return null;
+            if (FindScalar(contract, properties[i]) is not { } scalar) return null;
 
             var comma = i == 0 && start == "{" ? "" : ",";
-            members[i] = new(Encoding.UTF8.GetBytes($"{comma}{Quote(properties[i].Name)}:"), reader, inOrderOfUse.IndexOf(properties[i]));
+            var prefix = Encoding.UTF8.GetBytes($"{comma}{Quote(properties[i].Name)}:");
+            members[i] = new(prefix, scalar, inOrderOfUse.IndexOf(properties[i]), properties[i].Get);
         }
 
         var invoker = constructor is null ? null : ConstructorInvoker.Create(constructor);
-        return new(start, members, "}", values =>
+        var canWrite = IsWrittenPlainly(contract, properties) && members.All(member => member.Scalar.CanWrite);
+        return new(start, members, "}", Create) { WrittenType = canWrite ? contract.Type : null };
+
+        object Create(Span<object?> values)
         {
-            var record = invoker?.Invoke(values.AsSpan(0, arguments.Length)) ?? contract.CreateObject!();
+            var record = invoker?.Invoke(values[..arguments.Length]) ?? contract.CreateObject!();
             for (var i = 0; i < settable.Length; i++) settable[i].Set!(record, values[arguments.Length + i]);
             return record;
-        });
+        }
     }
 
-    private static ScalarReader? FindReader(JsonTypeInfo owner, JsonPropertyInfo property) =>
+    /// <summary>Whether the serializer writes each property that is not null, and runs no code of the application but getters.</summary>
+    private static bool IsWrittenPlainly(JsonTypeInfo contract, JsonPropertyInfo[] properties) =>
+        contract.Options is { IgnoreReadOnlyProperties: false, IgnoreReadOnlyFields: false, Encoder: null }
+        && contract.Options.DefaultIgnoreCondition != JsonIgnoreCondition.WhenWritingDefault
+        && !JsonOptions.HasWriteCallback(contract)
+        && properties.All(property => property is { Get: not null, ShouldSerialize: null });
+
+    private static JsonScalar? FindScalar(JsonTypeInfo owner, JsonPropertyInfo property) =>
         property.CustomConverter is null && !property.Name.StartsWith('$')
-            ? ScalarReader.Find(owner.Options.GetTypeInfo(property.PropertyType), property.NumberHandling ?? owner.NumberHandling)
+            ? JsonScalar.Find(owner.Options.GetTypeInfo(property.PropertyType), property.NumberHandling ?? owner.NumberHandling)
             : null;
 
     private static string Quote(object name) =>
@@ -114,77 +153,6 @@ internal sealed class JsonTemplate
 
     /// <param name="Prefix">The text before the value.</param>
     /// <param name="ValueIndex">The index of the value among those from which the record is created.</param>
-    private readonly record struct Member(byte[] Prefix, ScalarReader Reader, int ValueIndex);
-
-    private abstract class ScalarReader
-    {
-        /// <returns>Null unless the type is a scalar that is written as usual.</returns>
-        public static ScalarReader? Find(JsonTypeInfo contract, JsonNumberHandling? numbers)
-        {
-            var (type, options) = (contract.Type, contract.Options);
-            var scalar = Nullable.GetUnderlyingType(type) ?? type;
-            var hasDefaultFormat = FallbackContracts.IsScalar(scalar)
-                && IsBuiltIn(contract.Converter) && IsBuiltIn(options.GetTypeInfo(scalar).Converter)
-                && !(numbers ?? options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString);
-            return hasDefaultFormat
-                ? (ScalarReader)Activator.CreateInstance(typeof(ScalarReader<>).MakeGenericType(type), contract.Converter, options)!
-                : null;
-        }
-
-        /// <summary>Reads the value with which the JSON begins, and removes it.</summary>
-        public abstract bool TryRead(ref ReadOnlySpan<byte> json, out object? value);
-
-        private static bool IsBuiltIn(JsonConverter converter) =>
-            converter is UtcDateTimeConverter || converter.GetType().Assembly == typeof(JsonConverter).Assembly;
-    }
-
-    private sealed class ScalarReader<T>(JsonConverter<T> converter, JsonSerializerOptions options) : ScalarReader
-    {
-        private readonly bool readsNull = default(T) is null && !options.RespectNullableAnnotations && !options.IgnoreNullValues;
-
-        public override bool TryRead(ref ReadOnlySpan<byte> json, out object? value)
-        {
-            if (typeof(T) == typeof(string) && TryReadPlainText(ref json, out value)) return true;
-            if ((typeof(T) == typeof(long) || typeof(T) == typeof(int)) && TryReadInteger(ref json, out value)) return true;
-            return ReadWithConverter(ref json, out value);
-        }
-
-        private static bool TryReadPlainText(ref ReadOnlySpan<byte> json, out object? value)
-        {
-            value = null;
-            if (json is not [(byte)'"', ..]) return false;
-
-            var end = 1;
-            while (end < json.Length && IsPlainText(json[end])) end++;
-            if (json[end..] is not [(byte)'"', ..]) return false;
-
-            value = Encoding.Latin1.GetString(json[1..end]);
-            json = json[(end + 1)..];
-            return true;
-        }
-
-        /// <summary>Whether a byte is an ASCII character that needs no escaping in a JSON string.</summary>
-        private static bool IsPlainText(byte character) => (char)character is >= ' ' and <= '~' and not ('"' or '\\');
-
-        private static bool TryReadInteger(ref ReadOnlySpan<byte> json, out object? value)
-        {
-            value = null;
-            var startsLikeJson = json is [>= (byte)'1' and <= (byte)'9', ..];       // the parser would also take +1 and 01
-            if (!startsLikeJson || !Utf8Parser.TryParse(json, out long number, out var length)) return false;
-
-            value = typeof(T) == typeof(int) ? checked((int)number) : (object)number;
-            json = json[length..];
-            return true;
-        }
-
-        private bool ReadWithConverter(ref ReadOnlySpan<byte> json, out object? value)
-        {
-            var reader = new Utf8JsonReader(json);
-            reader.Read();
-            var isNull = reader.TokenType == JsonTokenType.Null;
-            value = isNull ? null : converter.Read(ref reader, typeof(T), options);
-            json = json[(int)reader.BytesConsumed..];
-            return !isNull || readsNull;
-        }
-    }
+    /// <param name="GetValue">Takes it from a record. Null only if the template does not write.</param>
+    private sealed record Member(byte[] Prefix, JsonScalar Scalar, int ValueIndex, Func<object, object?>? GetValue);
 }

@@ -41,6 +41,9 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
     public void Serialize(T value, IBufferWriter<byte> writer)
     {
+        foreach (var template in Templates)
+            if (template.TryWrite(value, writer)) return;
+
         // Not disposed: after an exception, that would flush into a destination that may just have failed.
         var json = new Utf8JsonWriter(writer);
         JsonSerializer.Serialize(json, value, Options);

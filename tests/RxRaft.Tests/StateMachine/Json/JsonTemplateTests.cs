@@ -1,11 +1,13 @@
+using System.Buffers;
 using System.Collections.Generic;
+using System.Linq;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
 
-/// <summary>A template reads what System.Text.Json would read, or nothing.</summary>
+/// <summary>A template reads and writes what System.Text.Json would, or nothing.</summary>
 public sealed class JsonTemplateTests
 {
     private static readonly Deposit Sample = new("a", 10);
@@ -74,6 +76,56 @@ public sealed class JsonTemplateTests
     public void Exception_of_a_constructor_reaches_the_caller() => Assert.Throws<ArgumentOutOfRangeException>(() =>
         new SystemTextJsonSerializer<Positive>().Deserialize("""{"Value":-1}"""u8.ToArray()));
 
+    [Fact]
+    public void Common_scalars_and_their_records_are_written()
+    {
+        Assert.True(IsWritten(long.MinValue));
+        Assert.True(IsWritten(System.Tuple.Create("", -1, 1.50m, decimal.MinValue, true, Guid.AllBitsSet, (long?)0)));
+        Assert.True(IsWritten(new Mixed(1, 2) { Note = "a" }, new(JsonSerializerDefaults.Web)));
+        Assert.True(IsWritten(new Point(1, 2)));
+        Assert.True(IsWritten<Command>(new Open("a")));
+        Assert.True(IsWritten<Command>(new Close()));
+        Assert.True(IsWritten(new TemplateSample("a", 1), TemplateSampleJson.Default.Options));
+    }
+
+    [Fact]
+    public void Only_text_that_needs_no_escaping_is_written() => Assert.All(
+        Enumerable.Range(0, 300).Select(code => $"a{(char)code}"),
+        text => Assert.Equal(JsonEncodedText.Encode(text).Value == text, IsWritten(text)));
+
+    [Fact]
+    public void Long_values_are_left_to_the_serializer() => Assert.All(
+        Enumerable.Range(200, 100).Select(length => new Deposit(new('a', length), 12_345)),
+        deposit => Assert.Equal(JsonSerializer.Serialize(deposit).Length <= 256, IsWritten(deposit)));
+
+    [Fact]
+    public void Values_that_the_options_may_omit_are_left_to_the_serializer()
+    {
+        Assert.False(IsWritten(new Mixed(1, 2), new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull }));
+        Assert.False(IsWritten(new Point(0, 1), new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault }));
+        Assert.False(IsWritten(new Positive(1), new() { IgnoreReadOnlyProperties = true }));
+        Assert.False(IsWritten(new WithCondition(0)));
+    }
+
+    [Fact]
+    public void Types_with_a_callback_for_writing_are_left_to_the_serializer()
+    {
+        Assert.False(IsWritten(new WithCallbackBefore(1)));
+        Assert.False(IsWritten(new WithCallbackAfter(1)));
+    }
+
+    [Fact]
+    public void Object_of_an_undeclared_derived_type_is_an_error() =>
+        Assert.Throws<SerializationLossException>(() => new SystemTextJsonSerializer<Tuple<int>>().ToBytes(new DerivedTuple()));
+
+    /// <summary>Whether a template writes a value. Either way, the JSON must be that of System.Text.Json.</summary>
+    private static bool IsWritten<T>(T value, JsonSerializerOptions? options = null)
+    {
+        var serializer = new SystemTextJsonSerializer<T>(options);
+        Assert.Equal(JsonSerializer.Serialize(value, serializer.Options), Encoding.UTF8.GetString(serializer.ToBytes(value).ToArray()));
+        return CreateTemplates<T>(options).Any(template => template.TryWrite(value, new ArrayBufferWriter<byte>()));
+    }
+
     /// <summary>Also compares with System.Text.Json after each change of one byte.</summary>
     private static void AssertRead<T>(T value, JsonSerializerOptions? options = null)
     {
@@ -136,6 +188,21 @@ public sealed class JsonTemplateTests
     {
         public void OnDeserialized() { }
     }
+
+    /// <summary>Not sealed, so RxRaft adds a callback of its own.</summary>
+    public record WithCallbackBefore(int Value) : IJsonOnSerializing
+    {
+        public void OnSerializing() { }
+    }
+
+    private sealed record WithCallbackAfter(int Value) : IJsonOnSerialized
+    {
+        public void OnSerialized() { }
+    }
+
+    private sealed record WithCondition([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Value);
+
+    private sealed class DerivedTuple() : Tuple<int>(1);
 
     private sealed record WithConverter([property: JsonConverter(typeof(JsonStringEnumConverter))] DayOfWeek Day);
 
