@@ -26,9 +26,9 @@ internal readonly record struct CommitSample(double PerSecond, double P50, doubl
 
     /// <summary>The median of each number.</summary>
     public static CommitSample GetMedian(List<CommitSample> samples) => new(
-        GetMedian(samples, sample => sample.PerSecond), GetMedian(samples, sample => sample.P50),
-        GetMedian(samples, sample => sample.P99), GetMedian(samples, sample => sample.Cpu),
-        GetMedian(samples, sample => sample.Bytes));
+        samples.Median(sample => sample.PerSecond), samples.Median(sample => sample.P50),
+        samples.Median(sample => sample.P99), samples.Median(sample => sample.Cpu),
+        samples.Median(sample => sample.Bytes));
 
     public static async Task<CommitSample> MeasureAsync(IBenchmarkCluster cluster, int callers, TimeSpan duration, int commandBytes = 64)
     {
@@ -86,7 +86,4 @@ internal readonly record struct CommitSample(double PerSecond, double P50, doubl
     }
 
     private static LongHistogram CreateHistogram() => new(TimeSpan.TicksPerHour, numberOfSignificantValueDigits: 2);
-
-    private static double GetMedian(List<CommitSample> samples, Func<CommitSample, double> getValue) =>
-        samples.Select(getValue).Order().ElementAt(samples.Count / 2);
 }

@@ -65,10 +65,9 @@ internal static class StreamThroughput
             }
 
             warmUpRounds = 1;
-            double GetMedian(Func<double[], double> select) => samples.Select(select).Order().ElementAt(rounds / 2);
-            double GetRatio(int load) => GetMedian(rates => rates[load] / rates[0]);
+            double GetRatio(int load) => samples.Median(rates => rates[load] / rates[0]);
             Console.WriteLine(Invariant(
-                $"{title,-18}{GetMedian(rates => rates[0]),10:N0}{GetRatio(1),14:F2}{GetRatio(2),18:F2}{GetRatio(3),13:F2}"));
+                $"{title,-18}{samples.Median(rates => rates[0]),10:N0}{GetRatio(1),14:F2}{GetRatio(2),18:F2}{GetRatio(3),13:F2}"));
         }
     }
 

@@ -64,7 +64,7 @@ internal static class FeedBenchmark
             samples.Add(isObservedFirst ? (second, first) : (first, second));
         }
 
-        var (rate, ratio) = (GetMedian(samples.Select(pair => pair.Without)), GetMedian(samples.Select(pair => pair.With / pair.Without)));
+        var (rate, ratio) = (samples.Median(pair => pair.Without), samples.Median(pair => pair.With / pair.Without));
         Console.WriteLine(Invariant($"{callers:N0} callers: {rate:N0} commits per second; with a local subscriber {ratio:F2} of that"));
     }
 
@@ -111,14 +111,12 @@ internal static class FeedBenchmark
         }
 
         foreach (var client in clients) await client.DisposeAsync();
-        var rate = GetMedian(samples.Select(s => s.Ours));
+        var rate = samples.Median(s => s.Ours);
         Console.Write(Invariant($"{Subscriptions:N0} remote subscriptions: {rate:N0} deliveries per second"));
         Console.WriteLine(withEtcd
-            ? Invariant($"; etcd {GetMedian(samples.Select(s => s.Etcd)):N0}; ratio {GetMedian(samples.Select(s => s.Ours / s.Etcd)):F1}")
+            ? Invariant($"; etcd {samples.Median(s => s.Etcd):N0}; ratio {samples.Median(s => s.Ours / s.Etcd):F1}")
             : "");
     }
-
-    private static double GetMedian(IEnumerable<double> values) => values.Order().ToList() is var sorted ? sorted[sorted.Count / 2] : 0;
 
     /// <summary>Counts the commands of a feed, and checks that none is missing: the result of each one is its number.</summary>
     private sealed class Subscriber : IObserver<Item>

@@ -88,7 +88,7 @@ internal static class LockComparison
     }
 
     private static void Print<T>(string title, List<T>[] results, Func<T, double> getValue) => Console.WriteLine(
-        $"| {title} | {string.Join(" | ", results.Select(runs => $"{runs.Select(getValue).Order().ElementAt(runs.Count / 2):N0}"))} |");
+        $"| {title} | {string.Join(" | ", results.Select(runs => $"{runs.Median(getValue):N0}"))} |");
 
     /// <returns>How often each caller has held its lock.</returns>
     private static Task<int[]> MeasureThroughputAsync(IDistributedLockProvider provider, int callers, int locks, double seconds)

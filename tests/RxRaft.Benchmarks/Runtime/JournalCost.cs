@@ -68,11 +68,11 @@ internal static class JournalCost
 
         var journalBytes = (GetSize(journals) - bytesBefore) / (double)pairs.Sum(pair => pair.Recorded.Commits);
         var ratios       = pairs.Select(pair => pair.Recorded.PerSecond / pair.Plain.PerSecond).Order().ToArray();
-        var plainCpu     = GetMedian(pairs.Select(pair => pair.Plain.Cpu));
-        var recordedCpu  = GetMedian(pairs.Select(pair => pair.Recorded.Cpu));
-        return Invariant($"{callers,7} {GetMedian(pairs.Select(pair => pair.Plain.PerSecond)),9:0}")
-            + Invariant($" {GetMedian(pairs.Select(pair => pair.Recorded.PerSecond)),9:0}")
-            + Invariant($" {Invariant($"{GetMedian(ratios):0.00} ({ratios[0]:0.00}-{ratios[^1]:0.00})"),18}")
+        var plainCpu     = pairs.Median(pair => pair.Plain.Cpu);
+        var recordedCpu  = pairs.Median(pair => pair.Recorded.Cpu);
+        return Invariant($"{callers,7} {pairs.Median(pair => pair.Plain.PerSecond),9:0}")
+            + Invariant($" {pairs.Median(pair => pair.Recorded.PerSecond),9:0}")
+            + Invariant($" {Invariant($"{ratios.Median(ratio => ratio):0.00} ({ratios[0]:0.00}-{ratios[^1]:0.00})"),18}")
             + Invariant($" {plainCpu,9:0.0} {recordedCpu,10:0.0} {recordedCpu / plainCpu,6:0.00} {journalBytes,16:0}");
     }
 
@@ -98,6 +98,4 @@ internal static class JournalCost
     /// <summary>Returns the size of all journals. None is deleted, because the limit of the journals is high enough.</summary>
     private static long GetSize(DirectoryInfo directory) =>
         directory.GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
-
-    private static double GetMedian(IEnumerable<double> values) => values.Order().ElementAt(values.Count() / 2);
 }

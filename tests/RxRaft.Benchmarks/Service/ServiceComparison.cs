@@ -76,8 +76,7 @@ internal static class ServiceComparison
         static string GetMedian(IEnumerable<string[]> row, int callers, int column)
         {
             var cells = row.Where(fields => fields[1] == $"{callers}" && fields[column] != "").ToList();
-            var values = cells.Select(fields => double.Parse(fields[column], CultureInfo.InvariantCulture)).Order().ToList();
-            return values is [] ? "" : $"{values[values.Count / 2]:N0}";
+            return cells is [] ? "" : $"{cells.Median(fields => double.Parse(fields[column], CultureInfo.InvariantCulture)):N0}";
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Globalization;
-using System.Linq;
 using System.Runtime;
 using System.Threading.Tasks;
 using static RxRaft.Benchmarks.CommandOptions;
@@ -49,6 +48,6 @@ internal static class StartCost
             + $"{GetMedian(2):N0} compiled methods");
 
         double GetMedian(int column) =>
-            turns.Select(fields => double.Parse(fields[column], CultureInfo.InvariantCulture)).Order().ElementAt(repetitions / 2);
+            turns.Median(fields => double.Parse(fields[column], CultureInfo.InvariantCulture));
     }
 }

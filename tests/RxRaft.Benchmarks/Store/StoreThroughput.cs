@@ -109,6 +109,6 @@ internal static class StoreThroughput
     {
         return new(GetValue(sample => sample.PerSecond), GetValue(sample => sample.P50), GetValue(sample => sample.P99));
 
-        double GetValue(Func<Throughput, double> value) => samples.Select(value).Order().ElementAt(samples.Count / 2);
+        double GetValue(Func<Throughput, double> value) => samples.Median(value);
     }
 }
