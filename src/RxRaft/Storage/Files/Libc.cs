@@ -31,9 +31,14 @@ internal static class Libc
     /// <exception cref="IOException">The bytes may not be durable.</exception>
     public static void Sync(SafeFileHandle file, string path, bool isDataOnly = false)
     {
-        // On macOS, fsync alone may leave the bytes in the memory of the drive.
-        while ((IsMacOS ? Fcntl(file, FullFsyncCommand) : IsLinux && isDataOnly ? Fdatasync(file) : Fsync(file)) < 0)
+        while (SyncOnce() < 0)
             if (Marshal.GetLastPInvokeError() != InterruptedError) throw CreateException("fsync", path);
+
+        int SyncOnce()
+        {
+            if (IsMacOS) return Fcntl(file, FullFsyncCommand);      // fsync alone may leave the bytes in the memory of the drive
+            return IsLinux && isDataOnly ? Fdatasync(file) : Fsync(file);
+        }
     }
 
     /// <summary>Makes the names in a directory durable. Without this, a new file can lose its name in a crash.</summary>
