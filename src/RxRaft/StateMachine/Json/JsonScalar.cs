@@ -14,7 +14,7 @@ namespace RxRaft;
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal abstract class JsonScalar(Type type)
 {
-    /// <summary>The characters that System.Text.Json does not escape.</summary>
+    /// <summary>The characters that System.Text.Json does not escape by default.</summary>
     private static readonly SearchValues<byte> PlainCharacters =
         SearchValues.Create(" !#$%()*,-./0123456789:;=?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_abcdefghijklmnopqrstuvwxyz{|}~"u8);
 
@@ -24,20 +24,22 @@ internal abstract class JsonScalar(Type type)
     public bool CanWrite { get; } = type == typeof(string) || type == typeof(long) || type == typeof(int) || type == typeof(decimal)
         || type == typeof(bool) || type == typeof(Guid);
 
-    /// <returns>Null unless the type is a scalar that is written as usual.</returns>
+    /// <param name="contract">That of the value's type.</param>
+    /// <param name="numbers">What the property or its owner demands, if anything.</param>
+    /// <returns>Null unless the type is a scalar with the default JSON format.</returns>
     public static JsonScalar? Find(JsonTypeInfo contract, JsonNumberHandling? numbers)
     {
         var (type, options) = (contract.Type, contract.Options);
         var scalar = Nullable.GetUnderlyingType(type) ?? type;
         var hasDefaultFormat = FallbackContracts.IsScalar(scalar)
             && IsBuiltIn(contract.Converter) && IsBuiltIn(options.GetTypeInfo(scalar).Converter)
-            && !(numbers ?? options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString);
+            && !(numbers ?? contract.NumberHandling ?? options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString);
         return hasDefaultFormat
             ? (JsonScalar)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(type), contract.Converter, options)!
             : null;
     }
 
-    /// <returns>False if the value is null, needs escaping, or does not fit.</returns>
+    /// <returns>False if the value is null, has an unsupported type, needs escaping, or does not fit.</returns>
     public static bool TryWrite(ref Span<byte> free, object? value) => value switch
     {
         string text => TryAppend(ref free, "\""u8) && TryAppendPlainText(ref free, text) && TryAppend(ref free, "\""u8),
@@ -59,7 +61,7 @@ internal abstract class JsonScalar(Type type)
     }
 
     /// <summary>Reads the value with which the JSON begins.</summary>
-    /// <returns>False for a null that the serializer must judge. Invalid JSON throws the exception of the converter.</returns>
+    /// <returns>False for a null that may not be allowed. Invalid JSON throws the exception of the converter.</returns>
     public bool TryRead(ref ReadOnlySpan<byte> json, out object? value)
     {
         value = code switch

@@ -35,7 +35,7 @@ internal sealed class JsonTemplate
     public static JsonTemplate[] CreateAll(JsonTypeInfo contract)
     {
         if (contract.Options.ReferenceHandler is not null) return [];
-        if (JsonScalar.Find(contract, contract.NumberHandling) is { } scalar) return [ForScalar(contract.Type, scalar)];
+        if (JsonScalar.Find(contract, numbers: null) is { } scalar) return [ForScalar(contract.Type, scalar)];
         if (contract.PolymorphismOptions is not { } union) return ForRecord(contract, "{") is { } template ? [template] : [];
 
         var start = $"{{{Quote(union.TypeDiscriminatorPropertyName)}:";
@@ -136,9 +136,13 @@ internal sealed class JsonTemplate
         }
     }
 
-    /// <summary>Whether the serializer writes each property that is not null, and runs no code of the application but getters.</summary>
+    /// <summary>Whether the serializer writes each property that is not null, and runs no application code except getters.</summary>
+    /// <remarks>
+    /// A contract may hide its properties: System.Text.Json 10 lists none for <see cref="JsonSourceGenerationMode.Serialization"/>.
+    /// </remarks>
     private static bool IsWrittenPlainly(JsonTypeInfo contract, JsonPropertyInfo[] properties) =>
-        contract.Options is { IgnoreReadOnlyProperties: false, IgnoreReadOnlyFields: false, Encoder: null }
+        properties.Length > 0
+        && contract.Options is { IgnoreReadOnlyProperties: false, IgnoreReadOnlyFields: false, Encoder: null, MaxDepth: not 1 }
         && contract.Options.DefaultIgnoreCondition != JsonIgnoreCondition.WhenWritingDefault
         && !JsonOptions.HasWriteCallback(contract)
         && properties.All(property => property is { Get: not null, ShouldSerialize: null });
@@ -153,6 +157,6 @@ internal sealed class JsonTemplate
 
     /// <param name="Prefix">The text before the value.</param>
     /// <param name="ValueIndex">The index of the value among those from which the record is created.</param>
-    /// <param name="GetValue">Takes it from a record. Null only if the template does not write.</param>
+    /// <param name="GetValue">Gets the value from a record. Null only if the template does not write.</param>
     private sealed record Member(byte[] Prefix, JsonScalar Scalar, int ValueIndex, Func<object, object?>? GetValue);
 }

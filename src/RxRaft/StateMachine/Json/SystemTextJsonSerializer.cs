@@ -44,7 +44,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
         foreach (var template in Templates)
             if (template.TryWrite(value, writer)) return;
 
-        // Not disposed: after an exception, that would flush into a destination that may just have failed.
+        // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer);
         JsonSerializer.Serialize(json, value, Options);
         json.Flush();

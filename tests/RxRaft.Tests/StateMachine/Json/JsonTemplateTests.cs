@@ -4,6 +4,7 @@ using System.Linq;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft.Tests;
 
@@ -84,7 +85,6 @@ public sealed class JsonTemplateTests
         Assert.True(IsWritten(new Mixed(1, 2) { Note = "a" }, new(JsonSerializerDefaults.Web)));
         Assert.True(IsWritten(new Point(1, 2)));
         Assert.True(IsWritten<Command>(new Open("a")));
-        Assert.True(IsWritten<Command>(new Close()));
         Assert.True(IsWritten(new TemplateSample("a", 1), TemplateSampleJson.Default.Options));
     }
 
@@ -117,6 +117,19 @@ public sealed class JsonTemplateTests
     [Fact]
     public void Object_of_an_undeclared_derived_type_is_an_error() =>
         Assert.Throws<SerializationLossException>(() => new SystemTextJsonSerializer<Tuple<int>>().ToBytes(new DerivedTuple()));
+
+    [Fact]
+    public void Contract_that_hides_its_properties_is_an_error_and_not_an_empty_object() => Assert.Throws<InvalidOperationException>(() =>
+        new SystemTextJsonSerializer<WriteOnlySample>(WriteOnlySampleJson.Default.Options).ToBytes(new(1)));
+
+    [Fact]
+    public void Numbers_whose_own_contract_makes_them_strings_are_left_to_the_serializer() => Assert.False(IsWritten(Sample, new()
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(contract =>
+        {
+            if (contract.Type == typeof(long)) contract.NumberHandling = JsonNumberHandling.WriteAsString;
+        }),
+    }));
 
     /// <summary>Whether a template writes a value. Either way, the JSON must be that of System.Text.Json.</summary>
     private static bool IsWritten<T>(T value, JsonSerializerOptions? options = null)
@@ -228,3 +241,8 @@ internal sealed record TemplateSample(string Account, long Amount);
 
 [JsonSerializable(typeof(TemplateSample))]
 internal sealed partial class TemplateSampleJson : JsonSerializerContext;
+
+internal record struct WriteOnlySample(long Amount);
+
+[JsonSerializable(typeof(WriteOnlySample), GenerationMode = JsonSourceGenerationMode.Serialization)]
+internal sealed partial class WriteOnlySampleJson : JsonSerializerContext;
