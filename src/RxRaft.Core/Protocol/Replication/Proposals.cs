@@ -21,7 +21,7 @@ internal static class Proposals
         Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderShortage is not Shortage.None and var shortage =>
             AnswerAll(state, None, proposals, SpaceShortage.CreateRejection(shortage, $"the leader {leader} or its quorum")),
         Follower { LeaderId.Case: NodeId leader } when state.Settings.ForwardProposals =>
-            ForwardOrAnswerNotLeader(state, leader, Proposal.Unpack(proposals)),
+            ForwardOrAnswer(state, leader, Proposal.Unpack(proposals)),
         Follower or PreCandidate or Candidate =>
             AnswerAll(state, None, proposals, new RequestOutcome.NotLeader(state.LeaderId)),
         _ => throw Unreachable.Case(state.Role),
@@ -197,18 +197,20 @@ internal static class Proposals
             ? state.ToTransition()
             : new(state, rejected, Seq1<Reason>(new Reason.ProposalsRejected(rejected.Count)));
 
-    /// <summary>
-    /// Forwards the proposals that do no harm if the network delivers them twice. Answers the others with
-    /// <see cref="RequestOutcome.NotLeader"/>.
-    /// </summary>
-    private static Transition ForwardOrAnswerNotLeader(NodeState state, NodeId leader, Seq<Proposal> proposals)
+    /// <summary>Forwards proposals to the leader, and answers those that cannot be forwarded.</summary>
+    /// <remarks>The leader could not reject a command that is too large for a message, because it would never arrive.</remarks>
+    private static Transition ForwardOrAnswer(NodeState state, NodeId leader, Seq<Proposal> proposals)
     {
-        var safe = proposals.Filter(IsDuplicateSafe).Strict();
-        if (safe.Count == proposals.Count) return ForwardToLeader(state, leader, proposals);
+        var limits = state.Settings.Limits;
+        var forwarded = proposals.Filter(CanForward).Strict();
+        if (forwarded.Count == proposals.Count) return ForwardToLeader(state, leader, proposals);
 
-        var unsafeProposals = proposals.Filter(proposal => !IsDuplicateSafe(proposal)).Strict();
-        return AnswerAll(state, None, unsafeProposals, new RequestOutcome.NotLeader(leader))
-            .Then(now => safe.IsEmpty ? now.ToTransition() : ForwardToLeader(now, leader, safe));
+        var answers = proposals.Filter(proposal => !CanForward(proposal)).Map(proposal => CreateAnswer(state, None, proposal,
+            IsTooLarge(limits, proposal) ? CreateTooLarge(limits, proposal) : new RequestOutcome.NotLeader(leader)));
+        return new Transition(state, answers.Strict(), [])
+            .Then(now => forwarded.IsEmpty ? now.ToTransition() : ForwardToLeader(now, leader, forwarded));
+
+        bool CanForward(Proposal proposal) => IsDuplicateSafe(proposal) && !IsTooLarge(limits, proposal);
     }
 
     /// <summary>Whether a proposal may be forwarded, although the network may deliver it twice.</summary>
@@ -229,10 +231,15 @@ internal static class Proposals
                     .Send(leader, new RaftMessage.Forward(state.CurrentTerm, accepted));
             });
 
+    private static bool IsTooLarge(Limits limits, Proposal proposal) => proposal.Payload.Size > limits.MaxCommandBytes;
+
+    private static RequestOutcome.Rejected CreateTooLarge(Limits limits, Proposal proposal) => new(
+        RejectionCause.TooLarge, TextFormat.Invariant(
+            $"the command has {proposal.Payload.Size} bytes, and {nameof(Limits.MaxCommandBytes)} is {limits.MaxCommandBytes}"));
+
     private static Option<RequestOutcome> FindExceededLimit(Limits limits, Proposal proposal, long backlog, long pending) =>
-        proposal.Payload.Size > limits.MaxCommandBytes
-            ? new RequestOutcome.Rejected(RejectionCause.TooLarge, TextFormat.Invariant(
-                $"the command has {proposal.Payload.Size} bytes, and {nameof(Limits.MaxCommandBytes)} is {limits.MaxCommandBytes}"))
+        IsTooLarge(limits, proposal)
+            ? CreateTooLarge(limits, proposal)
         : backlog > limits.BacklogLimit
             ? AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxBacklogBytes), limits.BacklogLimit)
         : pending >= limits.MaxPendingProposals

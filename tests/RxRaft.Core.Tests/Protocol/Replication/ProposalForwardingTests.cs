@@ -21,6 +21,18 @@ public class ProposalForwardingTests
         Assert.Empty(after.Answers());
     }
 
+    /// <summary>It may not fit into a message. Its client would then wait until the timeout.</summary>
+    [Fact]
+    public void Follower_rejects_a_command_that_is_too_large_and_forwards_the_others()
+    {
+        var large = new Proposal((Payload.Command)First.Payload with { Bytes = new byte[Limits.Default.MaxCommandBytes + 1] });
+
+        var after = Given.FollowerOf(S2).Propose(large, Second);
+
+        Assert.Equal(RejectionCause.TooLarge, after.Answer<RequestOutcome.Rejected>().Cause);
+        Assert.Equal(Seq1(Second), after.Reply<Forward>().Proposals);
+    }
+
     /// <summary>A learner that is disconnected, or was removed, receives no message any more.</summary>
     [Fact]
     public void Learner_answers_pending_requests_when_its_leader_falls_silent()
