@@ -120,10 +120,11 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// after the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
     /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
+        CommandKey.ThrowIfInvalid(idempotencyKey);
         return Propose(command, idempotencyKey, cancellationToken);
     }
 

@@ -114,11 +114,11 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>
-    /// <exception cref="ArgumentException">The key is null or empty.</exception>
+    /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
     /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
+        CommandKey.ThrowIfInvalid(idempotencyKey);
         return Propose(command, idempotencyKey, cancellationToken);
     }
 

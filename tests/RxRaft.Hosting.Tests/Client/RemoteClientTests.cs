@@ -207,6 +207,18 @@ public sealed class RemoteClientTests
         Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue, "x"));
     }
 
+    [Fact]
+    public async Task Key_with_half_a_surrogate_pair_is_refused()
+    {
+        await using var cluster = new ServingCluster(1);
+        var leader = (RaftNode<StringMap, KeyValueCommand, Option<string>>)cluster[await cluster.StartAll().WaitForLeader()];
+        var (client, command, key) = (cluster.Connect(), new Put("x", ""), char.ConvertFromUtf32(0x20000));
+
+        await client.ProposeAsync(command, key);
+        await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", () => client.ProposeAsync(command, key[..1]));
+        await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", () => leader.ProposeAsync(command, key[..1]));
+    }
+
     /// <summary>The repetition begins first, so it is in time even on a slow machine.</summary>
     [Fact]
     public async Task Repetition_that_reaches_the_cluster_after_the_lifetime_of_its_key_is_not_applied_again()
