@@ -3,12 +3,19 @@ using System.Buffers;
 namespace RxRaft.Transport;
 
 /// <summary>A growing buffer of encoded frames that are to be sent. Its array is reused.</summary>
+/// <remarks>
+/// It does not use <see cref="ArrayPool{T}.Shared"/>. In .NET 10 that keeps an array of each size for each thread (SharedArrayPool.cs),
+/// and many threads send. A leader with a small heap ran out of memory that way, while a follower was catching up.
+/// </remarks>
 internal sealed class SendBuffer : IBufferWriter<byte>
 {
     private const int DefaultCapacity = 64 << 10;
+    private const int MaxRetainedBytes = 1 << 20;
     private const int MinFreeSpace = 256;
 
-    private byte[] bytes = ArrayPool<byte>.Shared.Rent(DefaultCapacity);
+    // With large commands the buffer grows and shrinks all the time. New arrays would each time need a full garbage collection.
+    private readonly WeakReference<byte[]?> released = new(null);
+    private byte[] bytes = GC.AllocateUninitializedArray<byte>(DefaultCapacity);
 
     /// <summary>Number of written bytes.</summary>
     public int Count { get; private set; }
@@ -46,11 +53,14 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     /// <summary>Removes all bytes after the first <paramref name="count"/>.</summary>
     public void Truncate(int count) => Count = count;
 
-    /// <summary>Removes all bytes. An array larger than 1 MiB is released.</summary>
+    /// <summary>Removes all bytes. An array larger than 1 MiB is left to the garbage collector, but reused until it is collected.</summary>
     public void Clear()
     {
         Count = 0;
-        if (bytes.Length > 16 * DefaultCapacity) Resize(DefaultCapacity);
+        if (bytes.Length <= MaxRetainedBytes) return;
+
+        released.SetTarget(bytes);
+        bytes = GC.AllocateUninitializedArray<byte>(DefaultCapacity);
     }
 
     /// <summary>Removes the oldest droppable frames, until the remaining bytes do not exceed a limit.</summary>
@@ -82,15 +92,12 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     private void EnsureFreeSpace(int sizeHint)
     {
         var needed = Count + Math.Max(sizeHint, MinFreeSpace);
-        if (needed > bytes.Length) Resize(Math.Max(needed, 2 * bytes.Length));
-    }
+        if (needed <= bytes.Length) return;
 
-    // With large commands the buffer grows and shrinks all the time. New arrays would each time need a full garbage collection.
-    private void Resize(int capacity)
-    {
-        var old = bytes;
-        bytes = ArrayPool<byte>.Shared.Rent(capacity);
-        old.AsSpan(0, Count).CopyTo(bytes);
-        ArrayPool<byte>.Shared.Return(old);
+        var larger = released.TryGetTarget(out var spare) && spare.Length >= needed
+            ? spare
+            : GC.AllocateUninitializedArray<byte>(Math.Max(needed, 2 * bytes.Length));
+        WrittenMemory.CopyTo(larger);
+        bytes = larger;
     }
 }
