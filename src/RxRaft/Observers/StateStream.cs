@@ -51,6 +51,13 @@ internal sealed class StateStream<T>(T initialValue, ObserverScheduler scheduler
         }
     }
 
+    /// <summary>Replaces the value for new observers with an equivalent one. The current observers get nothing.</summary>
+    public void ReplaceLatest(T value)
+    {
+        lock (gate)
+            if (!hasLastValue) latest = value;
+    }
+
     /// <summary>Ends the stream with the error, or with a completion if it is null. Only the first call counts.</summary>
     public void End(Exception? error)
     {

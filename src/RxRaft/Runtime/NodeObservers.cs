@@ -83,10 +83,12 @@ internal sealed class NodeObservers
     public void OnState(NodeState state)
     {
         var change = HasSameStanding(lastState, state) ? NodeChange.Progress : NodeChange.Standing;
+        var isCompacted = state.Log.Base != lastState.Log.Base;
         lastState = state;
         steps.Publish(new(state, Lease: null, change));
         if (change == NodeChange.Standing)
             lock (gate) PublishStanding(standing with { State = state, Change = change });
+        else if (isCompacted) ReleaseOldLog(state);
         Leases.OnStep(state);
     }
 
@@ -129,6 +131,16 @@ internal sealed class NodeObservers
     private void OnLeaseChanged(Lease? lease)
     {
         lock (gate) PublishStanding(standing with { Lease = lease, Change = lease is null ? NodeChange.LeaseLost : NodeChange.Standing });
+    }
+
+    /// <summary>Moves the standing to a later state. Its own would keep the log of the last election in memory.</summary>
+    private void ReleaseOldLog(NodeState state)
+    {
+        lock (gate)
+        {
+            standing = standing with { State = state };
+            standings.ReplaceLatest(standing);
+        }
     }
 
     private void PublishStanding(NodeMoment moment)

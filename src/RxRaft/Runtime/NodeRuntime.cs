@@ -12,13 +12,13 @@ namespace RxRaft;
 /// <summary>Creates the parts of one node, connects them to its pipeline, and stops them in the right order.</summary>
 internal sealed class NodeRuntime : IDisposable
 {
-    private readonly Transition bootTransition;
     private readonly Func<MonotonicTime> now;                       // the same clock for steps and leases
     private readonly WallClockWatch wallClock;
     private readonly TransportMembership membership;
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
     private readonly Subject<Input> operatorInputs = new();         // likewise
+    private Transition bootTransition;                              // only until the start: it has the whole recovered log
     private StrongBox<Exception?>? stopReason;                      // null while the node runs
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
@@ -38,7 +38,8 @@ internal sealed class NodeRuntime : IDisposable
         var queue = new RequestQueue();
         Threads = NodeThreads.Create(options, queue);
         var stopwatch = NodeClock.Start(Threads.Node);
-        now = () => boot.State.Now + stopwatch.Elapsed;
+        var bootTime = boot.State.Now;
+        now = () => bootTime + stopwatch.Elapsed;
 
         var getWallClock = options.Simulation.WallClock ?? (() => Threads.Node.Now);
         var wallClockStart = new TimeSpan(getWallClock().UtcTicks) - now().SinceStart;
@@ -89,6 +90,7 @@ internal sealed class NodeRuntime : IDisposable
             RaftPipeline.Run(bootTransition, inputs, Perform, inputQueue, Threads.Node, now, Step).Subscribe(OnStep, StopImmediately),
             Clients.Timeouts.Start(Threads.Timers),
             inputQueue.BatchCompleted.Subscribe(_ => Options.Transport.Flush()));
+        bootTransition = default;
 
         IObservable<Input> Perform(Effect effect)
         {

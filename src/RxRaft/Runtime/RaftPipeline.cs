@@ -43,7 +43,7 @@ public static class RaftPipeline
         });
     }
 
-    /// <summary>Runs a node with a given input queue and clock.</summary>
+    /// <summary>Runs a node with a given input queue and clock. Subscribe only once.</summary>
     /// <param name="boot">The first transition.</param>
     /// <param name="inputSources">All inputs from outside the pipeline.</param>
     /// <param name="perform">Performs one effect, as in the public overload.</param>
@@ -62,26 +62,34 @@ public static class RaftPipeline
         Observable.Create<Transition>(observer =>
         {
             var feedback = new Subject<Input>();        // ticks, and the results of effects
-            var transitions = inputQueue
-                .ProcessInputs(inputSources with { Local = inputSources.Local.Add(feedback) }, now)
-                .Scan(boot, (last, input) => step(last.State, input))
-                .Prepend(boot)
-                .Publish();
+            var inputs = inputQueue.ProcessInputs(inputSources with { Local = inputSources.Local.Add(feedback) }, now);
+
+            // Not Prepend(boot): that operator would keep the recovered log in memory as long as the node runs.
+            var transitions = Observable.Create<Transition>(steps =>
+            {
+                steps.OnNext(boot);
+                return inputs.Scan(boot, (last, input) => step(last.State, input)).Subscribe(steps);
+            }).Publish();
 
             var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Settings.Limits.BacklogLimit / 16);
             var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue, mergeLimit);
 
             // Ticks subscribe after Connect and miss the first `boot`, so it is repeated for them.
-            var ticks = transitions.Select(transition => transition.State).Prepend(boot.State).ScheduleTicks(now, timers);
+            var ticks = transitions.Select(GetTimes).Prepend(GetTimes(boot)).ScheduleTicks(now, timers);
 
             // The order matters: observers see a step before its effects start, and ticks start only when the pipeline can receive them.
-            return new CompositeDisposable(
+            var subscriptions = new CompositeDisposable(
                 transitions.Subscribe(observer),
                 effectResults.Subscribe(feedback),
                 transitions.Connect(),
                 ticks.Subscribe(feedback),
                 inputQueue.Open());
+            boot = default;                             // nor may the lambdas keep that log
+            return subscriptions;
         });
+
+    private static (MonotonicTime Now, MonotonicTime NextDeadline) GetTimes(Transition transition) =>
+        (transition.State.Now, transition.State.NextDeadline);
 
     /// <summary>Emits a tick when a deadline of the state has passed.</summary>
     /// <remarks>
@@ -89,7 +97,7 @@ public static class RaftPipeline
     /// state sets the next one. A timer that fires too early, as real timers may, is set again.
     /// </remarks>
     private static IObservable<Input> ScheduleTicks(
-        this IObservable<NodeState> states, Func<MonotonicTime> now, IScheduler scheduler) =>
+        this IObservable<(MonotonicTime Now, MonotonicTime NextDeadline)> states, Func<MonotonicTime> now, IScheduler scheduler) =>
         states
             .Scan(MonotonicTime.Zero, (timerDue, state) =>
                 timerDue <= state.Now || state.NextDeadline < timerDue ? state.NextDeadline : timerDue)
