@@ -12,11 +12,6 @@ public sealed record ClockState(Option<TimeSpan> WallClockStart, LogPosition Las
 {
     /// <summary>The state of a node without a wall clock, at its start.</summary>
     public static readonly ClockState Initial = new(None, LogPosition.Zero, []);
-
-    /// <summary>Returns the wall clock at a time of the node, in whole milliseconds since the year 1; 0 if there is none.</summary>
-    internal long GetWallClock(MonotonicTime now) => WallClockStart.IsNone
-        ? 0
-        : Math.Clamp((((TimeSpan)WallClockStart) + now.SinceStart).Ticks / TimeSpan.TicksPerMillisecond, 0, Payload.Command.MaxWallClock);
 }
 
 /// <summary>The range in which another node's wall clock was at this node's <see cref="MonotonicTime.Zero"/>.</summary>

@@ -14,6 +14,15 @@ internal static class ReplicatedClock
             ? command
             : command with { TimeSincePrevious = state.Now - state.LastCommandTime, WallClock = state.Clock.GetWallClock(state.Now) };
 
+    /// <summary>Returns the wall clock at a time of the node, in whole milliseconds since the year 1; 0 if there is none.</summary>
+    public static long GetWallClock(this ClockState clock, MonotonicTime now)
+    {
+        if (clock.WallClockStart.IsNone) return 0;
+
+        var sinceYearOne = (TimeSpan)clock.WallClockStart + now.SinceStart;
+        return Math.Clamp(sinceYearOne.Ticks / TimeSpan.TicksPerMillisecond, 0, Payload.Command.MaxWallClock);
+    }
+
     /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>
     public static MonotonicTime GetTimeAfter(NodeState state, LogEntries entries)
     {
