@@ -38,7 +38,7 @@ internal sealed class StoredOutcomeFormat<TResult>(
 
     public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome) => Write(writer, results: writer, outcome);
 
-    /// <summary>Writes the bytes of a result to <paramref name="results"/>, and all else, including their length, to the writer.</summary>
+    /// <summary>Writes an outcome in two parts: the bytes of its result, and a header with everything else.</summary>
     public void Write(IBufferWriter<byte> writer, IBufferWriter<byte> results, RequestOutcome<TResult> outcome)
     {
         if (outcome is RequestOutcome<TResult>.Failed(var type, var message))

@@ -44,9 +44,9 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     }
 
     /// <summary>Adds the next entry.</summary>
-    /// <param name="applied">Null unless it is a command that the state machine has applied.</param>
-    /// <param name="resultSize">The bytes that its result counts.</param>
-    /// <param name="entry">Its position.</param>
+    /// <param name="applied">The entry's command, if the state machine has applied one.</param>
+    /// <param name="resultSize">The estimated size of the command's result, in bytes.</param>
+    /// <param name="entry">The position of the entry.</param>
     /// <param name="state">The state after it.</param>
     /// <param name="isUpgrade">Whether the entry has changed the state without a command.</param>
     public void Append(in AppliedCommand<TResult>? applied, int resultSize, LogPosition entry, TState state, bool isUpgrade)
@@ -106,7 +106,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
         }
     }
 
-    /// <summary>Call it within the lock, so that observers and <see cref="Latest"/> never disagree.</summary>
+    /// <summary>Sets and publishes the state. Call it within the lock, so that a new stream misses no state.</summary>
     private void SetLatest(LogPosition entry, TState state)
     {
         latest = (entry, state);
