@@ -25,7 +25,7 @@ public sealed class PurityTests
     private static readonly Type[] Accumulators =
     [
         typeof(ReplicatedStateBuilder<,>),
-        .. new[] { "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "KeyQueueFormat`1", "StoredOutcomeFormat`1", "CountingWriter" }
+        .. new[] { "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "StoredOutcomeFormat`1", "CountingWriter" }
             .Select(name => Core.GetType($"RxRaft.Protocol.{name}", throwOnError: true)!),
     ];
 

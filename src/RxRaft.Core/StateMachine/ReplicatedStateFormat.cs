@@ -25,11 +25,10 @@ internal static class ReplicatedStateFormat
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
     /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call. Throws to drop it.</param>
-    /// <param name="keys">Has written the earlier snapshots of this state machine, and need not verify their results again.</param>
     /// <returns>The results that were left out.</returns>
     public static Option<DroppedResults> Write<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, IBufferWriter<byte> writer,
-        Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null, KeyQueueFormat<TResult>? keys = null)
+        Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
         WriteNumber(writer, Version);
@@ -40,7 +39,7 @@ internal static class ReplicatedStateFormat
 
         WriteNumber(writer, (ulong)replica.KeyedResults.ForgottenUntil.Ticks);
         WriteNumber(writer, (ulong)replica.KeyedResults.Queues.Count);
-        foreach (var queue in replica.KeyedResults.Queues) (keys ?? new()).Write(writer, outcomes, queue);
+        foreach (var queue in replica.KeyedResults.Queues) KeyQueueFormat<TResult>.Write(writer, outcomes, queue);
 
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
         foreach (var (id, session) in replica.Sessions.ById)

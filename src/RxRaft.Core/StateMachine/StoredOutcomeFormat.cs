@@ -34,8 +34,6 @@ internal sealed class StoredOutcomeFormat<TResult>(
     /// <summary>The results that were dropped so far.</summary>
     public Option<DroppedResults> Dropped { get; private set; }
 
-    public int DroppedCount => Dropped.Match(dropped => dropped.Count, 0);
-
     public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome) => Write(writer, results: writer, outcome);
 
     /// <summary>Writes an outcome in two parts: the bytes of its result, and a header with everything else.</summary>

@@ -11,12 +11,10 @@ namespace RxRaft;
 /// </param>
 internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, long maxBytes)
 {
-    private readonly KeyQueueFormat<TResult> keys = new();
-
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
     public Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer) =>
-        ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult, keys);
+        ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
 
     /// <summary>Writes a snapshot into memory, and checks it.</summary>
     /// <inheritdoc cref="Write" path="/returns"/>

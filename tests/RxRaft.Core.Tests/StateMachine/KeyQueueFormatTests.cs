@@ -3,15 +3,13 @@ using System.Linq;
 
 namespace RxRaft.Tests;
 
-/// <summary>§6.3: a snapshot contains the idempotency keys, in little space and with little work.</summary>
+/// <summary>§6.3: a snapshot contains the idempotency keys, in little space.</summary>
 public class KeyQueueFormatTests
 {
     private const int ChunkLength = KeyQueue<string?>.ChunkLength;
 
-    private readonly KeyQueueFormat<string?> format = new();
     private readonly IndexedKeyQueue<string?> queue = new(Ms(100), featureLevel: 1);
     private readonly Random random = new(1);
-    private int verifiedCount;
     private string? unreadable;
 
     [Theory]
@@ -30,18 +28,6 @@ public class KeyQueueFormatTests
             Assert.Equal(GetKeys(queue.ToImmutable()), GetKeys(read));
             Assert.True(bytes.End);
         }
-    }
-
-    [Fact]
-    public void Results_of_a_full_chunk_are_serialized_for_one_snapshot_only()
-    {
-        Add(2 * ChunkLength + 10);
-        Write(out _);
-        verifiedCount = 0;
-
-        Write(out _);
-
-        Assert.Equal(10, verifiedCount);
     }
 
     [Fact]
@@ -78,15 +64,14 @@ public class KeyQueueFormatTests
 
     private StoredOutcomeFormat<string?> CreateOutcomes() => new(TextStateMachine.Instance.ResultSerializer, 1, (result, _) =>
     {
-        verifiedCount++;
         if (result == unreadable) throw new FormatException();
     });
 
     private byte[] Write(out int droppedCount)
     {
         var (buffer, outcomes) = (new ArrayBufferWriter<byte>(), CreateOutcomes());
-        format.Write(buffer, outcomes, queue.ToImmutable());
-        droppedCount = outcomes.DroppedCount;
+        KeyQueueFormat<string?>.Write(buffer, outcomes, queue.ToImmutable());
+        droppedCount = outcomes.Dropped.Match(dropped => dropped.Count, 0);
         return buffer.WrittenSpan.ToArray();
     }
 }

@@ -1,13 +1,11 @@
 using System.Buffers;
 using System.IO.Compression;
-using System.Runtime.CompilerServices;
 using static RxRaft.Protocol.SnapshotBytes;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Writes and reads the idempotency keys of snapshots. Use one instance for all snapshots. Not thread-safe.</summary>
+/// <summary>Writes and reads the idempotency keys of snapshots.</summary>
 /// <remarks>
-/// A key is in all snapshots of its lifetime. So the compressed outcomes of a full chunk, which never changes, are kept for the next one.
 /// <code>
 /// lifetime, feature level, number of keys
 /// for each group of keys:  number of keys, length of the outcomes, block with the outcomes; in Brotli if it is shorter
@@ -18,19 +16,14 @@ namespace RxRaft.Protocol;
 /// The headers are nearly all the same, so they compress best if no results lie between them.
 /// </remarks>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's span-based methods are pure.")]
-internal sealed class KeyQueueFormat<TResult>
+internal static class KeyQueueFormat<TResult>
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
 
     /// <summary>A group ends with its chunk, or when its outcomes have this size.</summary>
     private const int GroupBytes = 256 << 10;
 
-    /// <summary>Larger groups are created anew each time, because they would add too much to the memory of their keys.</summary>
-    private const int MaxKeptBytes = 32 * ChunkLength;
-
     private const int FastQuality = 2, WindowBits = 16;
-
-    private readonly ConditionalWeakTable<KeyedResult<TResult>[], Group> fullChunks = [];
 
     public static KeyQueue<TResult> Read(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
     {
@@ -41,7 +34,7 @@ internal sealed class KeyQueueFormat<TResult>
         return queue.ToImmutable();
     }
 
-    public void Write(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyQueue<TResult> queue)
+    public static void Write(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyQueue<TResult> queue)
     {
         WriteNumber(writer, (ulong)queue.Lifetime.Ticks);
         WriteNumber(writer, (ulong)queue.FeatureLevel);
@@ -52,12 +45,7 @@ internal sealed class KeyQueueFormat<TResult>
         {
             var (chunk, start) = (queue.Chunks[next / ChunkLength], next % ChunkLength);
             var keys = chunk.AsSpan(start, Math.Min(ChunkLength - start, end - next));
-            if (keys.Length < ChunkLength || !fullChunks.TryGetValue(chunk, out var group))
-            {
-                group = CreateGroup(keys, queue.FeatureLevel, outcomes, headers, results);
-                if (group is { Count: ChunkLength, Outcomes.Length: <= MaxKeptBytes, HasDropped: false }) fullChunks.Add(chunk, group);
-            }
-
+            var group = CreateGroup(keys, queue.FeatureLevel, outcomes, headers, results);
             WriteGroup(writer, group, keys[..group.Count]);
             next += group.Count;
         }
@@ -68,7 +56,7 @@ internal sealed class KeyQueueFormat<TResult>
         ReadOnlySpan<KeyedResult<TResult>> keys, int featureLevel, StoredOutcomeFormat<TResult> outcomes,
         ArrayBufferWriter<byte> headers, ArrayBufferWriter<byte> results)
     {
-        var (count, previous, droppedBefore) = (0, TimeSpan.Zero, outcomes.DroppedCount);
+        var (count, previous) = (0, TimeSpan.Zero);
         headers.ResetWrittenCount();
         results.ResetWrittenCount();
         for (; count < keys.Length && headers.WrittenCount + results.WrittenCount < GroupBytes; count++)
@@ -81,7 +69,7 @@ internal sealed class KeyQueueFormat<TResult>
         var plain = new ArrayBufferWriter<byte>(MaxNumberLength + headers.WrittenCount + results.WrittenCount);
         WriteBlock(plain, headers.WrittenSpan);
         plain.Write(results.WrittenSpan);
-        return new(count, plain.WrittenCount, Compress(plain.WrittenSpan), HasDropped: outcomes.DroppedCount > droppedBefore);
+        return new(count, plain.WrittenCount, Compress(plain.WrittenSpan));
     }
 
     /// <summary>Returns the same bytes if they do not become shorter, and in a browser, where .NET has no Brotli.</summary>
@@ -135,6 +123,5 @@ internal sealed class KeyQueueFormat<TResult>
     /// <param name="Count">The number of keys.</param>
     /// <param name="Length">Of the outcomes before their compression, in bytes.</param>
     /// <param name="Outcomes">As the snapshot has them.</param>
-    /// <param name="HasDropped">Whether a result was left out. Each snapshot tries it again, and reports that.</param>
-    private sealed record Group(int Count, int Length, byte[] Outcomes, bool HasDropped);
+    private sealed record Group(int Count, int Length, byte[] Outcomes);
 }
