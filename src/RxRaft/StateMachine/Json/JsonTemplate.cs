@@ -51,10 +51,7 @@ internal sealed class JsonTemplate
 
         Span<byte> json = stackalloc byte[MaxWrittenBytes];
         var free = json;
-        if (!JsonScalar.TryAppend(ref free, start)) return false;
-        foreach (var member in members)
-            if (!JsonScalar.TryAppend(ref free, member.Prefix) || !JsonScalar.TryWrite(ref free, member.GetValue!(value))) return false;
-        if (!JsonScalar.TryAppend(ref free, end)) return false;
+        if (!TryFill(ref free, value)) return false;
 
         writer.Write(json[..^free.Length]);
         return true;
@@ -82,6 +79,15 @@ internal sealed class JsonTemplate
         {
             return false;
         }
+    }
+
+    /// <remarks>.NET fully optimizes a method with both a loop and <c>stackalloc</c> at its first call, which delays the start.</remarks>
+    private bool TryFill(ref Span<byte> free, object value)
+    {
+        if (!JsonScalar.TryAppend(ref free, start)) return false;
+        foreach (var member in members)
+            if (!JsonScalar.TryAppend(ref free, member.Prefix) || !JsonScalar.TryWrite(ref free, member.GetValue!(value))) return false;
+        return JsonScalar.TryAppend(ref free, end);
     }
 
     private static bool TrySkip(ref ReadOnlySpan<byte> json, ReadOnlySpan<byte> text)
