@@ -98,14 +98,14 @@ public sealed record ProtocolSettings(
     /// <summary>
     /// The quorum response time below which replication to some followers is deferred. While a quorum answers faster than
     /// this, the leader sends new entries at once only to as many followers as a quorum needs. The other followers get them
-    /// in batches, about a millisecond later. 0 sends all entries to all followers at once. Default: 200 µs.
+    /// 16 at a time, or when nothing has been committed for twice this time. 0 sends all entries to all followers at once. Default: 1 ms.
     /// </summary>
     /// <remarks>
-    /// On a fast network, each message costs both nodes more than the entry in it. On a slow network, response times vary
-    /// more, and it is better to use the first replies that arrive. Disadvantage: if the leader fails, a follower may lack the last
-    /// entries, and only a node that has them can become leader.
+    /// On a fast network, each message and each fsync costs more than the entry in it. On a slow network, response times vary
+    /// more, and it is better to use the first replies that arrive. Disadvantages: if a follower stalls, commits wait up to twice this time
+    /// for another one. And if the leader fails, a follower may lack the last entries, and only a node that has them can become leader.
     /// </remarks>
-    public TimeSpan DeferredReplicationThreshold { get; init; } = TimeSpan.FromMicroseconds(200);
+    public TimeSpan DeferredReplicationThreshold { get; init; } = TimeSpan.FromMilliseconds(1);
 
     /// <summary>
     /// The default settings, with or without a host: election timeouts of 1 to 2 s, which tolerate packet loss and busy computers, a
@@ -185,8 +185,8 @@ public sealed record ProtocolSettings(
                 $"{Describe(nameof(SessionLifetime), SessionLifetime)}: it must be above 0 ms and at most one day"),
             (StateCheckInterval < TimeSpan.Zero,
                 $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"),
-            (DeferredReplicationThreshold < TimeSpan.Zero,
-                $"{Describe(nameof(DeferredReplicationThreshold), DeferredReplicationThreshold)}: it must be at least 0 ms"))
+            (DeferredReplicationThreshold < TimeSpan.Zero || DeferredReplicationThreshold > MaxAllowedTimeout,
+                $"{Describe(nameof(DeferredReplicationThreshold), DeferredReplicationThreshold)}: it must be from 0 ms to one day"))
             .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>

@@ -91,12 +91,12 @@ public abstract record Role
         /// </summary>
         public (LogIndex DurableIndex, TimeSpan StallDuration) StorageProgress { get; init; }
 
-        /// <summary>
-        /// When the followers with deferred replication get the entries they lack; <see cref="MonotonicTime.Never"/> if there
-        /// are none.
-        /// </summary>
+        /// <summary>Until this time, exclusive, entries may be deferred for followers that no quorum needs. Quick commits move it.</summary>
         /// <remarks>See <see cref="ProtocolSettings.DeferredReplicationThreshold"/>.</remarks>
-        public MonotonicTime DeferralDeadline { get; init; } = MonotonicTime.Never;
+        public MonotonicTime DeferralDeadline { get; init; }
+
+        /// <summary>Whether a follower lacks entries that it gets at the <see cref="DeferralDeadline"/> at the latest.</summary>
+        public bool HasDeferredEntries { get; init; }
 
         /// <summary>The time of the latest <see cref="Input.LinkBusy"/> for each follower that has had one.</summary>
         public NodeMap<MonotonicTime> LinksBusyAt { get; init; } = [];

@@ -50,7 +50,7 @@ public class ProtocolSettingsTests
         var (limits, snapshots) = (Defaults.Limits, Defaults.Snapshots);
 
         Assert.Equal(
-            (0.05, true, false, Ms(0.2)),
+            (0.05, true, false, Ms(1)),
             (Defaults.ClockDriftBound, Defaults.ForwardProposals, Defaults.LeaseReads, Defaults.DeferredReplicationThreshold));
         Assert.Equal((50_000, 16_777_216L, 1_000), (snapshots.Entries, snapshots.Bytes, snapshots.TrailingEntries));
         Assert.Equal(
@@ -80,7 +80,7 @@ public class ProtocolSettingsTests
     [Fact]
     public void Negative_deferred_replication_threshold_is_reported() =>
         Assert.Equal(
-            "DeferredReplicationThreshold is -0.1 ms: it must be at least 0 ms",
+            "DeferredReplicationThreshold is -0.1 ms: it must be from 0 ms to one day",
             Assert.Single((Defaults with { DeferredReplicationThreshold = Ms(-0.1) }).FindProblems()));
 
     [Theory]

@@ -7,41 +7,41 @@ namespace RxRaft.Protocol;
 /// </summary>
 /// <remarks>
 /// An addition to the batching of §10.2.2. Some Paxos implementations also contact only a quorum first. Safety does not
-/// depend on it: the effect is the same as if messages to the follower took a millisecond longer. But if the leader
-/// fails, such a follower may lack the last entries, and then cannot be elected.
+/// depend on it: the effect is the same as if messages to the follower took longer. But if the leader fails, such a follower may lack
+/// the last entries, and then cannot be elected.
 /// </remarks>
 internal static class DeferredReplication
 {
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(1);
-
     /// <summary>As soon as a follower lacks this many entries, they are sent without further delay.</summary>
-    private const int MaxDeferredEntries = 32;
+    private const int MaxDeferredEntries = 16;
+
+    /// <summary>Allows deferring until the next commit is overdue, if this one was quick and included the leader's own storage.</summary>
+    /// <remarks>The deadline leaves a client one threshold to send its next command, and the quorum another to store it.</remarks>
+    public static NodeState OnCommitAdvanced(NodeState state, Leader leader)
+    {
+        var threshold = state.Settings.DeferredReplicationThreshold;
+        if (leader.QuorumResponseTime >= threshold || state.DurableIndex < state.CommitIndex) return state;
+
+        return state with { Role = leader with { DeferralDeadline = state.Now + 2 * threshold } };
+    }
 
     /// <summary>Whether the leader may delay the entries that a follower lacks.</summary>
     public static bool CanDefer(NodeState state, FollowerProgress.Replicate follower) =>
         state.Role is Leader leader
-        && leader.QuorumResponseTime < state.Settings.DeferredReplicationThreshold
-        && state.Now < leader.LastQuorumContact + MaxDelay              // after a pause, all followers get entries at once
         && state.Now < leader.DeferralDeadline
         && follower.NextIndex > follower.AwaitedCommitIndex             // no client of this follower waits for the entries
         && state.Log.LastIndex.Next < follower.NextIndex + MaxDeferredEntries
         && state.Configuration is ClusterConfiguration.Simple(var voters, _)
         && IsQuorumWithout(state.Self, leader, follower, voters);
 
-    /// <summary>
-    /// Sets the deadline for sending deferred entries, or clears it if there are none. Called after all other pending entries
-    /// have been sent.
-    /// </summary>
-    public static Transition UpdateDeferralDeadline(NodeState state, Leader leader)
+    /// <summary>Records whether entries wait for the deadline. Called after all other pending entries have been sent.</summary>
+    public static Transition RecordDeferredEntries(NodeState state, Leader leader)
     {
         var hasDeferred = leader.AnyFollower(state, static (state, progress) =>
             progress is FollowerProgress.Replicate follower && Replication.CanSendEntries(state, follower));
-        if (hasDeferred == (leader.DeferralDeadline != MonotonicTime.Never)) return state.ToTransition();
-
-        return (state with
-        {
-            Role = leader with { DeferralDeadline = hasDeferred ? state.Now + MaxDelay : MonotonicTime.Never },
-        }).ToTransition();
+        return hasDeferred == leader.HasDeferredEntries
+            ? state.ToTransition()
+            : (state with { Role = leader with { HasDeferredEntries = hasDeferred } }).ToTransition();
     }
 
     /// <summary>Whether the leader and the voters ahead of this follower form a quorum.</summary>

@@ -45,7 +45,7 @@ internal static class Replication
 
         return leader.AnyFollower(state, NeedsAppend)
             ? StartRound(state, leader, NeedsAppend).Then(SendPendingEntries)
-            : DeferredReplication.UpdateDeferralDeadline(state, leader);
+            : DeferredReplication.RecordDeferredEntries(state, leader);
     }
 
     /// <summary>Records that clients of a follower wait until the follower's commit index has reached an index.</summary>

@@ -4,8 +4,8 @@ using static RxRaft.Protocol.RaftMessage;
 namespace RxRaft.Tests;
 
 /// <summary>
-/// While a quorum replies quickly, only the followers needed for it receive new entries at once. The others receive them up
-/// to a millisecond later.
+/// While a quorum replies quickly, only the followers needed for it receive new entries at once. The others receive them in
+/// batches, or as soon as a commit is overdue.
 /// </summary>
 public class DeferredReplicationTests
 {
@@ -14,15 +14,16 @@ public class DeferredReplicationTests
     [Fact]
     public void Follower_not_needed_for_quorum_receives_entries_later_in_one_message()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs);
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2);
 
         var first = Propose(leader);
-        var second = Propose(first.State.AcknowledgedBy(S2, FastReplyMs));
-        var deferred = second.State.AcknowledgedBy(S2, FastReplyMs).TickAtDeadline();
+        var second = Propose(first.State.Persisted().State.AcknowledgedBy(S2, FastReplyMs));
+        var committed = second.State.Persisted().State.AcknowledgedBy(S2, FastReplyMs);
+        var deferred = committed.TickAtDeadline();
 
         Assert.Equal([S2], first.ReceiversOf<AppendEntries>());
         Assert.Equal([S2], second.ReceiversOf<AppendEntries>());
-        Assert.Equal(first.State.Now + Ms(1), second.State.NextDeadline);
+        Assert.Equal(committed.Now + Ms(2), committed.NextDeadline);
         Assert.Equal([S3], deferred.ReceiversOf<AppendEntries>());
         Assert.Equal(2, Assert.Single(deferred.AppendsTo(S3)).Entries.Count);
     }
@@ -30,11 +31,11 @@ public class DeferredReplicationTests
     [Fact]
     public void Next_deadline_is_the_heartbeat_after_deferred_entries_are_sent()
     {
-        var leader = Propose(Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs)).State;
+        var leader = Propose(CommitQuickly(Given.EstablishedLeader(), S2)).State;
 
         var after = leader.TickAtDeadline().State;
 
-        Assert.Equal(MonotonicTime.Never, after.GetLeaderRole().DeferralDeadline);
+        Assert.False(after.GetLeaderRole().HasDeferredEntries);
         Assert.Equal(after.GetLeaderRole().HeartbeatDeadline, after.NextDeadline);
         Assert.True(after.NextDeadline > after.Now);
     }
@@ -42,7 +43,7 @@ public class DeferredReplicationTests
     [Fact]
     public void All_followers_receive_entries_at_once_if_replies_are_slow()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, afterMs: 0.2);
+        var leader = Given.EstablishedLeader().Propose(8).State.Persisted().State.AcknowledgedBy(S2, afterMs: 1);
 
         Assert.Equal([S2, S3], Propose(leader).ReceiversOf<AppendEntries>());
     }
@@ -51,9 +52,9 @@ public class DeferredReplicationTests
     public void Silent_follower_is_deferred_as_soon_as_another_one_has_replied()
     {
         // S2 does not reply any more
-        var leader = Propose(Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs)).State;
+        var leader = Propose(CommitQuickly(Given.EstablishedLeader(), S2)).State;
 
-        var answered = leader.TickAtDeadline().State.AcknowledgedBy(S3, FastReplyMs);
+        var answered = leader.Persisted().State.TickAtDeadline().State.AcknowledgedBy(S3, FastReplyMs);
 
         Assert.Equal([S3], Propose(answered).ReceiversOf<AppendEntries>());
     }
@@ -61,8 +62,7 @@ public class DeferredReplicationTests
     [Fact]
     public void Quorum_of_five_voters_needs_two_followers()
     {
-        var leader = Given.EstablishedLeader(cluster: ClusterOf(5)).Propose(8).State.AcknowledgedBy(S5, FastReplyMs / 2)
-            .AcknowledgedBy(S4, FastReplyMs / 2);
+        var leader = CommitQuickly(Given.EstablishedLeader(cluster: ClusterOf(5)), S5, S4);
 
         Assert.Equal([S4, S5], Propose(leader).ReceiversOf<AppendEntries>());
     }
@@ -72,8 +72,7 @@ public class DeferredReplicationTests
     {
         var cluster = new ClusterConfiguration.Simple(toSet(Seq(S1, S3, S4)), toSet(Seq1(S2)));
 
-        var leader = Given.EstablishedLeader(cluster: cluster).Propose(8).State.AcknowledgedBy(S2, FastReplyMs / 2)
-            .AcknowledgedBy(S4, FastReplyMs / 2);
+        var leader = CommitQuickly(Given.EstablishedLeader(cluster: cluster), S2, S4);
 
         Assert.Equal([S4], Propose(leader).ReceiversOf<AppendEntries>());
     }
@@ -81,7 +80,7 @@ public class DeferredReplicationTests
     [Fact]
     public void Follower_with_waiting_clients_receives_their_entries_at_once()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs);
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2);
 
         var forwarded = leader.Receive(S3, new Forward(leader.CurrentTerm, Seq1(Samples.Proposal(7))), FastReplyMs);
 
@@ -89,12 +88,12 @@ public class DeferredReplicationTests
     }
 
     [Fact]
-    public void Thirty_two_missing_entries_are_sent_at_once()
+    public void Sixteen_missing_entries_are_sent_at_once()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs).AcknowledgedBy(S3, FastReplyMs);
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2).AcknowledgedBy(S3, FastReplyMs);
 
-        Assert.Equal([S2], Propose(leader, commands: 31).ReceiversOf<AppendEntries>());
-        Assert.Equal([S2, S3], Propose(leader, commands: 32).ReceiversOf<AppendEntries>());
+        Assert.Equal([S2], Propose(leader, commands: 15).ReceiversOf<AppendEntries>());
+        Assert.Equal([S2, S3], Propose(leader, commands: 16).ReceiversOf<AppendEntries>());
     }
 
     [Fact]
@@ -103,6 +102,7 @@ public class DeferredReplicationTests
         var cluster = new ClusterConfiguration.Joint(toSet(Seq(S1, S2, S3)), toSet(Seq(S1, S2, S4)), []);
 
         var leader = Given.Leader(cluster: cluster).AcknowledgedBy(S2, FastReplyMs).AcknowledgedBy(S3, FastReplyMs);    // not committed yet
+        leader = leader with { Role = leader.GetLeaderRole() with { DeferralDeadline = leader.Now + Ms(2) } };
 
         Assert.Equal([S2, S3], Propose(leader).ReceiversOf<AppendEntries>());
     }
@@ -112,8 +112,7 @@ public class DeferredReplicationTests
     {
         var leader = Given.EstablishedLeader();
         var untilHeartbeat = leader.GetLeaderRole().HeartbeatDeadline - leader.Now;
-        leader = leader.TickAfter(untilHeartbeat.TotalMilliseconds - 1 - 3 * FastReplyMs).State
-            .Propose(8).State.AcknowledgedBy(S2, FastReplyMs);
+        leader = CommitQuickly(leader.TickAfter(untilHeartbeat.TotalMilliseconds - 1 - 3 * FastReplyMs).State, S2);
 
         var proposed = Propose(leader);
         var heartbeat = proposed.State.TickAt(leader.GetLeaderRole().HeartbeatDeadline);
@@ -127,28 +126,47 @@ public class DeferredReplicationTests
     [Fact]
     public void All_followers_receive_entries_at_once_after_a_pause()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs).AcknowledgedBy(S3, FastReplyMs);
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2).AcknowledgedBy(S3, FastReplyMs);
 
         Assert.Equal([S2], Propose(leader).ReceiversOf<AppendEntries>());
-        Assert.Equal([S2, S3], leader.Propose(8).ReceiversOf<AppendEntries>());                           // 1 ms later
+        Assert.Equal([S2, S3], Propose(leader.TickAfter(2).State).ReceiversOf<AppendEntries>());
     }
 
     [Fact]
-    public void Deferred_entries_are_sent_with_the_next_ones_after_a_millisecond()
+    public void Entries_stay_deferred_as_long_as_commits_are_quick()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs);
-        var first = Propose(leader).State;
+        var leader = Enumerable.Range(0, 10).Aggregate(Given.EstablishedLeader(), (state, _) => CommitQuickly(state, S2));
 
-        var fifth = Enumerable.Range(0, 4).Aggregate(first, (state, _) => Propose(state.AcknowledgedBy(S2, FastReplyMs)).State);
-        var sixth = Propose(fifth.AcknowledgedBy(S2, FastReplyMs));                                        // 1 ms after the first
+        var proposed = Propose(leader);
 
-        Assert.Equal(6, Assert.Single(sixth.AppendsTo(S3)).Entries.Count);
+        Assert.Equal([S2], proposed.ReceiversOf<AppendEntries>());
+        Assert.Equal(10, Assert.Single(proposed.State.TickAtDeadline().AppendsTo(S3)).Entries.Count);
+    }
+
+    [Fact]
+    public void Quick_replies_do_not_move_the_deadline_while_the_storage_of_the_leader_stalls()
+    {
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2);
+
+        var stalled = Enumerable.Range(0, 5).Aggregate(leader, (state, _) => Propose(state).State.AcknowledgedBy(S2, FastReplyMs));
+
+        Assert.Equal(leader.Now + Ms(2), stalled.NextDeadline);
+        Assert.Equal([S3], stalled.TickAtDeadline().ReceiversOf<AppendEntries>());
+    }
+
+    [Fact]
+    public void Leader_whose_storage_is_slower_than_the_followers_defers_none()
+    {
+        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S2, FastReplyMs).AcknowledgedBy(S3, FastReplyMs);
+
+        Assert.Equal(leader.LastLog.Index, leader.CommitIndex);
+        Assert.Equal([S2, S3], Propose(leader).ReceiversOf<AppendEntries>());
     }
 
     [Fact]
     public void Overloaded_follower_does_not_count_toward_quorum()
     {
-        var leader = Given.EstablishedLeader().Propose(8).State.AcknowledgedBy(S3, FastReplyMs).AcknowledgedBy(S2, FastReplyMs);
+        var leader = CommitQuickly(Given.EstablishedLeader(), S3).AcknowledgedBy(S2, FastReplyMs);
         var overloaded = new AppendEntriesReply(
             leader.CurrentTerm, leader.Round.Next, new AppendResult.Overloaded(leader.LastLog.Index));
 
@@ -162,10 +180,14 @@ public class DeferredReplicationTests
     {
         var settings = Given.Settings with { DeferredReplicationThreshold = TimeSpan.Zero };
 
-        var leader = Given.EstablishedLeader(settings: settings).Propose(8).State.AcknowledgedBy(S2, afterMs: 0);
+        var leader = Given.EstablishedLeader(settings: settings).Propose(8).State.Persisted().State.AcknowledgedBy(S2, afterMs: 0);
 
         Assert.Equal([S2, S3], Propose(leader).ReceiversOf<AppendEntries>());
     }
+
+    /// <summary>A millisecond later, the leader stores a command, and these followers acknowledge it quickly.</summary>
+    private static NodeState CommitQuickly(NodeState leader, params NodeId[] followers) =>
+        followers.Aggregate(leader.Propose(8).State.Persisted().State, (state, follower) => state.AcknowledgedBy(follower, FastReplyMs));
 
     /// <summary>Clients propose commands so soon after the previous input that entries may still be deferred.</summary>
     private static Transition Propose(NodeState leader, int commands = 1) =>
