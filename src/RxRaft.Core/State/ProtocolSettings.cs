@@ -96,14 +96,15 @@ public sealed record ProtocolSettings(
     public bool LeaseReads { get; init; }
 
     /// <summary>
-    /// The quorum response time below which replication to some followers is deferred. While a quorum answers faster than
+    /// The commit time below which replication to some followers is deferred. While commits are faster than
     /// this, the leader sends new entries at once only to as many followers as a quorum needs. The other followers get them
     /// 16 at a time, or when nothing has been committed for twice this time. 0 sends all entries to all followers at once. Default: 1 ms.
     /// </summary>
     /// <remarks>
     /// On a fast network, each message and each fsync costs more than the entry in it. On a slow network, response times vary
-    /// more, and it is better to use the first replies that arrive. Disadvantages: if a follower stalls, commits wait up to twice this time
-    /// for another one. And if the leader fails, a follower may lack the last entries, and only a node that has them can become leader.
+    /// more, and it is better to use the first replies that arrive. Disadvantages: if a follower or the leader's disk stalls, commits wait
+    /// up to twice this time for another follower. The state of a deferred follower can be 32 times this time behind. And if the leader
+    /// fails, such a follower may lack the last entries, and only a node that has them can become leader.
     /// </remarks>
     public TimeSpan DeferredReplicationThreshold { get; init; } = TimeSpan.FromMilliseconds(1);
 

@@ -91,11 +91,11 @@ public abstract record Role
         /// </summary>
         public (LogIndex DurableIndex, TimeSpan StallDuration) StorageProgress { get; init; }
 
-        /// <summary>Until this time, exclusive, entries may be deferred for followers that no quorum needs. Quick commits move it.</summary>
+        /// <summary>Before this time, entries may be deferred for followers that no quorum needs. Quick commits move it.</summary>
         /// <remarks>See <see cref="ProtocolSettings.DeferredReplicationThreshold"/>.</remarks>
         public MonotonicTime DeferralDeadline { get; init; }
 
-        /// <summary>Whether a follower lacks entries that it gets at the <see cref="DeferralDeadline"/> at the latest.</summary>
+        /// <summary>Whether entries are deferred, so that the leader needs a tick at the <see cref="DeferralDeadline"/>.</summary>
         public bool HasDeferredEntries { get; init; }
 
         /// <summary>The time of the latest <see cref="Input.LinkBusy"/> for each follower that has had one.</summary>

@@ -78,6 +78,11 @@ public class ProtocolSettingsTests
     }
 
     [Fact]
+    public void Deferred_replication_threshold_above_one_day_is_reported() => Assert.EndsWith(
+        "it must be from 0 ms to one day",
+        Assert.Single((Defaults with { DeferredReplicationThreshold = TimeSpan.MaxValue }).FindProblems()));
+
+    [Fact]
     public void Negative_deferred_replication_threshold_is_reported() =>
         Assert.Equal(
             "DeferredReplicationThreshold is -0.1 ms: it must be from 0 ms to one day",

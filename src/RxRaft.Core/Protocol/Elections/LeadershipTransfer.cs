@@ -40,6 +40,7 @@ internal static class LeadershipTransfer
         var transfer = new PendingTransfer(request, target, deadline, IsTargetNotified: false, HeldProposals: [], HeldSize: 0);
         return WithRequests(state, leader, leader.Requests with { Transfer = transfer })
             .WithReason(new Reason.TransferStarted(state.Self, target))
+            .Then(Replication.SendPendingEntries)
             .Then(NotifyTargetIfCaughtUp);
     }
 

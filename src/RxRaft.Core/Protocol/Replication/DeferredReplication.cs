@@ -16,11 +16,12 @@ internal static class DeferredReplication
     private const int MaxDeferredEntries = 16;
 
     /// <summary>Allows deferring until the next commit is overdue, if this one was quick and included the leader's own storage.</summary>
-    /// <remarks>The deadline leaves a client one threshold to send its next command, and the quorum another to store it.</remarks>
+    /// <remarks>That takes twice the threshold: once for a client to send its next command, and once for the quorum to store it.</remarks>
     public static NodeState OnCommitAdvanced(NodeState state, Leader leader)
     {
         var threshold = state.Settings.DeferredReplicationThreshold;
-        if (leader.QuorumResponseTime >= threshold || state.DurableIndex < state.CommitIndex) return state;
+        var isQuick = leader.IsConfirmed && state.Now - leader.LastQuorumContact < threshold;       // since the start of its round
+        if (!isQuick || state.DurableIndex < state.CommitIndex) return state;
 
         return state with { Role = leader with { DeferralDeadline = state.Now + 2 * threshold } };
     }
@@ -29,6 +30,7 @@ internal static class DeferredReplication
     public static bool CanDefer(NodeState state, FollowerProgress.Replicate follower) =>
         state.Role is Leader leader
         && state.Now < leader.DeferralDeadline
+        && leader.Requests.Transfer.IsNone                              // its target needs the whole log, and clients wait for it
         && follower.NextIndex > follower.AwaitedCommitIndex             // no client of this follower waits for the entries
         && state.Log.LastIndex.Next < follower.NextIndex + MaxDeferredEntries
         && state.Configuration is ClusterConfiguration.Simple(var voters, _)

@@ -4,7 +4,7 @@ using static RxRaft.Protocol.RaftMessage;
 namespace RxRaft.Tests;
 
 /// <summary>
-/// While a quorum replies quickly, only the followers needed for it receive new entries at once. The others receive them in
+/// While commits are quick, only the followers that a quorum needs receive new entries at once. The others receive them in
 /// batches, or as soon as a commit is overdue.
 /// </summary>
 public class DeferredReplicationTests
@@ -152,6 +152,28 @@ public class DeferredReplicationTests
 
         Assert.Equal(leader.Now + Ms(2), stalled.NextDeadline);
         Assert.Equal([S3], stalled.TickAtDeadline().ReceiversOf<AppendEntries>());
+    }
+
+    [Fact]
+    public void Commit_that_waited_for_the_storage_of_the_leader_does_not_move_the_deadline()
+    {
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2);
+
+        var late = Propose(leader).State.AcknowledgedBy(S2, FastReplyMs).TickAfter(1.4).State.Persisted().State;
+
+        Assert.Equal(late.LastLog.Index, late.CommitIndex);
+        Assert.Equal(leader.Now + Ms(2), late.NextDeadline);
+    }
+
+    [Fact]
+    public void Target_of_a_leadership_transfer_receives_its_deferred_entries_at_once()
+    {
+        var leader = Propose(CommitQuickly(Given.EstablishedLeader(), S2)).State;
+
+        var transfer = leader.TransferLeadership(S3);
+
+        Assert.True(transfer.State.Now < leader.NextDeadline);
+        Assert.Equal([S3], transfer.ReceiversOf<AppendEntries>());
     }
 
     [Fact]
