@@ -351,8 +351,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     }
 
     /// <summary>
-    /// Chooses the threshold for deferred replication. In half of the plans it is above the response time of a simulated
-    /// quorum, so that replication is deferred. Otherwise it is zero.
+    /// Chooses the threshold for deferred replication. In half of the plans it is 1 to 100 ms, so that simulated commits can be
+    /// quick enough for it. Otherwise it is zero.
     /// </summary>
     /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
     private static TimeSpan ChooseDeferredReplicationThreshold(ulong seed)
