@@ -61,6 +61,9 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
         visitedStates         = new(new SearchStateComparer(model.StateComparer));
     }
 
+    /// <summary>An unanswered operation is placed only where it has one of these results. Null allows every result.</summary>
+    public IReadOnlySet<TResult>? PossibleResults { get; init; }
+
     /// <summary>How often the search has tried to place an operation.</summary>
     public long Attempts { get; private set; }
 
@@ -151,7 +154,7 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
         var isStateUnchanged = model.StateComparer.Equals(nextState, state);
         if (operation.Outcome is OperationOutcome<TResult>.Returned(var actualResult, _)
                 ? !EqualityComparer<TResult>.Default.Equals(result, actualResult)
-                : isStateUnchanged)
+                : isStateUnchanged || PossibleResults?.Contains(result) == false)
             return false;
 
         // If the unanswered operation before this one has no effect on the new state, an order without it is enough.

@@ -14,12 +14,11 @@ public sealed class CustomStateMachineTests
     public void Swarm_test_accepts_any_state_machine()
     {
         var correct = new SwarmTest<long, int, long>(SumWorkload with { FinalCommands = [0] });
-        ulong[] seeds = [1, 2, 3, 4, 6];        // with 5, the linearizability checker reaches its limit of attempts
-        Assert.All(seeds, seed => Assert.Equal(Option<SimulationFailure>.None, correct.Run(seed).Failure));
+        Assert.All(Enumerable.Range(1, 5), seed => Assert.Equal(Option<SimulationFailure>.None, correct.Run((ulong)seed).Failure));
 
         var wrong = new SwarmTest<long, int, long>(SumWorkload with { Model = new WrongSumModel() });
         Assert.Contains(
-            seeds.Select(seed => wrong.Run(seed).Failure),
+            Enumerable.Range(1, 5).Select(seed => wrong.Run((ulong)seed).Failure),
             failure => failure.Exists(found => found.Property == SimulationFailure.Linearizability));
     }
 

@@ -17,6 +17,9 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
     /// <summary>The commands that any node has applied without an exception.</summary>
     public IReadOnlyDictionary<LogIndex, TCommand> Applied => applied;
 
+    /// <summary>The results of those commands, in any order.</summary>
+    public IEnumerable<TResult> Results => results.Values;
+
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
         var result = base.Apply(state, command, context);

@@ -88,7 +88,9 @@ internal sealed class Workload<TState, TCommand, TResult>(
 
     /// <summary>Checks whether the recorded history is linearizable.</summary>
     public LinearizabilityResult<TCommand, TResult> CheckLinearizability() =>
-        LinearizabilityChecker.Check(CommandCheck?.RemoveUnapplied(History) ?? History, definition.Model);
+        CommandCheck is { } check
+            ? LinearizabilityChecker.CheckWithHint(check.RemoveUnapplied(History), definition.Model, check.Results)
+            : LinearizabilityChecker.Check(History, definition.Model);
 
     private async Task RunClient(int client)
     {
