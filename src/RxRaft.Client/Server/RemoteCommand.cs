@@ -3,7 +3,6 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>One attempt of a remote client's command, which waits for its outcome at a node.</summary>
-/// <remarks>It needs no continuation of its own: one continuation writes all outcomes that arrive together.</remarks>
 internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
 {
     private readonly ReplyTarget target;
@@ -32,19 +31,6 @@ internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
     {
         Latency?.Stop();
         observer?.SetFailure(failure);
-    }
-
-    protected override void OnAnswered(CommandOutcome<TResult> answer, PendingRequests table)
-    {
-        // The listeners of metrics and traces are code of the application.
-        if (observer is not null)
-        {
-            base.OnAnswered(answer, table);
-            return;
-        }
-
-        table.DecrementCount();
-        EndWait(answer);
     }
 
     private Reply CreateReply() => createReply(LastOutcome);

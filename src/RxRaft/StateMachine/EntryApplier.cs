@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.IO;
 using System.Reactive.Concurrency;
-using System.Threading;
 
 namespace RxRaft;
 
@@ -17,13 +15,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
     NodeFeed<TState, TCommand, TResult>? feed)
 {
-    private const int EntriesPerClockCheck = 32;
-
-    private static readonly TimeSpan TimeSlice = TimeSpan.FromMicroseconds(100);
-
-    /// <summary>A work item yields only this long, so that neither a long replay nor a busy machine lets the node fall behind.</summary>
-    private static readonly TimeSpan YieldPeriod = TimeSpan.FromMilliseconds(2);
-
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
@@ -55,16 +46,10 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// </returns>
     public (Input Progress, Seq<Input> FailedCommands, Option<ReplicatedState<TState, TResult>> StateToCheck) Apply(LogEntries entries)
     {
-        var workStart = Stopwatch.GetTimestamp();
-        var sliceStart = workStart;
         for (var i = 0; i < entries.RunCount; i++)
         {
             var run = entries.GetRun(i);
-            for (var offset = 0; offset < run.Count && stopped is null; offset++)
-            {
-                ApplyAndAnswer(run, offset);
-                if (replicatedState.LastApplied.Value % EntriesPerClockCheck == 0) YieldIfDue(workStart, ref sliceStart);
-            }
+            for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
         }
 
         var result = (stopped ?? (Input)new Input.Applied(replicatedState.LastApplied), failedCommands, Optional(stateToCheck));
@@ -100,20 +85,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         states.OnNext((replicatedState.LastApplied, State));
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
-    }
-
-    /// <summary>Offers the processor to other threads after a time slice, unless clients or further work items wait for this one.</summary>
-    /// <remarks>
-    /// A follower learns of a commit with the next entries. If cores are scarce, applying the old batch delays the threads that store and
-    /// acknowledge the new one, and the whole cluster waits for those.
-    /// </remarks>
-    private void YieldIfDue(long workStart, ref long sliceStart)
-    {
-        if (requests.Count > 0 || progress.HasBacklog) return;
-        if (Stopwatch.GetElapsedTime(sliceStart) < TimeSlice || Stopwatch.GetElapsedTime(workStart) > YieldPeriod) return;
-
-        Thread.Yield();
-        sliceStart = Stopwatch.GetTimestamp();
     }
 
     /// <summary>Applies an entry, publishes its state, and only then answers its client, which thus never sees an older state.</summary>

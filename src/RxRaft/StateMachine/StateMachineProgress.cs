@@ -17,9 +17,6 @@ internal sealed class StateMachineProgress
     /// <summary>The number of work items so far, including the completed ones.</summary>
     public long QueuedCount => Volatile.Read(ref queuedCount);
 
-    /// <summary>Whether work items wait behind the current one.</summary>
-    public bool HasBacklog => QueuedCount - Volatile.Read(ref completedCount) > 1;
-
     /// <summary>Changes whenever the state machine makes progress. Its parts belong together only while it makes none.</summary>
     public (long CompletedCount, StateMachineActivity Activity, LogIndex Index) Position =>
         (Volatile.Read(ref completedCount), activity, new(Volatile.Read(ref index)));
