@@ -103,7 +103,7 @@ public sealed record ProtocolSettings(
     /// <remarks>
     /// On a fast network, each message and each fsync costs more than the entry in it. On a slow network, response times vary
     /// more, and it is better to use the first replies that arrive. Disadvantages: if a follower or the leader's disk stalls, commits wait
-    /// up to twice this time for another follower. The state of a deferred follower can be 32 times this time behind. And if the leader
+    /// about twice this time for another follower. The state of a deferred follower can be 32 times this time behind. And if the leader
     /// fails, such a follower may lack the last entries, and only a node that has them can become leader.
     /// </remarks>
     public TimeSpan DeferredReplicationThreshold { get; init; } = TimeSpan.FromMilliseconds(1);
