@@ -33,7 +33,6 @@ internal static class DeferredReplication
         && leader.Requests.Transfer.IsNone                              // its target needs the whole log, and clients wait for it
         && follower.NextIndex > follower.AwaitedCommitIndex             // no client of this follower waits for the entries
         && state.Log.LastIndex.Next < follower.NextIndex + MaxDeferredEntries
-        && !CouldLoseEntriesToCompaction(state, follower)
         && state.Configuration is ClusterConfiguration.Simple(var voters, _)
         && IsQuorumWithout(state.Self, leader, follower, voters);
 
@@ -46,12 +45,6 @@ internal static class DeferredReplication
             ? state.ToTransition()
             : (state with { Role = leader with { HasDeferredEntries = hasDeferred } }).ToTransition();
     }
-
-    /// <summary>Whether a snapshot could remove the entries that a follower lacks. It would then need that whole snapshot.</summary>
-    /// <remarks>A configuration may raise the feature level, and then no entries before it are kept.</remarks>
-    private static bool CouldLoseEntriesToCompaction(NodeState state, FollowerProgress.Replicate follower) =>
-        follower.NextIndex <= state.Log.ConfigurationIndex
-        || follower.NextIndex + state.Settings.Snapshots.TrailingEntries <= state.Log.LastIndex;
 
     /// <summary>Whether the leader and the voters ahead of this follower form a quorum.</summary>
     /// <remarks>

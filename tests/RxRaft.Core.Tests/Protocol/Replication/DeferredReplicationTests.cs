@@ -97,28 +97,6 @@ public class DeferredReplicationTests
     }
 
     [Fact]
-    public void No_more_entries_are_deferred_than_a_snapshot_keeps()
-    {
-        var settings = Given.Settings with { Snapshots = Given.Settings.Snapshots with { TrailingEntries = 3 } };
-
-        var leader = CommitQuickly(Given.EstablishedLeader(settings: settings), S2).AcknowledgedBy(S3, FastReplyMs);
-
-        Assert.Equal([S2], Propose(leader, commands: 3).ReceiversOf<AppendEntries>());
-        Assert.Equal([S2, S3], Propose(leader, commands: 4).ReceiversOf<AppendEntries>());
-    }
-
-    [Fact]
-    public void New_configuration_is_not_deferred()
-    {
-        var leader = CommitQuickly(Given.EstablishedLeader(), S2).AcknowledgedBy(S3, FastReplyMs);
-
-        var changed = leader.ChangeMembership(new MembershipChange.AddLearner(S4));
-
-        Assert.True(changed.State.Now < changed.State.GetLeaderRole().DeferralDeadline);
-        Assert.Contains(S3, changed.ReceiversOf<AppendEntries>());
-    }
-
-    [Fact]
     public void Joint_configuration_defers_no_follower()
     {
         var cluster = new ClusterConfiguration.Joint(toSet(Seq(S1, S2, S3)), toSet(Seq(S1, S2, S4)), []);
