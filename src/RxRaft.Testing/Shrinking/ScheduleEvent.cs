@@ -51,7 +51,7 @@ internal abstract record ScheduleEvent
     /// </param>
     public sealed record WriteCompletion(int Number, TimeSpan At, NodeId Node, bool IsNodeNotified) : ScheduleEvent(Number, At, Node)
     {
-        /// <summary>Whether the node is notified only by a <see cref="WriteNotification"/>: after a pause, other inputs wait.</summary>
+        /// <summary>Whether the node is notified only by a <see cref="WriteNotification"/>, because other events come first.</summary>
         public bool IsNotificationDelayed { get; init; }
     }
 
