@@ -219,6 +219,7 @@ public sealed class RaftLog : IEquatable<RaftLog>
 
     /// <summary>Returns the size of the log up to an index, in bytes; see <see cref="Size"/>.</summary>
     /// <param name="index">From <see cref="Base"/> to <see cref="LastIndex"/>, inclusive.</param>
+    /// <remarks>It may add up thousands of entries, which is too slow for every step.</remarks>
     public long GetSizeUpTo(LogIndex index) =>
         index == LastIndex ? Size
         : index >= tail.PreviousIndex ? tail.GetSizeUpTo(index)

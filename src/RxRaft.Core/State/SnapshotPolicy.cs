@@ -67,6 +67,9 @@ public sealed record SnapshotPolicy
     /// <summary>The <see cref="MaxLogBytes"/> in force.</summary>
     internal long LogLimit => MaxLogBytes ?? 1 << 30;
 
+    /// <summary>Fewer than <see cref="TrailingEntries"/> stay in the log if they would have more bytes than this.</summary>
+    internal long MaxTrailingBytes => LogLimit / 4;
+
     /// <summary>The <see cref="MaxVerifiedBytes"/> in force.</summary>
     internal long VerificationLimit => MaxVerifiedBytes ?? 64 << 20;
 

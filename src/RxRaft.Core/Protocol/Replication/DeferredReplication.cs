@@ -15,13 +15,14 @@ internal static class DeferredReplication
     /// <summary>As soon as a follower lacks this many entries, they are sent without further delay.</summary>
     private const int MaxDeferredEntries = 16;
 
-    /// <summary>Allows deferring until the next commit is overdue, if this one was quick and included the leader's own storage.</summary>
+    /// <summary>Allows deferring until the next commit is overdue, if this one was quick and the leader's own storage keeps up.</summary>
     /// <remarks>That takes twice the threshold: once for a client to send its next command, and once for the quorum to store it.</remarks>
     public static NodeState OnCommitAdvanced(NodeState state, Leader leader)
     {
         var threshold = state.Settings.DeferredReplicationThreshold;
         var isQuick = leader.IsConfirmed && state.Now - leader.LastQuorumContact < threshold;       // since the start of its round
-        if (!isQuick || state.DurableIndex < state.CommitIndex) return state;
+        var isStorageBehind = leader.AnyFollower(state, static (state, follower) => follower.MatchIndex > state.DurableIndex);
+        if (!isQuick || isStorageBehind) return state;
 
         return state with { Role = leader with { DeferralDeadline = state.Now + 2 * threshold } };
     }
@@ -34,7 +35,8 @@ internal static class DeferredReplication
         && follower.NextIndex > follower.AwaitedCommitIndex             // no client of this follower waits for the entries
         && state.Log.LastIndex.Next < follower.NextIndex + MaxDeferredEntries
         && state.Configuration is ClusterConfiguration.Simple(var voters, _)
-        && IsQuorumWithout(state.Self, leader, follower, voters);
+        && IsQuorumWithout(state.Self, leader, follower, voters)
+        && !CouldLoseEntriesToCompaction(state, follower);
 
     /// <summary>Records whether entries wait for the deadline. Called after all other pending entries have been sent.</summary>
     public static Transition RecordDeferredEntries(NodeState state, Leader leader)
@@ -45,6 +47,13 @@ internal static class DeferredReplication
             ? state.ToTransition()
             : (state with { Role = leader with { HasDeferredEntries = hasDeferred } }).ToTransition();
     }
+
+    /// <summary>Whether a snapshot could remove the entries that a follower lacks. It would then need that whole snapshot.</summary>
+    /// <remarks>A configuration may raise the feature level, and then no entries before it are kept.</remarks>
+    private static bool CouldLoseEntriesToCompaction(NodeState state, FollowerProgress.Replicate follower) =>
+        follower.NextIndex <= state.Log.ConfigurationIndex
+        || follower.NextIndex + state.Settings.Snapshots.TrailingEntries <= state.Log.LastIndex
+        || state.Log.EntriesAfter(follower.NextIndex.Previous).Size > state.Settings.Snapshots.MaxTrailingBytes;
 
     /// <summary>Whether the leader and the voters ahead of this follower form a quorum.</summary>
     /// <remarks>

@@ -97,6 +97,39 @@ public class DeferredReplicationTests
     }
 
     [Fact]
+    public void No_more_entries_are_deferred_than_a_snapshot_keeps()
+    {
+        var settings = Given.Settings with { Snapshots = Given.Settings.Snapshots with { TrailingEntries = 3 } };
+
+        var leader = CommitQuickly(Given.EstablishedLeader(settings: settings), S2).AcknowledgedBy(S3, FastReplyMs);
+
+        Assert.Equal([S2], Propose(leader, commands: 3).ReceiversOf<AppendEntries>());
+        Assert.Equal([S2, S3], Propose(leader, commands: 4).ReceiversOf<AppendEntries>());
+    }
+
+    [Fact]
+    public void No_more_bytes_are_deferred_than_a_snapshot_keeps()
+    {
+        var settings = Given.Settings with { Snapshots = Given.Settings.Snapshots with { Bytes = 1_024, MaxLogBytes = 1_024 } };
+
+        var leader = CommitQuickly(Given.EstablishedLeader(settings: settings), S2).AcknowledgedBy(S3, FastReplyMs);
+
+        Assert.Equal([S2], Propose(leader).ReceiversOf<AppendEntries>());
+        Assert.Equal([S2, S3], Propose(leader, commands: 10).ReceiversOf<AppendEntries>());
+    }
+
+    [Fact]
+    public void New_configuration_is_not_deferred()
+    {
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2).AcknowledgedBy(S3, FastReplyMs);
+
+        var changed = leader.ChangeMembership(new MembershipChange.AddLearner(S4));
+
+        Assert.True(changed.State.Now < changed.State.GetLeaderRole().DeferralDeadline);
+        Assert.Contains(S3, changed.ReceiversOf<AppendEntries>());
+    }
+
+    [Fact]
     public void Joint_configuration_defers_no_follower()
     {
         var cluster = new ClusterConfiguration.Joint(toSet(Seq(S1, S2, S3)), toSet(Seq(S1, S2, S4)), []);
@@ -162,6 +195,19 @@ public class DeferredReplicationTests
         var late = Propose(leader).State.AcknowledgedBy(S2, FastReplyMs).TickAfter(1.4).State.Persisted().State;
 
         Assert.Equal(late.LastLog.Index, late.CommitIndex);
+        Assert.Equal(leader.Now + Ms(2), late.NextDeadline);
+    }
+
+    [Fact]
+    public void Quick_reply_to_a_later_entry_does_not_hide_a_slow_write_of_the_leader()
+    {
+        var leader = CommitQuickly(Given.EstablishedLeader(), S2);
+        var first = Propose(leader).State.AcknowledgedBy(S2, FastReplyMs);
+        var second = Propose(first.TickAfter(1.4).State).State.AcknowledgedBy(S2, FastReplyMs);
+
+        var late = Raft.Step(second, new Input.Persisted(first.CurrentTerm, first.VotedFor, first.LastLog) { At = second.Now }).State;
+
+        Assert.Equal(first.LastLog.Index, late.CommitIndex);
         Assert.Equal(leader.Now + Ms(2), late.NextDeadline);
     }
 
