@@ -71,15 +71,14 @@ internal sealed class LeaseKeeper : IDisposable
     /// <summary>Records that the cluster has accepted a request: with a token as a holder, with 0 as a waiter.</summary>
     public void Confirm(Lease lease, TimeSpan sent, long token)
     {
-        Update([lease.Number], confirmed => (confirmed.ValidUntil, confirmed.Token) = (sent + Duration, Math.Max(confirmed.Token, token)));
+        Update(lease.Number, token, validUntil: sent + Duration);
         if (token == 0) ObserveGrants();
     }
 
-    /// <summary>Records that waiters have got their locks. It may be called again with the same ones.</summary>
-    public void OnGrants(IEnumerable<Grant> grants)
+    /// <summary>Takes the result of a release, which names the waiters of this provider that have got the lock.</summary>
+    public void OnReleased(LockResult result)
     {
-        var tokens = grants.ToDictionary(grant => grant.Number, grant => grant.Token);
-        Update(tokens.Keys, lease => lease.Token = lease.IsHeld ? lease.Token : tokens[lease.Number]);
+        if (result is LockResult.Released { Grants: [_, ..] grants }) OnGrants(grants);
     }
 
     /// <summary>Loses a lock now if its time is over. After a pause of the process, its holder may run before the timer does.</summary>
@@ -173,9 +172,13 @@ internal sealed class LeaseKeeper : IDisposable
     private void OnRenewed(LockCommand.Renew command, TimeSpan sent, LockResult result)
     {
         End(((LockResult.Renewed)result).Missing, "the group has ended it");
-        Update(
-            command.Requests.AsEnumerable().Select(request => request.Number),
-            lease => lease.ValidUntil = lease.ValidUntil > sent + Duration ? lease.ValidUntil : sent + Duration);
+        foreach (var request in command.Requests) Update(request.Number, token: 0, validUntil: sent + Duration);
+    }
+
+    /// <summary>Records that waiters have got their locks. It may be called again with the same ones.</summary>
+    private void OnGrants(IEnumerable<Grant> grants)
+    {
+        foreach (var grant in grants) Update(grant.Number, grant.Token, validUntil: null);
     }
 
     /// <summary>Starts the observation if there are waiters. It costs the node a query for each change, so it ends without them.</summary>
@@ -197,24 +200,26 @@ internal sealed class LeaseKeeper : IDisposable
         lock (gate) (isObserving, observation.Disposable) = (false, null);
     }
 
-    /// <summary>Changes leases, and hands out those that are granted and have half of their time left. Others wait for a renewal.</summary>
-    private void Update(IEnumerable<long> numbers, Action<Lease> change)
+    /// <summary>Updates a lease, and hands it out if it is granted and has half of its time left. Others wait for a renewal.</summary>
+    /// <param name="number">Ignored if its lease has ended.</param>
+    /// <param name="token">0 if the answer of the group has none.</param>
+    /// <param name="validUntil">Null if the answer does not extend the lease.</param>
+    private void Update(long number, long token, TimeSpan? validUntil)
     {
-        List<Lease> ready = [];
+        Lease? lease;
         lock (gate)
         {
-            foreach (var lease in numbers.Select(leases.GetValueOrDefault).OfType<Lease>())
-            {
-                change(lease);
-                Volatile.Write(ref highestToken, Math.Max(highestToken, lease.Token));
-                if (lease.IsHeld || lease.Token == 0 || !(lease.ValidUntil >= Now + Duration / 2)) continue;
+            if (!leases.TryGetValue(number, out lease)) return;
+            if (lease.ValidUntil is null || validUntil > lease.ValidUntil) lease.ValidUntil = validUntil;
+            if (lease.IsHeld) return;
 
-                lease.IsHeld = true;
-                ready.Add(lease);
-            }
+            lease.Token = Math.Max(lease.Token, token);
+            Volatile.Write(ref highestToken, Math.Max(highestToken, token));
+            lease.IsHeld = lease.Token > 0 && lease.ValidUntil >= Now + Duration / 2;
+            if (!lease.IsHeld) return;
         }
 
-        foreach (var lease in ready) lease.WaitEnded.TrySetResult(true);
+        lease.WaitEnded.TrySetResult(true);
     }
 
     private void End(IEnumerable<long> numbers, string reason)

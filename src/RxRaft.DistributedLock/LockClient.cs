@@ -13,6 +13,7 @@ internal sealed class LockClient(
 
     private readonly LeaseKeeper keeper = new(connection, expiry, clockDriftBound, scheduler, metrics);
     private readonly CancellationTokenSource disposed = new();
+    private readonly SharedTimeout releaseTimeout = new(expiry, scheduler);
 
     public static T Wait<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();
 
@@ -35,15 +36,23 @@ internal sealed class LockClient(
     /// <inheritdoc cref="LeaseKeeper.CheckIdentity"/>
     public void CheckIdentity(ulong identity) => keeper.CheckIdentity(identity);
 
-    public Task ReleaseAsync(Lease lease)
+    /// <summary>Waits only for the first try. Never fails: the lock is no longer renewed, so it expires if no release arrives.</summary>
+    public async Task ReleaseAsync(Lease lease)
     {
         metrics.AddHeld(-1);
-        return ReleaseAsync(lease, expiry, repeats: true);
+        keeper.Remove(lease);
+        var command = CreateRelease(lease);
+        var expired = releaseTimeout.Start();
+        var firstTry = connection.Propose(command, expired);
+        await ((Task)firstTry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (firstTry.IsCompletedSuccessfully) keeper.OnReleased(await firstTry.ConfigureAwait(false));
+        else _ = RepeatReleaseAsync(command, firstTry, expired);
     }
 
     public void Dispose()
     {
         keeper.Dispose();
+        releaseTimeout.Dispose();
         disposed.Cancel();
     }
 
@@ -136,7 +145,7 @@ internal sealed class LockClient(
         }
         finally
         {
-            if (needsRelease) await ReleaseAsync(lease, WithdrawalTimeout, repeats: false).ConfigureAwait(false);
+            if (needsRelease) await WithdrawAsync(lease).ConfigureAwait(false);
         }
     }
 
@@ -151,37 +160,35 @@ internal sealed class LockClient(
         void EndWait() => lease.WaitEnded.TrySetResult(false);
     }
 
-    /// <summary>Never fails: the request is no longer renewed, so it expires if the release does not arrive.</summary>
-    /// <param name="lease">The request to end.</param>
-    /// <param name="maxWait">The caller waits only for the first try, and at most for this time.</param>
-    /// <param name="repeats">
-    /// Whether to try until the expiry. Not for attempts: in a long outage each makes many requests, whose releases would fill the group.
-    /// </param>
-    private async Task ReleaseAsync(Lease lease, TimeSpan maxWait, bool repeats)
+    private LockCommand.Release CreateRelease(Lease lease) =>
+        new(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
+
+    private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken expired)
+    {
+        while (lastTry.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown })
+        {
+            lastTry = connection.Propose(command, expired);
+            await lastTry.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Ends the request of an attempt that has not got its lock. Never fails.</summary>
+    /// <remarks>It tries only once: in a long outage each attempt makes many requests, whose releases would fill the group.</remarks>
+    private async Task WithdrawAsync(Lease lease)
     {
         keeper.Remove(lease);
-        var command = new LockCommand.Release(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
-        var expiresAt = keeper.Now + expiry;
-        var expired = new CancellationTokenSource();
-        var firstTry = connection.Propose(command, expired.Token);
-
         var waitEnded = new TaskCompletionSource(keeper.Continuations);
-        using (scheduler.Schedule(maxWait, () => waitEnded.TrySetResult()))
+        using (scheduler.Schedule(WithdrawalTimeout, () => waitEnded.TrySetResult()))
         using (disposed.Token.Register(() => waitEnded.TrySetResult()))
-            await Task.WhenAny(firstTry, waitEnded.Task).ConfigureAwait(false);
-        if (!firstTry.IsCompletedSuccessfully) _ = RetryUntilExpiryAsync(firstTry);
-        else if (await firstTry.ConfigureAwait(false) is LockResult.Released { Grants: [_, ..] grants }) keeper.OnGrants(grants);
+            await Task.WhenAny(TryReleaseAsync(), waitEnded.Task).ConfigureAwait(false);
 
-        async Task RetryUntilExpiryAsync(Task release)
+        async Task TryReleaseAsync()
         {
-            using var timer = scheduler.Schedule(expiresAt - keeper.Now, expired.Cancel);
-            await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            while (repeats && !disposed.IsCancellationRequested
-                && release.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown })
-            {
-                release = connection.Propose(command, expired.Token);
-                await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            var expired = new CancellationTokenSource();
+            using var timer = scheduler.Schedule(expiry, expired.Cancel);
+            var release = connection.Propose(CreateRelease(lease), expired.Token);
+            await ((Task)release).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (release.IsCompletedSuccessfully) keeper.OnReleased(await release.ConfigureAwait(false));
         }
     }
 }

@@ -219,6 +219,38 @@ public sealed class FailureTests
     }
 
     [Fact]
+    public void Release_without_an_answer_waits_about_the_expiry_and_no_longer()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var (first, second) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
+        group.Await(process.Release(first));
+        group.RunFor(Seconds(1));
+        (process.LosesCommands, process.RequestTimeout) = (true, 10 * Expiry);
+
+        var release = process.Release(second);
+
+        Assert.False(group.RunUntil(() => release.IsCompleted, 0.94 * Expiry));
+        group.Await(release, maxSeconds: 0.07 * Expiry.TotalSeconds);
+    }
+
+    [Fact]
+    public void Disposed_provider_ends_the_wait_of_earlier_and_later_releases()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var (first, second) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
+        process.LosesCommands = true;
+        var earlier = process.Release(first);
+
+        process.Locks.Dispose();
+
+        group.Await(earlier);
+        group.RunFor(Seconds(1));
+        group.Await(process.Release(second));
+    }
+
+    [Fact]
     public void Disposed_provider_ends_an_attempt_that_the_group_has_not_answered()
     {
         using var group = new SimulatedLocks();

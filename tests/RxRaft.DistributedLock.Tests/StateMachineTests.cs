@@ -57,6 +57,7 @@ public sealed class StateMachineTests
                 table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Client == GetClient(1))
                     .Select(request => new Grant(request.Key.Number, request.Token)),
                 table.GetGrants(GetClient(1)));
+            Assert.All(table.Requests.Values, request => Assert.True(table.NextSweep <= request.Deadline));
             kinds.Add(result.GetType().Name);
         }
 
@@ -120,7 +121,40 @@ public sealed class StateMachineTests
         Assert.IsType<LockResult.Rejected>(small.Apply(table, Acquire(9, "a"), default).Result);
         Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(9, new('x', 257)), default).Result);
         (table, _) = small.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = Expiry });
-        Assert.Equal((0, 0, 0), (table.Requests.Count, table.Queues.Count, table.Deadlines.Count));
+        Assert.Equal((0, 0), (table.Requests.Count, table.Queues.Count));
+        Assert.True(small.GetNextTimer(table).IsNone);
+    }
+
+    [Fact]
+    public void Request_with_an_earlier_deadline_brings_the_sweep_forward()
+    {
+        var table = Apply(LockTable.Empty, Acquire(1, "a") with { Expiry = 9 * Expiry });
+
+        Assert.Equal(9 * Expiry, table.NextSweep);
+        Assert.Equal(Expiry, Apply(table, Acquire(2, "b"), Acquire(3, "c") with { Expiry = 5 * Expiry }).NextSweep);
+    }
+
+    [Fact]
+    public void Sweep_keeps_a_renewed_request_and_returns_at_its_new_deadline()
+    {
+        var renew = new LockCommand.Renew(Guid.Empty, Prelude.Array(new Grant(1, 1)));
+        var (renewed, _) = Machine.Apply(Apply(LockTable.Empty, Acquire(1, "a")), renew, new() { ElapsedTime = Expiry / 2 });
+
+        var (swept, result) = Machine.Apply(renewed, new LockCommand.Expire(), new() { ElapsedTime = renewed.NextSweep });
+
+        Assert.Equal(new LockResult.Expired(0), result);
+        Assert.Equal(1.5 * Expiry, swept.NextSweep);
+    }
+
+    [Fact]
+    public void Pause_between_sweeps_grows_with_the_requests_and_survives_a_snapshot()
+    {
+        var table = Apply(LockTable.Empty, [.. Enumerable.Range(1, 1_000).Select(number => Acquire(number, $"{number}"))]);
+        var now = Expiry - TimeSpan.FromTicks(1);
+
+        var (swept, _) = Machine.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = now });
+
+        Assert.Equal(now + TimeSpan.FromMilliseconds(2), Copy(Machine.StateSerializer, swept).NextSweep);
     }
 
     [Fact]

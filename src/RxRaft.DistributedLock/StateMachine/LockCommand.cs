@@ -46,6 +46,8 @@ internal abstract record LockResult
 
     public sealed record Released : LockResult
     {
+        public static readonly Released WithoutGrants = new();
+
         /// <summary>The waiters of the same client that have now got the lock. Its observation reports them too, but later.</summary>
         public ImmutableArray<Grant> Grants { get; init; } = [];
 

@@ -3,7 +3,7 @@ namespace RxRaft.DistributedLock;
 /// <summary>Identifies one attempt to acquire a lock: a random id of the provider, and a number that it uses once.</summary>
 internal readonly record struct RequestKey(Guid Client, long Number) : IComparable<RequestKey>
 {
-    public int CompareTo(RequestKey other) => (Client, Number).CompareTo((other.Client, other.Number));
+    public int CompareTo(RequestKey other) => Client == other.Client ? Number.CompareTo(other.Number) : Client.CompareTo(other.Client);
 }
 
 internal enum LockMode { Exclusive, Shared, Semaphore }
@@ -14,8 +14,15 @@ internal sealed record LockTarget(string Name, LockMode Mode, int MaxCount = 1)
 {
     public const int MaxNameLength = 256;
 
-    /// <summary>Locks and reader-writer locks share their names. Semaphores have their own.</summary>
-    public string GetQueueName() => (Mode == LockMode.Semaphore ? "semaphore " : "lock ") + Name;
+    /// <summary>Targets with the same queue are equal: locks and reader-writer locks share their names, semaphores do not.</summary>
+    /// <remarks>The default order of strings would depend on the culture of the node.</remarks>
+    public static readonly Comparer<LockTarget> QueueOrder = Comparer<LockTarget>.Create((one, other) =>
+        one.IsSemaphore == other.IsSemaphore ? string.CompareOrdinal(one.Name, other.Name) : one.IsSemaphore.CompareTo(other.IsSemaphore));
+
+    private bool IsSemaphore => Mode == LockMode.Semaphore;
+
+    /// <summary>Returns the kind and the name, for messages.</summary>
+    public string GetQueueName() => (IsSemaphore ? "semaphore " : "lock ") + Name;
 
     public bool IsValid() => Name is { Length: > 0 and <= MaxNameLength } && Enum.IsDefined(Mode) && MaxCount > 0;
 }

@@ -26,6 +26,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     /// </summary>
     public const long NumbersPerTerm = 1_000;
 
+    /// <summary>A sweep reads all requests. The pause after it bounds that work, and delays an expiry by at most 0.2 s.</summary>
+    private static readonly TimeSpan SweepPausePerRequest = TimeSpan.FromMicroseconds(2);
+
     public LockTable InitialState => LockTable.Empty;
 
     public ISerializer<LockTable> StateSerializer { get; } = new TableSerializer();
@@ -37,11 +40,12 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     public object GetComparedValue(LockTable state) => state.ToSnapshot();
 
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) =>
-        state.Deadlines.IsEmpty ? default : Prelude.Some(new Timer<LockCommand>(state.Deadlines.Min.Deadline, new LockCommand.Expire()));
+        state.Requests.IsEmpty ? default : Prelude.Some(new Timer<LockCommand>(state.NextSweep, new LockCommand.Expire()));
 
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
     {
-        var table = state with { Counter = Math.Max(state.Counter, checked((long)context.Term.Value * NumbersPerTerm)) };
+        var minCounter = checked((long)context.Term.Value * NumbersPerTerm);
+        var table = state.Counter < minCounter ? state with { Counter = minCounter } : state;
         if (command.SeenToken > Math.Max(table.Counter, table.ForgottenToken)) table = RecordForgottenToken(table, command.SeenToken);
         return command switch
         {
@@ -73,7 +77,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         {
             var request = table.Requests.GetValueOrDefault(new(renew.Client, number));
             if (request is { Target: not null } && (token == 0 || token == request.Token) && !table.HasGoneBack)
-                table = table.SetDeadline(request, now + request.Expiry);
+                table = table.ExtendDeadline(request, now + request.Expiry);
             else missing.Add(number);
         }
 
@@ -83,18 +87,25 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     private static (LockTable, LockResult) Expire(LockTable table, TimeSpan now)
     {
         // All are removed first, so that no lock goes to a waiter that has expired as well.
-        var expired = table.Deadlines.TakeWhile(entry => entry.Deadline <= now).Select(entry => table.Requests[entry.Key]).ToList();
+        var expired = table.Requests.Values.Where(request => request.Deadline <= now).OrderBy(request => request.Deadline).ToList();
         var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
         var rest = targets.Aggregate(expired.Aggregate(table, (current, request) => current.Remove(request)), GrantToWaiters);
-        return (rest with { ExpiredCount = rest.ExpiredCount + targets.Count }, new LockResult.Expired(targets.Count));
+        var swept = rest with { ExpiredCount = rest.ExpiredCount + targets.Count, NextSweep = GetNextSweep(rest, now) };
+        return (swept, new LockResult.Expired(targets.Count));
+    }
+
+    private static TimeSpan GetNextSweep(LockTable table, TimeSpan now)
+    {
+        var pauseEnd = now + table.Requests.Count * SweepPausePerRequest;
+        var firstDeadline = table.Requests.Values.Select(request => request.Deadline).DefaultIfEmpty().Min();
+        return firstDeadline > pauseEnd ? firstDeadline : pauseEnd;
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target)
     {
-        var name = target.GetQueueName();
-        while (table.Queues.GetValueOrDefault(name) is { Waiters.IsEmpty: false } queue
+        while (table.Queues.GetValueOrDefault(target) is { Waiters.IsEmpty: false } queue
             && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target!))
-            table = table.Remove(first).Add(first with { Token = table.Counter + 1 }) with { Counter = table.Counter + 1 };
+            table = table.Remove(first).Add(first with { Token = table.Counter + 1 });
         return table;
     }
 
@@ -103,9 +114,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     {
         var after = GrantToWaiters(before, target);
         var grantCount = (int)(after.Counter - before.Counter);
-        if (grantCount == 0) return (after, new LockResult.Released());
+        if (grantCount == 0) return (after, LockResult.Released.WithoutGrants);
 
-        var grants = before.Queues[target.GetQueueName()].Waiters.Take(grantCount)
+        var grants = before.Queues[target].Waiters.Take(grantCount)
             .Where(waiter => waiter.Key.Client == client)
             .Select(waiter => new Grant(waiter.Key.Number, after.Requests[waiter.Key].Token));
         return (after, new LockResult.Released { Grants = [.. grants] });
@@ -118,7 +129,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         if (table.HasGoneBack) return Reject(DescribeForgottenToken(table));
         if (table.Requests.ContainsKey(key)) return (table, new LockResult.Refused());
 
-        var queue = table.Queues.GetValueOrDefault(target.GetQueueName());
+        var queue = table.Queues.GetValueOrDefault(target);
         if (queue is not null && queue.Held.MaxCount != target.MaxCount)
             return Reject($"It is in use with a maxCount of {queue.Held.MaxCount}, not {target.MaxCount}: use the same in all processes");
 
@@ -130,7 +141,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
 
         var number = table.Counter + 1;
         var request = new LockRequest(key, target, number, expiry, now + expiry, Token: isFree ? number : 0, HasWaited: !isFree);
-        return (table.Add(request) with { Counter = number }, isFree ? new LockResult.Granted(number) : new LockResult.Queued());
+        return (table.Add(request), isFree ? new LockResult.Granted(number) : new LockResult.Queued());
 
         (LockTable, LockResult) Reject(string reason) => (table, new LockResult.Rejected(reason));
     }
@@ -140,8 +151,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         {
             { Target: { } target } request => HandOver(table.Remove(request), target, release.Key.Client),
             null when IsValid(release.Expiry) && table.Requests.Count < maxRequests =>
-                (table.Add(new(release.Key, Target: null, Arrival: 0, release.Expiry, now + release.Expiry)), new LockResult.Released()),
-            _ => (table, new LockResult.Released()),
+                (table.Add(new(release.Key, Target: null, Arrival: 0, release.Expiry, now + release.Expiry)),
+                    LockResult.Released.WithoutGrants),
+            _ => (table, LockResult.Released.WithoutGrants),
         };
 
     private sealed class TableSerializer : ISerializer<LockTable>

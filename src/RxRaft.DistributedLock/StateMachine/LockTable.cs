@@ -16,26 +16,32 @@ internal sealed record LockTable
     /// <summary>The number of holders and waiters that have expired so far, for a metric.</summary>
     public long ExpiredCount { get; init; }
 
+    /// <summary>When to look for expired requests, on the replicated clock. It has no meaning without requests.</summary>
+    /// <remarks>Renewals and releases do not move it. Few requests expire, but every command would pay for sorted deadlines.</remarks>
+    public TimeSpan NextSweep { get; init; }
+
     /// <summary>Whether a new token could be below one from before a loss of data.</summary>
     public bool HasGoneBack => Counter < ForgottenToken;
 
     public ImmutableSortedDictionary<RequestKey, LockRequest> Requests { get; private init; } =
         ImmutableSortedDictionary<RequestKey, LockRequest>.Empty;
 
-    public ImmutableSortedSet<(TimeSpan Deadline, RequestKey Key)> Deadlines { get; private init; } = [];
-
-    /// <summary>By <see cref="LockTarget.GetQueueName"/>. The default order of strings would depend on the culture of the node.</summary>
-    public ImmutableSortedDictionary<string, LockQueue> Queues { get; private init; } =
-        ImmutableSortedDictionary.Create<string, LockQueue>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<LockTarget, LockQueue> Queues { get; private init; } =
+        ImmutableSortedDictionary.Create<LockTarget, LockQueue>(LockTarget.QueueOrder);
 
     /// <summary>The holders that have waited, so that those of one client are found without a search through all requests.</summary>
     private ImmutableSortedSet<RequestKey> FormerWaiters { get; init; } = [];
 
-    public static LockTable FromSnapshot(LockSnapshot snapshot) => snapshot.Requests.Aggregate(
-        Empty with { Counter = snapshot.Counter, ForgottenToken = snapshot.ForgottenToken, ExpiredCount = snapshot.ExpiredCount },
-        (table, request) => table.Add(request));
+    public static LockTable FromSnapshot(LockSnapshot snapshot) =>
+        snapshot.Requests.Aggregate(Empty, (table, request) => table.Add(request)) with
+        {
+            Counter = snapshot.Counter,
+            ForgottenToken = snapshot.ForgottenToken,
+            ExpiredCount = snapshot.ExpiredCount,
+            NextSweep = snapshot.NextSweep,
+        };
 
-    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken, ExpiredCount);
+    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken, ExpiredCount, NextSweep);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
     public Grant[] GetGrants(Guid client)
@@ -45,31 +51,30 @@ internal sealed record LockTable
         return [.. Enumerable.Range(start, end - start).Select(i => new Grant(FormerWaiters[i].Number, Requests[FormerWaiters[i]].Token))];
     }
 
+    /// <summary>Adds a request, and raises the counter to its arrival and its token.</summary>
     public LockTable Add(LockRequest request) => this with
     {
+        Counter = Math.Max(Counter, Math.Max(request.Arrival, request.Token)),
+        NextSweep = Requests.IsEmpty || request.Deadline < NextSweep ? request.Deadline : NextSweep,
         Requests = Requests.Add(request.Key, request),
-        Deadlines = Deadlines.Add((request.Deadline, request.Key)),
         FormerWaiters = request is { HasWaited: true, Token: > 0 } ? FormerWaiters.Add(request.Key) : FormerWaiters,
-        Queues = request.Target?.GetQueueName() is { } name
-            ? Queues.SetItem(name, (Queues.GetValueOrDefault(name) ?? new(request.Target, Holders: 0, Waiters: [])).Add(request))
-            : Queues,
+        Queues = request.Target is { } target ? Queues.SetItem(target, GetQueue(target).Add(request)) : Queues,
     };
 
     public LockTable Remove(LockRequest request) => this with
     {
         Requests = Requests.Remove(request.Key),
-        Deadlines = Deadlines.Remove((request.Deadline, request.Key)),
         FormerWaiters = FormerWaiters.Remove(request.Key),
-        Queues = request.Target?.GetQueueName() is not { } name ? Queues
-            : Queues[name].Remove(request) is var queue && (queue.Holders > 0 || !queue.Waiters.IsEmpty) ? Queues.SetItem(name, queue)
-            : Queues.Remove(name),
+        Queues = request.Target is { } target ? SetQueue(target, Queues[target].Remove(request)) : Queues,
     };
 
-    public LockTable SetDeadline(LockRequest request, TimeSpan deadline) => this with
-    {
-        Requests = Requests.SetItem(request.Key, request with { Deadline = deadline }),
-        Deadlines = Deadlines.Remove((request.Deadline, request.Key)).Add((deadline, request.Key)),
-    };
+    public LockTable ExtendDeadline(LockRequest request, TimeSpan deadline) =>
+        this with { Requests = Requests.SetItem(request.Key, request with { Deadline = deadline }) };
+
+    private LockQueue GetQueue(LockTarget target) => Queues.GetValueOrDefault(target) ?? new(target, Holders: 0, Waiters: []);
+
+    private ImmutableSortedDictionary<LockTarget, LockQueue> SetQueue(LockTarget target, LockQueue queue) =>
+        queue is { Holders: 0, Waiters.IsEmpty: true } ? Queues.Remove(target) : Queues.SetItem(target, queue);
 }
 
 /// <summary>The holders and waiters of one name.</summary>
@@ -93,7 +98,8 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
 }
 
 /// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
-internal sealed record LockSnapshot(long Counter, LockRequest[] Requests, long ForgottenToken = 0, long ExpiredCount = 0);
+internal sealed record LockSnapshot(
+    long Counter, LockRequest[] Requests, long ForgottenToken = 0, long ExpiredCount = 0, TimeSpan NextSweep = default);
 
 /// <summary>The fencing token that the request with a number has got.</summary>
 internal readonly record struct Grant(long Number, long Token);

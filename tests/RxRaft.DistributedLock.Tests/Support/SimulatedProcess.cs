@@ -10,8 +10,6 @@ namespace RxRaft.DistributedLock;
 /// <summary>A process with a provider, a clock of its own, and a connection to the group that can fail in each direction.</summary>
 internal sealed class SimulatedProcess
 {
-    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
-
     private readonly SimulatedLocks group;
     private readonly PausingScheduler scheduler;
     private readonly Dictionary<RaftLockHandle, CancellationToken> handles = [];
@@ -29,6 +27,8 @@ internal sealed class SimulatedProcess
     public LockClient Client { get; }
 
     public RaftLockProvider Locks { get; }
+
+    public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     public bool LosesCommands { get; set; }
 
