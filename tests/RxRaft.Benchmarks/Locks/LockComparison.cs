@@ -19,14 +19,14 @@ internal static class LockComparison
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
     private static readonly Cli.Option<double?> WarmUpOption = CreateNumber<double>("--warm-up", "Seconds of load before (30).");
     private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Only the throughput.");
+    private static readonly Cli.Option<bool> TunedOption = CreateFlag("--tuned", "The garbage collector of `cluster`, not the default.");
 
     private static readonly (int Callers, int Locks)[] Loads = [(1, 1), (64, 64), (8, 1)];
 
-    public static Cli.Command CreateCommand() =>
-        new Cli.Command("locks", "Compares the locks with those on Redis.") { RepsOption, SecsOption, WarmUpOption, QuickOption }
-            .RunsAsync(input => CompareAsync(
-                input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 30,
-                input.GetValue(QuickOption)));
+    public static Cli.Command CreateCommand() => new Cli.Command("locks", "Compares the locks with those on Redis.")
+    {
+        RepsOption, SecsOption, WarmUpOption, QuickOption, TunedOption,
+    }.RunsAsync(RunAsync);
 
     /// <summary>The command of a child process that holds a lock until it is killed.</summary>
     public static Cli.Command CreateHolderCommand()
@@ -37,6 +37,20 @@ internal static class LockComparison
     }
 
     public static async Task PauseAsync(TimeSpan duration) => await Observable.Timer(duration);
+
+    private static async Task RunAsync(Cli.ParseResult input)
+    {
+        if (!ServiceProcess.HasDefaultCollector && !input.GetValue(TunedOption))
+        {
+            // The voters inherit the collector from that process.
+            Console.WriteLine(await ServiceProcess.Create([.. input.Tokens.Select(token => token.Value)]).RunAsync());
+            return;
+        }
+
+        await CompareAsync(
+            input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 30,
+            input.GetValue(QuickOption));
+    }
 
     private static async Task CompareAsync(int repetitions, double seconds, double warmUpSeconds, bool isQuick)
     {

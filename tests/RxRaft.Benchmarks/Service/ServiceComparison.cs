@@ -49,7 +49,8 @@ internal static class ServiceComparison
             {
                 var kommander = await BuildKommanderAsync(directory.FullName);
                 sides.Add(() => ServiceProcess.Create("service-turn", "dotnext", length).RunAsync());
-                sides.Add(() => Programs.Dotnet([kommander, length, .. FreePorts.GetPorts(3).Select(port => $"{port}")]).RunAsync());
+                sides.Add(() => Programs.Dotnet([kommander, length, .. FreePorts.GetPorts(3).Select(port => $"{port}")])
+                    .WithDefaultCollector().RunAsync());
                 sides.Add(() => RunEtcdAsync(TimeSpan.FromSeconds(seconds)));
             }
 

@@ -7,17 +7,23 @@ namespace RxRaft.Benchmarks;
 /// <summary>Starts this program again with the garbage collector that a user gets. Other benchmarks use the server collector.</summary>
 internal static class ServiceProcess
 {
+    /// <summary>Set by launchSettings.json, so that child processes would inherit it after <c>dotnet run</c>.</summary>
+    private const string Gen0SizeVariable = "DOTNET_GCgen0size";
+
+    public static bool HasDefaultCollector => !GCSettings.IsServerGC && GCSettings.LatencyMode == GCLatencyMode.Interactive
+        && Environment.GetEnvironmentVariable(Gen0SizeVariable) is null;
+
     public static Command Create(params IEnumerable<string> arguments) =>
         Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments]).WithDefaultCollector();
 
-    public static Command WithDefaultCollector(this Command program) =>
-        program.WithEnvironmentVariables(variables => variables.Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "1"));
+    public static Command WithDefaultCollector(this Command program) => program.WithEnvironmentVariables(variables =>
+        variables.Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "1").Set(Gen0SizeVariable, null));
 
     /// <exception cref="InvalidOperationException">This process was started in another way.</exception>
     public static void RequireDefaultCollector()
     {
-        if (GCSettings.IsServerGC || GCSettings.LatencyMode != GCLatencyMode.Interactive)
-            throw new InvalidOperationException("This process must have the concurrent workstation collector");
+        if (!HasDefaultCollector)
+            throw new InvalidOperationException($"This process must have the concurrent workstation collector, and no {Gen0SizeVariable}");
     }
 
     public static string[] CreateAddresses() => [.. FreePorts.GetPorts(3).Select(port => $"127.0.0.1:{port}")];
