@@ -200,8 +200,8 @@ internal sealed class LeaseKeeper : IDisposable
         lock (gate) (isObserving, observation.Disposable) = (false, null);
     }
 
-    /// <summary>Updates a lease, and hands it out if it is granted and has half of its time left. Others wait for a renewal.</summary>
-    /// <param name="number">Ignored if its lease has ended.</param>
+    /// <summary>Updates a lease, and hands it out if it is granted and has half of its time left. With less, it needs a renewal.</summary>
+    /// <param name="number">Nothing happens if its lease has ended.</param>
     /// <param name="token">0 if the answer of the group has none.</param>
     /// <param name="validUntil">Null if the answer does not extend the lease.</param>
     private void Update(long number, long token, TimeSpan? validUntil)

@@ -42,18 +42,19 @@ internal sealed class LockClient(
         metrics.AddHeld(-1);
         keeper.Remove(lease);
         var command = CreateRelease(lease);
-        var expired = releaseTimeout.Start();
-        var firstTry = connection.Propose(command, expired);
+        var timeout = releaseTimeout.GetToken();
+        var firstTry = connection.Propose(command, timeout);
         await ((Task)firstTry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (firstTry.IsCompletedSuccessfully) keeper.OnReleased(await firstTry.ConfigureAwait(false));
-        else _ = RepeatReleaseAsync(command, firstTry, expired);
+        else if (disposed.IsCancellationRequested) await WithdrawAsync(lease).ConfigureAwait(false);    // the connection may still be open
+        else _ = RepeatReleaseAsync(command, firstTry, timeout);
     }
 
     public void Dispose()
     {
         keeper.Dispose();
-        releaseTimeout.Dispose();
         disposed.Cancel();
+        releaseTimeout.Dispose();
     }
 
     /// <returns>Null for no limit.</returns>
@@ -163,16 +164,16 @@ internal sealed class LockClient(
     private LockCommand.Release CreateRelease(Lease lease) =>
         new(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
 
-    private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken expired)
+    private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken timeout)
     {
         while (lastTry.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown })
         {
-            lastTry = connection.Propose(command, expired);
+            lastTry = connection.Propose(command, timeout);
             await lastTry.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Ends the request of an attempt that has not got its lock. Never fails.</summary>
+    /// <summary>Ends the request of an attempt that has not got its lock, or of a disposed provider. Never fails.</summary>
     /// <remarks>It tries only once: in a long outage each attempt makes many requests, whose releases would fill the group.</remarks>
     private async Task WithdrawAsync(Lease lease)
     {
@@ -184,9 +185,9 @@ internal sealed class LockClient(
 
         async Task TryReleaseAsync()
         {
-            var expired = new CancellationTokenSource();
-            using var timer = scheduler.Schedule(expiry, expired.Cancel);
-            var release = connection.Propose(CreateRelease(lease), expired.Token);
+            var timeout = new CancellationTokenSource();
+            using var timer = scheduler.Schedule(expiry, timeout.Cancel);
+            var release = connection.Propose(CreateRelease(lease), timeout.Token);
             await ((Task)release).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (release.IsCompletedSuccessfully) keeper.OnReleased(await release.ConfigureAwait(false));
         }

@@ -49,7 +49,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     }
 
     /// <summary>Releases the lock, and waits for the group at most for the expiry. Never fails; further calls do nothing.</summary>
-    /// <remarks>If the group is out of reach, the release is repeated in the background until the lock expires.</remarks>
+    /// <remarks>If the group is out of reach, the release is repeated until the lock expires or the provider is disposed.</remarks>
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

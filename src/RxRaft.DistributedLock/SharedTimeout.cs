@@ -14,7 +14,7 @@ internal sealed class SharedTimeout(TimeSpan duration, IScheduler scheduler) : I
     private TimeSpan sharedUntil = TimeSpan.MinValue;
 
     /// <summary>Returns a token that is cancelled after 95 to 100 % of the duration.</summary>
-    public CancellationToken Start()
+    public CancellationToken GetToken()
     {
         lock (gate)
         {

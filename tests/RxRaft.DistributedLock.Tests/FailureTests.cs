@@ -251,6 +251,19 @@ public sealed class FailureTests
     }
 
     [Fact]
+    public void Disposed_provider_still_releases_a_lock_while_its_connection_is_open()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var handle = group.Await(process.Acquire());
+        process.Locks.Dispose();
+
+        group.Await(process.Release(handle));
+
+        group.Await(group.AddProcess().Acquire());
+    }
+
+    [Fact]
     public void Disposed_provider_ends_an_attempt_that_the_group_has_not_answered()
     {
         using var group = new SimulatedLocks();

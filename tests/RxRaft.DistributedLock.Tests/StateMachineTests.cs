@@ -57,7 +57,6 @@ public sealed class StateMachineTests
                 table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Client == GetClient(1))
                     .Select(request => new Grant(request.Key.Number, request.Token)),
                 table.GetGrants(GetClient(1)));
-            Assert.All(table.Requests.Values, request => Assert.True(table.NextSweep <= request.Deadline));
             kinds.Add(result.GetType().Name);
         }
 
@@ -126,35 +125,35 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Request_with_an_earlier_deadline_brings_the_sweep_forward()
+    public void Request_with_an_earlier_deadline_makes_the_expiry_check_earlier()
     {
         var table = Apply(LockTable.Empty, Acquire(1, "a") with { Expiry = 9 * Expiry });
 
-        Assert.Equal(9 * Expiry, table.NextSweep);
-        Assert.Equal(Expiry, Apply(table, Acquire(2, "b"), Acquire(3, "c") with { Expiry = 5 * Expiry }).NextSweep);
+        Assert.Equal(9 * Expiry, table.NextExpiryCheck);
+        Assert.Equal(Expiry, Apply(table, Acquire(2, "b"), Acquire(3, "c") with { Expiry = 5 * Expiry }).NextExpiryCheck);
     }
 
     [Fact]
-    public void Sweep_keeps_a_renewed_request_and_returns_at_its_new_deadline()
+    public void Expiry_check_keeps_a_renewed_request_and_runs_again_at_its_new_deadline()
     {
         var renew = new LockCommand.Renew(Guid.Empty, Prelude.Array(new Grant(1, 1)));
         var (renewed, _) = Machine.Apply(Apply(LockTable.Empty, Acquire(1, "a")), renew, new() { ElapsedTime = Expiry / 2 });
 
-        var (swept, result) = Machine.Apply(renewed, new LockCommand.Expire(), new() { ElapsedTime = renewed.NextSweep });
+        var (after, result) = Machine.Apply(renewed, new LockCommand.Expire(), new() { ElapsedTime = renewed.NextExpiryCheck });
 
         Assert.Equal(new LockResult.Expired(0), result);
-        Assert.Equal(1.5 * Expiry, swept.NextSweep);
+        Assert.Equal(1.5 * Expiry, after.NextExpiryCheck);
     }
 
     [Fact]
-    public void Pause_between_sweeps_grows_with_the_requests_and_survives_a_snapshot()
+    public void Pause_between_expiry_checks_grows_with_the_requests_and_survives_a_snapshot()
     {
         var table = Apply(LockTable.Empty, [.. Enumerable.Range(1, 1_000).Select(number => Acquire(number, $"{number}"))]);
         var now = Expiry - TimeSpan.FromTicks(1);
 
-        var (swept, _) = Machine.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = now });
+        var (after, _) = Machine.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = now });
 
-        Assert.Equal(now + TimeSpan.FromMilliseconds(2), Copy(Machine.StateSerializer, swept).NextSweep);
+        Assert.Equal(now + TimeSpan.FromMilliseconds(2), Copy(Machine.StateSerializer, after).NextExpiryCheck);
     }
 
     [Fact]

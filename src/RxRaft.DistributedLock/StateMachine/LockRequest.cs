@@ -14,7 +14,7 @@ internal sealed record LockTarget(string Name, LockMode Mode, int MaxCount = 1)
 {
     public const int MaxNameLength = 256;
 
-    /// <summary>Targets with the same queue are equal: locks and reader-writer locks share their names, semaphores do not.</summary>
+    /// <summary>Targets with the same queue are equal. A semaphore and a lock with the same name have different queues.</summary>
     /// <remarks>The default order of strings would depend on the culture of the node.</remarks>
     public static readonly Comparer<LockTarget> QueueOrder = Comparer<LockTarget>.Create((one, other) =>
         one.IsSemaphore == other.IsSemaphore ? string.CompareOrdinal(one.Name, other.Name) : one.IsSemaphore.CompareTo(other.IsSemaphore));

@@ -26,8 +26,8 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     /// </summary>
     public const long NumbersPerTerm = 1_000;
 
-    /// <summary>A sweep reads all requests. The pause after it bounds that work, and delays an expiry by at most 0.2 s.</summary>
-    private static readonly TimeSpan SweepPausePerRequest = TimeSpan.FromMicroseconds(2);
+    /// <summary>A check for expiry reads all requests. The pause limits that work, and delays an expiry by at most 0.2 s.</summary>
+    private static readonly TimeSpan CheckPausePerRequest = TimeSpan.FromMicroseconds(2);
 
     public LockTable InitialState => LockTable.Empty;
 
@@ -40,7 +40,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     public object GetComparedValue(LockTable state) => state.ToSnapshot();
 
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) =>
-        state.Requests.IsEmpty ? default : Prelude.Some(new Timer<LockCommand>(state.NextSweep, new LockCommand.Expire()));
+        state.Requests.IsEmpty ? default : Prelude.Some(new Timer<LockCommand>(state.NextExpiryCheck, new LockCommand.Expire()));
 
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
     {
@@ -90,13 +90,13 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         var expired = table.Requests.Values.Where(request => request.Deadline <= now).OrderBy(request => request.Deadline).ToList();
         var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
         var rest = targets.Aggregate(expired.Aggregate(table, (current, request) => current.Remove(request)), GrantToWaiters);
-        var swept = rest with { ExpiredCount = rest.ExpiredCount + targets.Count, NextSweep = GetNextSweep(rest, now) };
-        return (swept, new LockResult.Expired(targets.Count));
+        var updated = rest with { ExpiredCount = rest.ExpiredCount + targets.Count, NextExpiryCheck = GetNextExpiryCheck(rest, now) };
+        return (updated, new LockResult.Expired(targets.Count));
     }
 
-    private static TimeSpan GetNextSweep(LockTable table, TimeSpan now)
+    private static TimeSpan GetNextExpiryCheck(LockTable table, TimeSpan now)
     {
-        var pauseEnd = now + table.Requests.Count * SweepPausePerRequest;
+        var pauseEnd = now + table.Requests.Count * CheckPausePerRequest;
         var firstDeadline = table.Requests.Values.Select(request => request.Deadline).DefaultIfEmpty().Min();
         return firstDeadline > pauseEnd ? firstDeadline : pauseEnd;
     }

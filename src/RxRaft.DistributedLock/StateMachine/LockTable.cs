@@ -17,8 +17,8 @@ internal sealed record LockTable
     public long ExpiredCount { get; init; }
 
     /// <summary>When to look for expired requests, on the replicated clock. It has no meaning without requests.</summary>
-    /// <remarks>Renewals and releases do not move it. Few requests expire, but every command would pay for sorted deadlines.</remarks>
-    public TimeSpan NextSweep { get; init; }
+    /// <remarks>Renewals do not move it, so a check may find nothing. Sorting the deadlines would slow every command.</remarks>
+    public TimeSpan NextExpiryCheck { get; init; }
 
     /// <summary>Whether a new token could be below one from before a loss of data.</summary>
     public bool HasGoneBack => Counter < ForgottenToken;
@@ -38,10 +38,10 @@ internal sealed record LockTable
             Counter = snapshot.Counter,
             ForgottenToken = snapshot.ForgottenToken,
             ExpiredCount = snapshot.ExpiredCount,
-            NextSweep = snapshot.NextSweep,
+            NextExpiryCheck = snapshot.NextExpiryCheck,
         };
 
-    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken, ExpiredCount, NextSweep);
+    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken, ExpiredCount, NextExpiryCheck);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
     public Grant[] GetGrants(Guid client)
@@ -55,7 +55,7 @@ internal sealed record LockTable
     public LockTable Add(LockRequest request) => this with
     {
         Counter = Math.Max(Counter, Math.Max(request.Arrival, request.Token)),
-        NextSweep = Requests.IsEmpty || request.Deadline < NextSweep ? request.Deadline : NextSweep,
+        NextExpiryCheck = Requests.IsEmpty || request.Deadline < NextExpiryCheck ? request.Deadline : NextExpiryCheck,
         Requests = Requests.Add(request.Key, request),
         FormerWaiters = request is { HasWaited: true, Token: > 0 } ? FormerWaiters.Add(request.Key) : FormerWaiters,
         Queues = request.Target is { } target ? Queues.SetItem(target, GetQueue(target).Add(request)) : Queues,
@@ -99,7 +99,7 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
 
 /// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
 internal sealed record LockSnapshot(
-    long Counter, LockRequest[] Requests, long ForgottenToken = 0, long ExpiredCount = 0, TimeSpan NextSweep = default);
+    long Counter, LockRequest[] Requests, long ForgottenToken = 0, long ExpiredCount = 0, TimeSpan NextExpiryCheck = default);
 
 /// <summary>The fencing token that the request with a number has got.</summary>
 internal readonly record struct Grant(long Number, long Token);

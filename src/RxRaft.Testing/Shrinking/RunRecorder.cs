@@ -144,7 +144,7 @@ internal sealed class RunRecorder
     private int MarkNodeAsNotified(int writeNumber)
     {
         var write = (ScheduleEvent.WriteCompletion)scheduleEvents[writeNumber];
-        var isDelayed = writeNumber < scheduleEvents.Count - 1;     // also by a step of another node at the same time
+        var isDelayed = writeNumber < scheduleEvents.Count - 1;     // any later event delays it, even one of another node
         scheduleEvents[writeNumber] = write with { IsNodeNotified = !isDelayed, IsNotificationDelayed = isDelayed };
         return isDelayed ? Add(new ScheduleEvent.WriteNotification(NextEventNumber, ObservedCluster.Now, write.Node)) : writeNumber;
     }

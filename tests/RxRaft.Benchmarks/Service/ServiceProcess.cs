@@ -7,7 +7,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>Starts this program again with the garbage collector that a user gets. Other benchmarks use the server collector.</summary>
 internal static class ServiceProcess
 {
-    /// <summary>Set by launchSettings.json, so that child processes would inherit it after <c>dotnet run</c>.</summary>
+    /// <summary><c>dotnet run</c> sets it from launchSettings.json. The new process must not inherit it.</summary>
     private const string Gen0SizeVariable = "DOTNET_GCgen0size";
 
     public static bool HasDefaultCollector => !GCSettings.IsServerGC && GCSettings.LatencyMode == GCLatencyMode.Interactive

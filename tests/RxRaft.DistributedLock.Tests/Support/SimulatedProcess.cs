@@ -70,6 +70,8 @@ internal sealed class SimulatedProcess
 
     private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken)
     {
+        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<LockResult>(cancellationToken);
+
         var reply = new TaskCompletionSource<LockResult>();
         cancellationToken.Register(() => reply.TrySetCanceled(cancellationToken));
         scheduler.Schedule(RequestTimeout, () => reply.TrySetException(new RaftRequestException(new RequestOutcome.Unknown())));
