@@ -36,7 +36,7 @@ internal static class DeferredReplication
         && state.Log.LastIndex.Next < follower.NextIndex + MaxDeferredEntries
         && state.Configuration is ClusterConfiguration.Simple(var voters, _)
         && IsQuorumWithout(state.Self, leader, follower, voters)
-        && !CouldLoseEntriesToCompaction(state, follower);
+        && !CouldNeedSnapshot(state, follower);
 
     /// <summary>Records whether entries wait for the deadline. Called after all other pending entries have been sent.</summary>
     public static Transition RecordDeferredEntries(NodeState state, Leader leader)
@@ -50,7 +50,7 @@ internal static class DeferredReplication
 
     /// <summary>Whether a snapshot could remove the entries that a follower lacks. It would then need that whole snapshot.</summary>
     /// <remarks>A configuration may raise the feature level, and then no entries before it are kept.</remarks>
-    private static bool CouldLoseEntriesToCompaction(NodeState state, FollowerProgress.Replicate follower) =>
+    private static bool CouldNeedSnapshot(NodeState state, FollowerProgress.Replicate follower) =>
         follower.NextIndex <= state.Log.ConfigurationIndex
         || follower.NextIndex + state.Settings.Snapshots.TrailingEntries <= state.Log.LastIndex
         || state.Log.EntriesAfter(follower.NextIndex.Previous).Size > state.Settings.Snapshots.MaxTrailingBytes;

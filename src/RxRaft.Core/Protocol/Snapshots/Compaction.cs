@@ -81,8 +81,8 @@ internal static class Compaction
         var lastIncluded = snapshot.LastIncluded.Index;
         var lastRemoved = new LogIndex(lastIncluded.Value > trailingEntries ? lastIncluded.Value - trailingEntries : 0);
         lastRemoved = LogIndex.Max(lastRemoved, state.Log.Base.Index);
-        while (state.Log.GetSizeUpTo(lastIncluded) - state.Log.GetSizeUpTo(lastRemoved) > state.Settings.Snapshots.MaxTrailingBytes)
-            lastRemoved += (int)((lastIncluded.Value - lastRemoved.Value + 1) / 2);
+        var minRemovedSize = state.Log.GetSizeUpTo(lastIncluded) - state.Settings.Snapshots.MaxTrailingBytes;
+        lastRemoved = BinarySearch.FindLast(lastRemoved, lastIncluded, index => state.Log.GetSizeUpTo(index.Previous) < minRemovedSize);
 
         // A new member must get the snapshot instead of commands of an earlier level: its program may no longer have their rules.
         if (IsAboveSnapshotLevel(state, snapshot.Configuration))

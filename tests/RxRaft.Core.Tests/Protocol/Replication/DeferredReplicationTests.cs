@@ -119,6 +119,19 @@ public class DeferredReplicationTests
     }
 
     [Fact]
+    public void Snapshot_keeps_the_entries_of_a_deferred_follower()
+    {
+        var settings = Given.Settings with { Snapshots = new() { Entries = 8, MaxLogBytes = 1_024 } };
+        var leader = CommitQuickly(Given.EstablishedLeader(settings: settings), S2).AcknowledgedBy(S3, FastReplyMs);
+        var proposed = Propose(leader, commands: 6);
+
+        var compacted = proposed.State.Persisted().State.AcknowledgedBy(S2, FastReplyMs).Applied().State.SnapshotTaken().State;
+
+        Assert.Equal([S2], proposed.ReceiversOf<AppendEntries>());
+        Assert.Equal(leader.LastLog, compacted.Log.Base);
+    }
+
+    [Fact]
     public void New_configuration_is_not_deferred()
     {
         var leader = CommitQuickly(Given.EstablishedLeader(), S2).AcknowledgedBy(S3, FastReplyMs);

@@ -46,10 +46,13 @@ public sealed class FullLogTests : IDisposable
         Assert.Null(ProposeMany(leader, maxTime: TimeSpan.FromMilliseconds(50)));
     }
 
-    [Fact]
-    public void Leader_gives_up_its_leadership_and_rejects_no_command()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Leader_gives_up_its_leadership_and_rejects_no_command(bool stopsApplying)
     {
-        programs[leader].CannotSave = true;
+        programs[leader].CannotSave = !stopsApplying;
+        programs[leader].CannotRead = stopsApplying;
 
         Assert.Null(ProposeMany(other, maxTime: TimeSpan.FromSeconds(1)));
         Assert.NotEqual(leader, cluster.Leader);
@@ -67,6 +70,14 @@ public sealed class FullLogTests : IDisposable
         programs[other].CannotSave = false;
         cluster.RunFor(TimeSpan.FromSeconds(10));
         Assert.Null(ProposeMany(leader, maxTime: TimeSpan.FromSeconds(1)));
+    }
+
+    [Fact]
+    public void Majority_that_has_stopped_applying_rejects_commands_with_the_cause()
+    {
+        programs[follower].CannotRead = programs[other].CannotRead = true;
+
+        Assert.Equal(RejectionCause.LogFull, ProposeMany(leader, maxTime: TimeSpan.FromSeconds(1))?.Cause);
     }
 
     [Fact]
