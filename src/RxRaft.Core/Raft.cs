@@ -65,8 +65,8 @@ public static class Raft
     private static Transition ReportStart(NodeState state)
     {
         var started = new Reason.Started(state.Self, state.CurrentTerm, state.VotedFor, state.LastLog);
-        var warnings = state.Settings.Warnings.Map(Reason (warning) => new Reason.SettingsWarning(warning));
-        return new(state, [], started.Cons(warnings).Strict());
+        return state.Settings.Warnings.Fold(
+            state.WithReason(started), (transition, warning) => transition.WithReason(new Reason.SettingsWarning(warning)));
     }
 
     /// <summary>Returns the state before the start: a follower with what is in its storage, and nothing committed.</summary>

@@ -63,9 +63,16 @@ public readonly struct NodeMap<T> : IReadOnlyCollection<(NodeId Key, T Value)>, 
     }
 
     /// <summary>Returns the map without the id, which need not be in it.</summary>
-    public NodeMap<T> Remove(NodeId id) => FindPosition(id) is >= 0 and var position
-        ? new([.. Pairs.AsSpan(0, position), .. Pairs.AsSpan(position + 1)])
-        : this;
+    public NodeMap<T> Remove(NodeId id)
+    {
+        var position = FindPosition(id);
+        if (position < 0) return this;
+
+        var rest = new (NodeId, T)[Count - 1];
+        System.Array.Copy(Pairs, rest, position);
+        System.Array.Copy(Pairs, position + 1, rest, position, rest.Length - position);
+        return new(rest);
+    }
 
     /// <summary>Returns the items that satisfy a condition.</summary>
     public NodeMap<T> Filter(Func<NodeId, T, bool> condition)

@@ -170,8 +170,9 @@ public sealed class RaftLog : IEquatable<RaftLog>
         var number = isInTail ? chunks.Count : GetChunkNumber(basePosition.Index.Next);
         var kept = chunks.CopyLast(chunks.Count - number);
         if (!isInTail) kept = kept[0].RemoveUpTo(basePosition.Index).Cons(kept.CopyLast(kept.Count - 1)).Strict();
-        var later = configurations.Filter(configured => configured.Index > snapshot.LastIncluded.Index);
-        var newConfigurations = new ConfigurationEntry(snapshot.LastIncluded.Index, snapshot.Configuration).Cons(later).Strict();
+        var newConfigurations = configurations.Fold(
+            Seq1(new ConfigurationEntry(snapshot.LastIncluded.Index, snapshot.Configuration)),
+            (all, configured) => configured.Index > snapshot.LastIncluded.Index ? all.Add(configured) : all);
         return new(
             snapshot, basePosition, kept, isInTail ? tail.RemoveUpTo(basePosition.Index) : tail, Last, Size, newConfigurations);
     }

@@ -192,10 +192,11 @@ internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : II
         public IDisposable Subscribe(IObserver<Input> observer)
         {
             queue.inputObserver = observer;
-            var subscriptions = inputSources.Local.Add(inputSources.OperatorRequests)
-                .Map(source => source.Subscribe(queue.Enqueue, queue.Fail)).Strict()
-                .Add(inputSources.Messages.Subscribe(queue.EnqueueMessages, queue.Fail));
-            return new CompositeDisposable(subscriptions.ToArray());
+            var subscriptions = new CompositeDisposable();
+            foreach (var source in inputSources.Local.Add(inputSources.OperatorRequests))
+                subscriptions.Add(source.Subscribe(queue.Enqueue, queue.Fail));
+            subscriptions.Add(inputSources.Messages.Subscribe(queue.EnqueueMessages, queue.Fail));
+            return subscriptions;
         }
     }
 

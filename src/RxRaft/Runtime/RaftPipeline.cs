@@ -74,8 +74,8 @@ public static class RaftPipeline
             var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Settings.Limits.BacklogLimit / 16);
             var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue, mergeLimit);
 
-            // Ticks subscribe after Connect and miss the first `boot`, so it is repeated for them.
-            var ticks = transitions.Select(GetTimes).Prepend(GetTimes(boot)).ScheduleTicks(now, timers);
+            // Ticks subscribe after Connect and miss the first `boot`, so they get its deadline.
+            var ticks = transitions.ScheduleTicks(boot.State.NextDeadline, now, timers);
 
             // The order matters: observers see a step before its effects start, and ticks start only when the pipeline can receive them.
             var subscriptions = new CompositeDisposable(
@@ -88,19 +88,17 @@ public static class RaftPipeline
             return subscriptions;
         });
 
-    private static (MonotonicTime Now, MonotonicTime NextDeadline) GetTimes(Transition transition) =>
-        (transition.State.Now, transition.State.NextDeadline);
-
     /// <summary>Emits a tick when a deadline of the state has passed.</summary>
     /// <remarks>
     /// A timer is replaced only by an earlier deadline. When the deadline moves later, the pending timer still fires, and the resulting
     /// state sets the next one. A timer that fires too early, as real timers may, is set again.
     /// </remarks>
     private static IObservable<Input> ScheduleTicks(
-        this IObservable<(MonotonicTime Now, MonotonicTime NextDeadline)> states, Func<MonotonicTime> now, IScheduler scheduler) =>
-        states
-            .Scan(MonotonicTime.Zero, (timerDue, state) =>
-                timerDue <= state.Now || state.NextDeadline < timerDue ? state.NextDeadline : timerDue)
+        this IObservable<Transition> transitions, MonotonicTime firstDeadline, Func<MonotonicTime> now, IScheduler scheduler) =>
+        transitions
+            .Scan(firstDeadline, (timerDue, step) =>
+                timerDue <= step.State.Now ? step.State.NextDeadline : MonotonicTime.Min(timerDue, step.State.NextDeadline))
+            .Prepend(firstDeadline)
             .DistinctUntilChanged()
             .Select(due => Observable.Create<Input>(ticks => scheduler.Schedule(due - now(), repeatAfter =>
             {

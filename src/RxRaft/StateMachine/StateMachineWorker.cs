@@ -74,7 +74,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         digests = new(stateMachine, snapshotScheduler);
     }
 
-    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => (timers is null ? work : work.Merge(timers.WakeUps))
+    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => (timers?.AddWakeUps(work) ?? work)
         .Do(progress.OnQueued)
         .ObserveOn(scheduler)
         .SelectMany(workItem =>

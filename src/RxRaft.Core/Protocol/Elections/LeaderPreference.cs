@@ -60,10 +60,10 @@ internal static class LeaderPreference
     private static Option<NodeId> SelectTarget(NodeState state, Leader leader)
     {
         var priority = state.Settings.LeaderPriority;
-        return toSeq(leader.Health.Keys)
-            .Filter(node => GetPriority(state, node) > priority && CanTakeOver(state, leader, node))
-            .Filter(node => priority == 0 || HasProvedItself(state, leader, node))
-            .Fold(Option<NodeId>.None, (best, node) => best.Exists(other => Rank(other).CompareTo(Rank(node)) >= 0) ? best : node);
+        return leader.Health
+            .Filter((node, _) => GetPriority(state, node) > priority && CanTakeOver(state, leader, node))
+            .Filter((node, _) => priority == 0 || HasProvedItself(state, leader, node))
+            .Fold(Option<NodeId>.None, (best, node, _) => best.Exists(other => Rank(other).CompareTo(Rank(node)) >= 0) ? best : node);
 
         // A leader with priority 0 does not wait, so it avoids voters that have failed before.
         (int, int) Rank(NodeId node) => (priority == 0 ? -CountFailures(state, node) : 0, GetPriority(state, node));

@@ -82,7 +82,8 @@ internal static class Bootstrap
     private static NodeSet GetMissing(NodeState state, DiscoveryState discovery) =>
         discovery.ListedMembers.MemberSet.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
 
-    private static NodeId GetLowestId(NodeState state, DiscoveryState discovery) => discovery.Nodes.Keys.Fold(state.Self, Quorum.Min);
+    private static NodeId GetLowestId(NodeState state, DiscoveryState discovery) =>
+        discovery.Nodes.Fold(state.Self, (lowest, node, _) => Quorum.Min(lowest, node));
 
     private static Option<string> FindObstacle(NodeState state, DiscoveryState discovery) =>
         FindConflict(state, discovery) || (GetLowestId(state, discovery) is var lowest && lowest != state.Self

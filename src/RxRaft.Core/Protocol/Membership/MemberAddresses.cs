@@ -87,7 +87,7 @@ internal static class MemberAddresses
 
     /// <summary>Returns the route to each member. Announcements count before they are in the log: an election may need them.</summary>
     public static NodeMap<MemberRoute> GetRoutes(NodeState state) =>
-        NodeMap.From(toSeq(state.Configuration.MemberSet).Map(member => (member, GetRoute(state, member))));
+        state.Configuration.MemberSet.Fold(NodeMap.Empty<MemberRoute>(), (routes, member) => routes.Add(member, GetRoute(state, member)));
 
     private static MemberRoute GetRoute(NodeState state, NodeId member)
     {
@@ -105,7 +105,8 @@ internal static class MemberAddresses
             GetDistinct(Seq(heard, mayLogBeRight ? inLog : "")));
     }
 
-    private static Seq<string> GetDistinct(Seq<string> addresses) => addresses.Filter(address => address != "").Distinct().Strict();
+    private static Seq<string> GetDistinct(Seq<string> addresses) => addresses.Fold(Seq<string>(), (distinct, address) =>
+        address == "" || distinct.Exists(address.Equals) ? distinct : distinct.Add(address));
 
     private static string? FindAnnouncement(NodeState state, NodeId node) =>
         state.FindInfo(node).Case is NodeInfo info && !state.Configuration.Metadata.HasOtherDisk(node, info.Disk)

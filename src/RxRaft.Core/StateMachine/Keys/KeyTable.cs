@@ -8,7 +8,8 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     /// <summary>Limits the work of the first command after a long pause.</summary>
     private const int MaxRemovalsPerCommand = 64;
 
-    private readonly List<IndexedKeyQueue<TResult>> queues = new(start.Queues.Map(queue => new IndexedKeyQueue<TResult>(queue)));
+    private readonly List<IndexedKeyQueue<TResult>> queues =
+        new(System.Array.ConvertAll(start.Queues.ToArray(), queue => new IndexedKeyQueue<TResult>(queue)));
     private TimeSpan forgottenUntil = start.ForgottenUntil;
 
     public int Count { get; private set; } = start.Queues.Sum(queue => queue.Count);

@@ -27,7 +27,7 @@ internal sealed class ValueShape
     /// <summary>Distinguishes types with the same members, such as the cases of a union.</summary>
     public ulong TypeDigest { get; private init; }
 
-    public (string Name, Type Type, Func<object, object?> Read)[] Members { get; private init; } = [];
+    public ValueMember[] Members { get; private init; } = [];
 
     /// <summary>Returns the items of a collection; null for all other types.</summary>
     public Func<object, IEnumerable>? GetItems { get; private init; }
@@ -71,7 +71,7 @@ internal sealed class ValueShape
     {
         if (ScalarDigests.Find(type) is { } digest)
             return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
-        if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode))) return new() { Members = [("Json", type, ReadJson)] };
+        if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode))) return new() { Members = [new("Json", type, ReadJson)] };
         if (type.IsAssignableTo(typeof(IEnumerable))) return CreateForCollection(type);
         if (IsOneOf(type, typeof(Memory<>), typeof(ReadOnlyMemory<>)) && type.GetMethod(nameof(Memory<>.ToArray)) is { } toArray)
             return new() { GetItems = value => (IEnumerable)toArray.Invoke(value, null)!, IsOrdered = true };
@@ -119,7 +119,7 @@ internal sealed class ValueShape
     private static bool IsImmutableCollection(Type type) => !type.IsNested        // builders are nested
         && (type.Namespace == typeof(ImmutableList).Namespace || (type.IsValueType && IsInNamespace(type, nameof(LanguageExt))));
 
-    private static (string, Type, Func<object, object?>) CreateMember(DataMember member)
+    private static ValueMember CreateMember(DataMember member)
     {
         var type = member.Field.FieldType;
         Func<object, object?> read = member.Field.GetValue;
@@ -134,7 +134,7 @@ internal sealed class ValueShape
             else if (hasSameType && !isRecursive) read = value => member.Field.GetValue(value) ?? ReadProperty(member, value);
         }
 
-        return (member.Name, type, read);
+        return new(member.Name, type, read);
     }
 
     /// <summary>Reads the property, which has the same value whether or not its field has been filled.</summary>
@@ -162,3 +162,6 @@ internal sealed class ValueShape
         };
     }
 }
+
+/// <summary>A named part of a value, with the function that reads it from that value.</summary>
+internal sealed record ValueMember(string Name, Type Type, Func<object, object?> Read);

@@ -36,7 +36,8 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
         ValueShape.IsOneOf(type, typeof(Set<,>), typeof(Map<,,>)) ? type.GenericTypeArguments[1..] : type.GenericTypeArguments;
 
     public override bool CanConvert(Type typeToConvert) =>
-        typeToConvert.IsGenericType && Converters.ContainsKey(typeToConvert.GetGenericTypeDefinition());
+        typeToConvert.Namespace == nameof(LanguageExt)      // first, so that other programs need not load the types of the table
+        && typeToConvert.IsGenericType && Converters.ContainsKey(typeToConvert.GetGenericTypeDefinition());
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
         (JsonConverter)Activator.CreateInstance(

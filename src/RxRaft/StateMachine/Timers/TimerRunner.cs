@@ -35,15 +35,16 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     private MonotonicTime unconfirmedSince = MonotonicTime.Never;
     private (string? Stuck, string? WallClock) alarms;
 
-    /// <summary>Emits a work item whenever <see cref="Check"/> must run although nothing was applied. Subscribe only once.</summary>
-    public IObservable<StateMachineWorkItem> WakeUps => Observable.Create<StateMachineWorkItem>(observer =>
-    {
-        var wait = new SerialDisposable();
-        wakeAt = time => wait.Disposable = clock.Schedule(time - view.Now, () => observer.OnNext(new StateMachineWorkItem.CheckTimers()));
-        return wait;
-    });
+    /// <summary>Adds a work item whenever <see cref="Check"/> must run although nothing was applied. Subscribe only once.</summary>
+    public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) =>
+        Observable.Create<StateMachineWorkItem>(items =>
+        {
+            var wait = new SerialDisposable();
+            wakeAt = time => wait.Disposable = clock.Schedule(time - view.Now, () => items.OnNext(new StateMachineWorkItem.CheckTimers()));
+            return new CompositeDisposable(work.Subscribe(items), wait);
+        }).Synchronize();
 
-    /// <summary>Takes a work item of <see cref="WakeUps"/>.</summary>
+    /// <summary>Takes a work item that <see cref="AddWakeUps"/> has added.</summary>
     public void OnWakeUp() => nextWake = MonotonicTime.Never;
 
     /// <summary>Submits the timers that are due, and waits for the next one.</summary>
