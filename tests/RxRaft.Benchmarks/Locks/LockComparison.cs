@@ -17,7 +17,7 @@ internal static class LockComparison
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (3).");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
-    private static readonly Cli.Option<double?> WarmUpOption = CreateNumber<double>("--warm-up", "Seconds of load before (30).");
+    private static readonly Cli.Option<double?> WarmUpOption = CreateNumber<double>("--warm-up", "Seconds of load before (90).");
     private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Only the throughput.");
     private static readonly Cli.Option<bool> TunedOption = CreateFlag("--tuned", "The garbage collector of `cluster`, not the default.");
 
@@ -48,7 +48,7 @@ internal static class LockComparison
         }
 
         await CompareAsync(
-            input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 30,
+            input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 90,
             input.GetValue(QuickOption));
     }
 
