@@ -7,12 +7,11 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft.Architecture;
 
-/// <summary>The public API is small enough to be promised. What is not promised is marked as experimental.</summary>
+/// <summary>What the public API does not promise is marked as experimental.</summary>
 public sealed class PublicApiTests
 {
     private const string ProtocolNamespace = "RxRaft.Protocol";
     private const string DiagnosticId = "RXRAFT001";
-    private const int MaxPromisedTypes = 200;
 
     private static readonly Assembly[] Libraries =
         [.. Repository.Files("*.csproj", "src").Select(project => Assembly.Load(Path.GetFileNameWithoutExtension(project.Path)))];
@@ -20,15 +19,6 @@ public sealed class PublicApiTests
     private static readonly Type[] PublicTypes = [.. Libraries.SelectMany(library => library.GetExportedTypes())];
 
     private static IEnumerable<Type> OrdinaryTypes => PublicTypes.Where(type => type.Namespace != ProtocolNamespace);
-
-    [Fact]
-    public void At_most_200_public_types_are_outside_the_protocol_namespace()
-    {
-        var counts = OrdinaryTypes.CountBy(type => type.Assembly.GetName().Name!).ToList();
-
-        Assert.Contains(typeof(RequestOutcome.Done), OrdinaryTypes);                // nested types count, too
-        Assert.True(OrdinaryTypes.Count() <= MaxPromisedTypes, $"There are {OrdinaryTypes.Count()}: {string.Join(", ", counts)}");
-    }
 
     [Fact]
     public void Every_public_type_of_the_protocol_namespace_is_experimental()

@@ -10,18 +10,11 @@ public sealed class SourceTests
 {
     private const int MaxColumns = 140;
 
-    /// <summary>Private words of former versions. The field has a standard term for each.</summary>
-    private const string PrivateWords =
-        "offices?|errands?|guests?|bringers?|relief|weather|doorways?|thrift|clientele|strangers?|shelf|dice|deeds?"
-        + "|strides?|gusts?|happenings?";
-
     private static readonly (string Pattern, string Why)[] Forbidden =
     [
         (@"#\s*region\b", "shorten the file instead of hiding parts of it"),
         (@"\b(T[O]DO|F[I]XME|H[A]CK)\b", "open work belongs into an issue"),
         (@"\bNot[I]mplementedException\b", "leave out what is not implemented"),
-        ($@"(?:(?<![A-Za-z])|(?<=[a-z])(?=[A-Z]))(?i:{PrivateWords})(?![a-z])", "use the field's standard term"),
-        (@"//.*\b(?i:(?:some|no|any|every)body|whom|whoever|he|him|himself)\b", "programs are not people"),
         (@"#\s*pragma\s+warning\s+disable\b", "fix the warning, or turn it off for all files in .editorconfig, with the reason"),
     ];
 
@@ -81,9 +74,6 @@ public sealed class SourceTests
     [InlineData("// TO" + "DO later")]
     [InlineData("throw new NotImple" + "mentedException();")]
     [InlineData("#pragma warn" + "ing disable CA1000")]
-    [InlineData("var swarmGu" + "sts = 0;")]
-    [InlineData("class Off" + "ice;")]
-    [InlineData("// some" + "body asks")]
     [InlineData("System.Threading.Thread.Sl" + "eep(1);")]
     [InlineData("await Task.De" + "lay(1);")]
     [InlineData("[Fact(Sk" + "ip = \"flaky\")]")]

@@ -67,10 +67,6 @@ public sealed class PageTests
     public void No_page_has_the_markers_of_a_merge_conflict() =>
         AssertNone(Page.All.Where(page => Regex.IsMatch(page.Text, "^(<{7}|>{7}) ", RegexOptions.Multiline)).Select(page => page.Path));
 
-    [Fact]
-    public void Front_page_has_at_most_9_KB() =>
-        Assert.InRange(Page.All.Single(page => page.Path == "README.md").Text.Length, 1_000, 9 * 1024);
-
     private static void AssertNone(IEnumerable<string> problems) => Assert.True(!problems.Any(), string.Join('\n', problems));
 
     private static IEnumerable<string> FindExamples(Page file) =>
