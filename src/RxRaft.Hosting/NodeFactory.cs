@@ -1,5 +1,7 @@
+using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Threading.Tasks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Hosting;
@@ -7,7 +9,7 @@ namespace RxRaft.Hosting;
 /// <summary>Opens the storage, the journal and the transport of a node, and starts the node.</summary>
 internal sealed class NodeFactory(
     INodeEnvironment environment, IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history,
-    HostedOutboxes outboxes)
+    HostedOutboxes outboxes, IEnumerable<HandledOutbox> handled, IHostEnvironment? hostEnvironment = null)
 {
     /// <summary>Starts a node. If anything fails, everything that was opened is closed again.</summary>
     /// <param name="stopNode">Stops the node when the application disposes it.</param>
@@ -37,6 +39,7 @@ internal sealed class NodeFactory(
                 meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport, outboxes);
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
+            var hooks      = new HostHooks(telemetry, stopNode) { LogObserverFailure = LogObserverFailure, Outboxes = [.. handled] };
 
             node = environment.StartNode(startNode, new()
             {
@@ -48,7 +51,8 @@ internal sealed class NodeFactory(
                 RequestTimeout                = resolved.RequestTimeout,
                 Journal                       = resources.Journal,
                 AllowSynchronousContinuations = resolved.AllowSynchronousContinuations,
-                Host                          = new(telemetry, stopNode) { LogObserverFailure = LogObserverFailure },
+                ChecksDeterminism             = options.ChecksDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
+                Host                          = hooks,
             });
             outboxes.Start(node, options, environment.Time);
             return new(node, resources, storage, telemetry);

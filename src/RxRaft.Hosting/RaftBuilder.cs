@@ -73,6 +73,7 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     {
         ArgumentNullException.ThrowIfNull(pending);
         ArgumentNullException.ThrowIfNull(done);
+        Services.AddSingleton(new HandledOutbox(typeof(Outbox<TItem>), state => pending((TState)state!)));
         Services.TryAddScoped<THandler>();
         Services.AddSingleton<OutboxFactory>((node, settings, alarms, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
             (RaftNode<TState, TCommand, TResult>)node, pending, done, host.HandleAsync<TItem, THandler>,

@@ -25,10 +25,11 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         runtime.Observers.EndWithNode(Feed.OnStopped);
         var monitor = new StateMachineMonitor(
             progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
+        var sampled = AddChecks(stateMachine, runtime);
         var timers = new TimerRunner<TState, TCommand, TResult>(
-            new(stateMachine, runtime.Clients, runtime.View), runtime.View, runtime.Threads.Timers, runtime.Report);
+            new(sampled, runtime.Clients, runtime.View), runtime.View, runtime.Threads.Timers, runtime.Report);
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
-            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? stateMachine,
+            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? sampled,
             runtime.Options.Storage, runtime.Clients.Pending, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
             runtime.Options.Settings.Snapshots, progress, timers, Feed);
         runtime.Start(worker, monitor);
@@ -214,6 +215,16 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.Clients.Read(static (TState _) => true, deadline, cancellationToken);
+
+    /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
+    private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
+    {
+        var options = runtime.Options;
+        if (options.Simulation.IsSimulated || !(options.ChecksDeterminism || machine.AllowsMutableTypes)) return machine;
+
+        var depth = options.ChecksDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
+        return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
+    }
 
     /// <summary>A stream has no call for each command, so its attempts are measured, like those of remote clients.</summary>
     private void MeasureAttempt(StreamCommand<TResult> command)

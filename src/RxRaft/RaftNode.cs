@@ -32,7 +32,8 @@ public class RaftNode : IAsyncDisposable
     /// <param name="stateMachine">The same at every node.</param>
     /// <exception cref="ArgumentException">
     /// An option is wrong; the message names every such option and its value. Or the state machine cannot write its initial
-    /// state into a snapshot and read it back, or its JSON would lose a member, which the message names.
+    /// state into a snapshot and read it back, or its JSON would lose a member or a derived type. Or its states or results can be changed
+    /// in place, its initial state varies, or it has an outbox, which needs a host. The message names the member.
     /// </exception>
     public static RaftNode<TState, TCommand, TResult> Start<TState, TCommand, TResult>(
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine) =>
@@ -71,7 +72,12 @@ public class RaftNode : IAsyncDisposable
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
+        stateMachine.RequireImmutableTypes();
         stateMachine.RequireSerializableState();
+        stateMachine.RequireConstantInitialState();
+
+        // A test in virtual time may run a state machine alone, and look at its outbox.
+        if (options.Host is not null || NodeBoot.IsRealRun(options)) stateMachine.RequireOutboxHandlers(options.Host?.Outboxes ?? []);
         stateMachine.RequireValidFeatureLevels(options.Settings?.FeatureLevelLimit);
         var runtime = new NodeRuntime(options, stateMachine.MaxFeatureLevel);
         return new RaftNode<TState, TCommand, TResult>(runtime, stateMachine);

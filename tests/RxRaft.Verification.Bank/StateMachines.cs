@@ -46,6 +46,8 @@ internal sealed class Constant<T>(T initial, JsonSerializerOptions? options) : J
 {
     public override T InitialState => initial;
 
+    public override bool AllowsMutableTypes => initial is Forgetful;
+
     public override (T State, long Result) Apply(T state, long command, ApplyContext context) => (state, command);
 }
 

@@ -41,10 +41,10 @@ public sealed record SnapshotPolicy
     public int TrailingEntries { get; init; } = 1_000;
 
     /// <summary>
-    /// The largest serialized state, in bytes, that is read back and compared before its snapshot replaces log entries. That needs
-    /// memory for a second copy of the state; with JSON, large immutable dictionaries are not copied if all their items are immutable.
-    /// A state above this limit is used unverified, with a warning. 0 turns it off. The results that are stored for retries are always
-    /// read back. Default: null, which means 1/32 of the memory of the process, and at most 64 MiB.
+    /// The largest serialized state, in bytes, that is read back and compared before its snapshot replaces log entries. A larger one is
+    /// used unverified, with a warning, so a faulty serializer can lose data. 0 turns the check off. Default: null, which verifies every
+    /// snapshot, and discards one with <see cref="AlarmKind.SnapshotFailed"/> if the copy of its state would need more than a third of the
+    /// memory. With JSON, large immutable dictionaries of immutable items are not copied. Stored results are always read back.
     /// </summary>
     public long? MaxVerifiedBytes { get; init; }
 
@@ -70,15 +70,11 @@ public sealed record SnapshotPolicy
     /// <summary>Fewer than <see cref="TrailingEntries"/> stay in the log if they would have more bytes than this.</summary>
     internal long MaxTrailingBytes => LogLimit / 4;
 
-    /// <summary>The <see cref="MaxVerifiedBytes"/> in force.</summary>
-    internal long VerificationLimit => MaxVerifiedBytes ?? 64 << 20;
-
     /// <summary>Returns this policy with defaults that fit a process with little memory.</summary>
-    /// <remarks>Objects take up to about ten times their size in JSON, and entries up to twice their <see cref="LogEntry.Size"/>.</remarks>
+    /// <remarks>In memory, entries take up to twice their <see cref="LogEntry.Size"/>.</remarks>
     internal SnapshotPolicy FitInto(long memoryBytes) => this with
     {
         MaxLogBytes = MaxLogBytes ?? (memoryBytes / 8 < LogLimit ? memoryBytes / 8 : null),
-        MaxVerifiedBytes = MaxVerifiedBytes ?? (memoryBytes / 32 < VerificationLimit ? memoryBytes / 32 : null),
     };
 
     /// <summary>One text for each invalid value, with its name.</summary>

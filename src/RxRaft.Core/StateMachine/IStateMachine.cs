@@ -2,7 +2,8 @@ namespace RxRaft;
 
 /// <summary>A replicated state machine: an initial state, and a pure function that applies a command to a state.</summary>
 /// <typeparam name="TState">
-/// The state. It must be immutable, so that a snapshot can be written while further commands are applied.
+/// The state. It must be immutable, so that a snapshot can be written while further commands are applied. A node does not start if
+/// this type or that of the results can be changed in place, except with <see cref="AllowsMutableTypes"/>.
 /// </typeparam>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
 /// <typeparam name="TResult">The results that clients receive. They are kept for retries, so they must be immutable, too.</typeparam>
@@ -28,6 +29,16 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <param name="context">The feature level and the time of the command.</param>
     /// <returns>The new state, and the result for the client.</returns>
     (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context);
+
+    /// <summary>
+    /// Whether states and results may have types that can be changed in place, such as arrays or protobuf messages. By default false.
+    /// </summary>
+    /// <remarks>
+    /// Return true only if your code copies each object before it changes it. The node checks that for each snapshot, and for as many
+    /// commands as it can in 2 % of its time. Each check reads the first 100,000 values of the state. A snapshot whose state has changed
+    /// is discarded. At a command that has changed its state, the node stops applying, see <see cref="AlarmKind.ApplyStopped"/>.
+    /// </remarks>
+    bool AllowsMutableTypes => false;
 
     /// <summary>The highest feature level that this program supports, inclusive. By default 1.</summary>
     /// <remarks>

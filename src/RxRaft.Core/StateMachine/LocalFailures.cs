@@ -7,7 +7,7 @@ internal static class LocalFailures
     public static bool IsLocal(Exception failure) =>
         failure is OutOfMemoryException or InsufficientExecutionStackException or System.Text.RegularExpressions.RegexMatchTimeoutException
             or TypeLoadException or TypeInitializationException or MissingMemberException or BadImageFormatException
-            or PlatformNotSupportedException
+            or PlatformNotSupportedException or StateMachineDefectException
         || IsMissingAssembly(failure)
         || (failure is AggregateException aggregate
             ? aggregate.InnerExceptions.Exists(IsLocal)

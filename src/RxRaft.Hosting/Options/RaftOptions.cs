@@ -81,6 +81,12 @@ public class RaftOptions
     /// </summary>
     public TimeSpan RequestTimeout { get; set; } = RequestTimeouts.Default;
 
+    /// <summary>
+    /// Whether the node checks that its state machine is deterministic, see <see cref="RaftNodeOptions.ChecksDeterminism"/>. By default
+    /// null, which means only in the host's environment Development.
+    /// </summary>
+    public bool? ChecksDeterminism { get; set; }
+
     /// <inheritdoc cref="RaftNodeOptions.AllowSynchronousContinuations"/>
     public bool AllowSynchronousContinuations { get; set; }
 

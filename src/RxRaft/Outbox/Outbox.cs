@@ -12,7 +12,7 @@ namespace RxRaft;
 /// RxRaft.Hosting does each item <b>at least once</b>, and then proposes a command that removes it.
 /// Adding and removing take logarithmic time.
 /// </remarks>
-public sealed class Outbox<T>
+public sealed class Outbox<T> : IOutbox
 {
     private const int MaxNameLength = 32;
 

@@ -7,5 +7,7 @@ internal static class Trimming
 
     public const string KeptMembers = "ILLink.Descriptors.xml or a DynamicDependency keeps these members; a struct needs no constructor";
 
+    public const string NotWhenTrimmed = "A trimmed program switches reflection for JSON off, and then this code does not run";
+
     public const string UsedMembers = "The trimmer removes only types and members that no code uses, so they hold no data";
 }

@@ -11,4 +11,7 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
 {
     /// <summary>Logs the name of a stream and the exception of its observer. If it is null, they go to standard error.</summary>
     public Action<string, Exception>? LogObserverFailure { get; init; }
+
+    /// <summary>The outboxes for which the application has handlers.</summary>
+    public HandledOutbox[] Outboxes { get; init; } = [];
 }

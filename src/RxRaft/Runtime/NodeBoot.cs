@@ -49,5 +49,5 @@ internal static class NodeBoot
             ? Math.Max(options.Settings.MinTerm ?? 0, (ulong)Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
             : options.Settings.MinTerm;
 
-    private static bool IsRealRun(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler };
+    public static bool IsRealRun(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler };
 }

@@ -45,6 +45,19 @@ public sealed record RaftNodeOptions
     /// </summary>
     public bool AllowSynchronousContinuations { get; init; }
 
+    /// <summary>
+    /// Whether the node runs the simulator's checks of its state machine: it applies a command several times, also with another order of
+    /// hash collections, to a restored state and under another culture. At a difference it stops applying, with
+    /// <see cref="AlarmKind.ApplyStopped"/>. By default on if <c>DOTNET_ENVIRONMENT</c> or <c>ASPNETCORE_ENVIRONMENT</c> is Development.
+    /// </summary>
+    /// <remarks>
+    /// Commands are skipped so that the checks take about 2 % of the time. A state of more than 100,000 values is only checked for changes
+    /// in place.
+    /// </remarks>
+    public bool ChecksDeterminism { get; init; } = "Development".Equals(
+        Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT"),
+        StringComparison.OrdinalIgnoreCase);
+
     /// <summary>What a simulation or a test replaces in the node; by default nothing.</summary>
     internal SimulationHooks Simulation { get; init; } = new();
 

@@ -19,6 +19,9 @@ internal sealed record SimulationHooks
     /// <summary>The random number of this start, if a simulation draws it.</summary>
     public ulong? StartId { get; init; }
 
+    /// <summary>Whether the node belongs to a simulated cluster.</summary>
+    public bool IsSimulated => StartId is not null;
+
     /// <summary>Reads the wall clock, if a simulation sets it. By default it is that of the node's scheduler.</summary>
     public Func<DateTimeOffset>? WallClock { get; init; }
 

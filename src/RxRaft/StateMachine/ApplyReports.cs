@@ -12,7 +12,9 @@ internal static class ApplyReports
 
     public static Input.ApplyStopped ForEntry<TCommand>(ISerializer<TCommand> serializer, LogEntry entry, Exception failure) => new(
         entry.Index.Previous,
-        $"it cannot apply the entry at {entry.Index}. {GetAdvice(failure)}. {Describe(failure)}{DescribeCommand(serializer, entry)}");
+        $"it cannot apply the entry at {entry.Index}. " + (failure is StateMachineDefectException
+            ? $"Correct the state machine and restart the node: {failure.Message.ReplaceLineEndings(" ")}"
+            : $"{GetAdvice(failure)}. {Describe(failure)}{DescribeCommand(serializer, entry)}"));
 
     public static Input.ApplyStopped ForSnapshot(Snapshot snapshot, LogIndex lastApplied, Exception failure) =>
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");

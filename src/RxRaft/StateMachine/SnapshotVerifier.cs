@@ -7,10 +7,37 @@ namespace RxRaft;
 /// <summary>Deserializes the parts of a snapshot, and compares them with the originals by value.</summary>
 /// <param name="stateMachine">Has the serializers, and selects what is compared.</param>
 /// <param name="maxBytes">
-/// A larger state is only inspected, and not read back, because its copy needs too much memory; 0 turns both off. Results always are.
+/// A larger state is only inspected, and not read back; 0 turns both off. With null, a state that cannot be read back for lack of memory
+/// is refused. Results are always read back.
 /// </param>
-internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, long maxBytes)
+/// <param name="memoryBytes">The memory of the process; by default what the garbage collector may use.</param>
+internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
+    IStateMachine<TState, TCommand, TResult> stateMachine, long? maxBytes, long? memoryBytes = null)
 {
+    private const string MemoryAdvice = "add memory, or set Snapshots:MaxVerifiedBytes to use larger snapshots without this check";
+
+    /// <summary>Returns a digest that changes when the state is changed in place; null if its types prevent that.</summary>
+    public ulong? SampleIfMutable(TState state)
+    {
+        try
+        {
+            return stateMachine.AllowsMutableTypes ? ValueDigest.Sample(stateMachine.GetComparedValue(state)).Digest : null;
+        }
+        catch (Exception)
+        {
+            return null;        // VerifyState runs the same code, and reports the cause
+        }
+    }
+
+    /// <param name="sample">From <see cref="SampleIfMutable"/>, before the next command was applied.</param>
+    /// <exception cref="SerializationLossException">The snapshot may contain later commands, which a restart would apply again.</exception>
+    public void VerifyUnchanged(TState state, ulong? sample)
+    {
+        if (SampleIfMutable(state) != sample)
+            throw new SerializationLossException(
+                "the state was changed in place while it was written: Apply and all readers must copy an object before they change it");
+    }
+
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
     public Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer) =>
@@ -38,11 +65,23 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         if (maxBytes == 0) return;
 
         var dictionaries = new LargeDictionaries();
-        var (digest, machineDependence) =
+        var (digest, machineDependence, copySize) =
             Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state", dictionaries), "state");
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (bytes.Length > maxBytes) return;
-        if (dictionaries.CanBeShared && ComputeDigestOfSharingCopy(bytes, dictionaries) == digest) return;
+
+        if (dictionaries.CanBeShared && stateMachine.StateSerializer is SystemTextJsonSerializer<TState>)
+        {
+            RequireMemory(copySize.Sharing, "the state cannot be read back", MemoryAdvice);
+            if (ComputeDigestOfSharingCopy(bytes, dictionaries) == digest) return;
+
+            RequireMemory(copySize.Whole, "the state seems to be read back differently", "add memory, so that this alarm names the member");
+        }
+        else
+        {
+            // The compared value may be only a part of the state.
+            RequireMemory(Math.Max(copySize.Whole, bytes.Length), "the state cannot be read back", MemoryAdvice);
+        }
 
         var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
@@ -51,6 +90,17 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         throw new SerializationLossException(Evaluate(
             () => ValueDifference.DescribeLoss(stateMachine.GetComparedValue(state), stateMachine.GetComparedValue(copy), "state", Remedy),
             "state"));
+    }
+
+    /// <summary>A full heap could make any thread of the process fail. The other two thirds are for the state itself and the log.</summary>
+    private void RequireMemory(long copyBytes, string problem, string remedy)
+    {
+        if (maxBytes is not null) return;
+
+        var total = memoryBytes ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        if (total > 0 && copyBytes > total / 3)
+            throw new SerializationLossException(TextFormat.Invariant(
+                $"{problem}: a copy needs about {copyBytes >> 20} MiB, more than a third of the {total >> 20} MiB of memory; {remedy}"));
     }
 
     /// <returns>Null if that fails. A whole copy then decides, and shows what differs.</returns>
@@ -107,8 +157,7 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(IStateMachine<
         }
         catch (OutOfMemoryException failure)
         {
-            throw new SerializationLossException(
-                $"a copy of the {name} does not fit into the memory: add memory, or lower Snapshots:MaxVerifiedBytes", failure);
+            throw new SerializationLossException($"a copy of the {name} does not fit into the memory: {MemoryAdvice}", failure);
         }
         catch (Exception failure)
         {

@@ -26,7 +26,9 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
             throw new InvariantViolationException($"the snapshot at {last} has the state at {state.LastApplied}");
 
         Option<DroppedResults> dropped = None;
+        var sample = verifier.SampleIfMutable(state.State);
         return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => dropped = Write(state, last, writer)))
+            .Do(_ => verifier.VerifyUnchanged(state.State, sample))
             .Do(snapshot => Verify(state.State, snapshot))
             .Do(CollectGarbageSoon)
             .StartOn(scheduler)

@@ -1,10 +1,43 @@
 using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft;
 
 /// <summary>Checks a state machine before a node starts. Otherwise its first snapshot would fail, perhaps days later.</summary>
 internal static class StateMachineValidation
 {
+    private const int MaxNamedMembers = 10;
+
+    /// <remarks>Commands may be mutable, because <c>Apply</c> gets a copy of its own from the log.</remarks>
+    /// <exception cref="ArgumentException">A state or result can be changed in place; the message names the members.</exception>
+    public static void RequireImmutableTypes<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        if (stateMachine.AllowsMutableTypes) return;
+
+        string[] problems =
+            [.. MutableTypes.FindProblems(typeof(TState), "state"), .. MutableTypes.FindProblems(typeof(TResult), "result")];
+        if (problems.Length == 0) return;
+
+        var modifiers = stateMachine is JsonStateMachine<TState, TCommand, TResult> ? "public override" : "public";
+        var rest = problems.Length > MaxNamedMembers ? $"; and {problems.Length - MaxNamedMembers} more" : "";
+        throw new ArgumentException(
+            $"{stateMachine.GetType().Name} uses mutable types, but snapshots, timers and readers still need the old state after Apply. "
+                + $"{string.Join("; ", problems.Take(MaxNamedMembers))}{rest}. If your code copies each object before it changes it, "
+                + $"add this to the state machine instead: {modifiers} bool {nameof(stateMachine.AllowsMutableTypes)} => true;",
+            nameof(stateMachine));
+    }
+
+    /// <exception cref="ArgumentException">Two calls return different initial states, so two nodes would have different ones.</exception>
+    public static void RequireConstantInitialState<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        object? GetInitial() => stateMachine.GetComparedValue(stateMachine.InitialState);
+
+        if (ValueDifference.Find(GetInitial(), GetInitial(), "state") is { } path)
+            throw new ArgumentException(
+                $"InitialState has a different {path} each time, so the nodes would differ: set times and new ids with a command",
+                nameof(stateMachine));
+    }
+
     /// <summary>Checks the JSON contracts of all three types, and that the initial state survives its serializer.</summary>
     /// <exception cref="ArgumentException">Data would be lost; the message names the members.</exception>
     public static void RequireSerializableState<TState, TCommand, TResult>(
@@ -16,6 +49,7 @@ internal static class StateMachineValidation
             .. FindProblems(stateMachine.CommandSerializer, "command", isSeenByApply: true),
             .. FindProblems(stateMachine.ResultSerializer, "result", isSeenByApply: false),
         ];
+        if (problems.Length == 0) problems = [.. FindUnlistedCommands(stateMachine)];
         if (problems.Length > 0)
             throw new ArgumentException(
                 $"{stateMachine.GetType().Name} cannot be replicated as JSON: {string.Join("; ", problems)}", nameof(stateMachine));
@@ -44,6 +78,12 @@ internal static class StateMachineValidation
         if (limit < min)
             throw new ArgumentException($"FeatureLevelLimit is {limit}: it must be at least the state machine's MinFeatureLevel, {min}");
     }
+
+    /// <summary>A command may derive from a class without any attribute, or be declared in the assembly of the state machine.</summary>
+    private static IEnumerable<string> FindUnlistedCommands<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> machine) =>
+        machine.CommandSerializer is SystemTextJsonSerializer<TCommand> json
+            ? JsonContractCheck.FindUnlistedTypes(typeof(TCommand), json.Options, "command", machine.GetType().Assembly)
+            : [];
 
     private static IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name, bool isSeenByApply) =>
         serializer is SystemTextJsonSerializer<T> json ? JsonContractCheck.FindProblems(typeof(T), json.Options, name, isSeenByApply) : [];

@@ -70,7 +70,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         this.scheduler = scheduler;
         this.progress = progress ?? new();
         applier = new(stateMachine, requests, states, this.progress, scheduler, feed);
-        snapshots = new(new(stateMachine, (policy ?? SnapshotPolicy.Default).VerificationLimit), storage, snapshotScheduler);
+        snapshots = new(new(stateMachine, policy?.MaxVerifiedBytes), storage, snapshotScheduler);
         digests = new(stateMachine, snapshotScheduler);
     }
 

@@ -76,7 +76,7 @@ internal static class MemoryLimit
             Console.WriteLine($"All three read again {clock.Elapsed.TotalSeconds:0.0} s after a kill; {errors} errors in the logs");
 
             Task WriteAsync(int key) => client.ProposeAsync(isText
-                ? new(key, Bytes: null, Text: new((char)('a' + Random.Shared.Next(26)), ValueLength))
+                ? new(key, Bytes: default, Text: new((char)('a' + Random.Shared.Next(26)), ValueLength))
                 : new(key, RandomNumberGenerator.GetBytes(ValueLength), Text: null));
         }
         finally
@@ -106,7 +106,7 @@ internal static class MemoryLimit
         }
     }
 
-    private sealed record Write(int Key, byte[]? Bytes, string? Text);
+    private sealed record Write(int Key, ReadOnlyMemory<byte> Bytes, string? Text);
 
     private sealed class Store : JsonStateMachine<ImmutableDictionary<int, Write>, Write, int>
     {

@@ -110,7 +110,7 @@ public sealed class ScheduleRunnerTests
         var startS1 = new ScheduleEvent.NodeStart(
             0, TimeSpan.Zero, S1, ClusterConfiguration.Of(1), settings, FoundedCluster.GetInfo(S1, settings), None, BackupNumber: null);
         var startS2 = startS1 with { Number = 7, At = at, Node = S2, ListedMembers = ClusterConfiguration.Empty };
-        var command = new Payload.Command(new(SessionId.None, 1), 0, SerializerExtensions.ToBytes(
+        var command = new Payload.Command(new(SessionId.None, 1), 0, SerializedBytes.ToBytes(
             KeyValueStateMachine.Instance.CommandSerializer, new KeyValueCommand.Put("a", "1")));
         var run = new RecordedRun(Seq(S1, S2), Map((S1, 1.0), (S2, 1.0)), 1, Seq<ScheduleEvent>(
             startS1,

@@ -84,6 +84,8 @@ public sealed class CustomStateMachineTests
     {
         public override List<int> InitialState => [];
 
+        public override bool AllowsMutableTypes => true;
+
         public override (List<int> State, int Result) Apply(List<int> state, int command, ApplyContext context) =>
             ([.. state, command], command);
     }

@@ -64,7 +64,7 @@ public sealed class StateIntegrityTests
     }
 
     [Fact]
-    public void State_above_the_memory_limit_is_used_unverified()
+    public void State_above_a_limit_that_the_operator_has_set_is_used_unverified()
     {
         var cluster = new Cluster<Accounts>(CreateBank(Lossy), maxVerifiedBytes: 10);
 

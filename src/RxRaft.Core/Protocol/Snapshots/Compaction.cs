@@ -146,7 +146,7 @@ internal static class Compaction
     /// <summary>Warns of the first snapshot since the start that is too large to be verified.</summary>
     private static Transition WarnIfUnverified(NodeState state, NodeState before)
     {
-        var (limit, size) = (state.Settings.Snapshots.VerificationLimit, state.Snapshot.Size);
+        var (limit, size) = (state.Settings.Snapshots.MaxVerifiedBytes, state.Snapshot.Size);
         var hasWarned = before.Snapshot.Size > limit && before.Compaction.PauseEnd != MonotonicTime.Zero;
         return limit > 0 && size > limit && !hasWarned
             ? state.WithReason(new Reason.SettingsWarning(TextFormat.Invariant(

@@ -21,13 +21,41 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
     {
         if (!IsNeeded(stateMachine)) return stateMachine;
 
-        if (checks.GetValueOrDefault(stateMachine) is not DeterminismCheck<TState, TCommand, TResult> check)
+        if (checks.GetValueOrDefault(stateMachine) is not SharedCheck<TState, TCommand, TResult> check)
             checks[stateMachine] = check = new(stateMachine, properties);
         return new CheckedStateMachine<TState, TCommand, TResult>(node, stateMachine, check);
     }
 
+    /// <summary>The first node that comes to a command checks it. Every other node, and every replay, must agree with that one.</summary>
+    private sealed class SharedCheck<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ClusterProperties properties)
+    {
+        /// <summary>A check reads the whole state. So one entry is skipped per this number of values in the state.</summary>
+        private const int ValuesPerEntry = 1_000;
+
+        private readonly DeterminismCheck<TState, TCommand, TResult> check =
+            new(stateMachine, CheckDepth.AllStates, detail => properties.Report(SimulationFailure.Determinism, detail));
+
+        private readonly Dictionary<LogIndex, (NodeId, DeterminismCheck<TState, TCommand, TResult>.Execution)> firstExecutions = [];
+        private LogIndex nextCheck;
+
+        public (TState State, TResult Result) Apply(NodeId node, TState state, TCommand command, ApplyContext context)
+        {
+            var isKnown = firstExecutions.TryGetValue(context.Index, out var first);
+            if (properties.Violation.IsSome || (!isKnown && context.Index < nextCheck)) return stateMachine.Apply(state, command, context);
+            if (isKnown) return check.ApplyAgain(first, node, state, command, context).GetOutput();
+
+            var execution = check.Apply(state, command, context);
+            firstExecutions.Add(context.Index, (node, execution));
+            nextCheck = context.Index.Next + (int)(check.LastValueCount / ValuesPerEntry);
+            return execution.GetOutput();
+        }
+
+        public TState Change(TState state, Func<TState, TState> change, string method) => check.Change(state, change, method);
+    }
+
     private sealed class CheckedStateMachine<TState, TCommand, TResult>(
-        NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine, DeterminismCheck<TState, TCommand, TResult> check)
+        NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine, SharedCheck<TState, TCommand, TResult> check)
         : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
     {
         public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
-using System.Diagnostics.CodeAnalysis;
 using System.Linq;
-using System.Reflection;
 
 namespace RxRaft;
 
@@ -11,14 +9,10 @@ namespace RxRaft;
 /// A version of an application that adds or renames a member has other value digests for the same data. It has another schema
 /// digest, too, so that nodes do not compare them during a rolling upgrade.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.UsedMembers)]
 internal static class SchemaDigest
 {
     /// <summary>The version of the rules of <see cref="ValueDigest"/>.</summary>
     private const ulong Version = 1;
-
-    /// <summary>A generic type can contain ever larger instances of itself.</summary>
-    private const int MaxLevels = 24;
 
     private static readonly ConcurrentDictionary<Type, ulong> Digests = new();
 
@@ -26,7 +20,7 @@ internal static class SchemaDigest
     {
         var types = new System.Collections.Generic.HashSet<Type> { root };
         Type[] added = [root];
-        for (var level = 0; level < MaxLevels; level++) added = [.. added.SelectMany(GetContainedTypes).Where(types.Add)];
+        for (var level = 0; level < DeclaredPart.MaxLevels; level++) added = [.. added.SelectMany(GetContainedTypes).Where(types.Add)];
         return types.Select(ComputeForDeclaration).Order().Aggregate(Version, StableHash.Add);
     });
 
@@ -38,17 +32,5 @@ internal static class SchemaDigest
         type.IsArray ? [type.GetElementType()!]
         : ValueShape.IsLibraryType(type) ? type.GenericTypeArguments
         : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(type.GenericTypeArguments)
-            .Concat(type.IsSealed ? [] : GetTypes(type.Assembly).Where(other => !other.IsGenericType && other.IsAssignableTo(type)));
-
-    private static IEnumerable<Type> GetTypes(Assembly assembly)
-    {
-        try
-        {
-            return assembly.GetTypes();
-        }
-        catch (ReflectionTypeLoadException failure)
-        {
-            return failure.Types.OfType<Type>();                        // a state cannot contain the others
-        }
-    }
+            .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly));
 }

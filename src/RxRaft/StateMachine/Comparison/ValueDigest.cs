@@ -19,36 +19,49 @@ internal sealed class ValueDigest
     /// <summary>The digests of objects with more parts are cached, so that shared objects do not take exponential time.</summary>
     private const int MinCachedParts = 256;
 
+    /// <summary>Bounds the pause for a digest on the thread that applies commands.</summary>
+    private const int MaxSampledParts = 100_000;
+
     private const ulong NullDigest = 0x6E756C6C_9E3779B9;
 
     private readonly Purpose purpose;
     private readonly bool isCyclic;
     private readonly LargeDictionaries? dictionaries;
-    private readonly Dictionary<CacheKey, ulong> cache = [];
+    private readonly Dictionary<CacheKey, (ulong Digest, CopySize Size)> cache = [];
     private readonly System.Collections.Generic.HashSet<object> deepAncestors = new(ReferenceEqualityComparer.Instance);
     private Frame[] frames = new Frame[4];
     private int depth;
     private long partCount;
     private long lastMutablePart;
     private string? machineDependence;
+    private CopySize size;
 
     private ValueDigest(Purpose purpose, bool isCyclic, LargeDictionaries? dictionaries = null) =>
         (this.purpose, this.isCyclic, this.dictionaries) = (purpose, isCyclic, dictionaries);
 
-    private enum Purpose { Digest, Inspection, Content }
+    private enum Purpose { Digest, Sample, Inspection, Content }
 
     /// <summary>Computes the digest of all that a state machine can observe, except the order of hash collections.</summary>
     public static ulong Compute(object? value) => Run(value, Purpose.Digest).Digest;
 
-    /// <summary>Computes the same digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
+    /// <summary>Computes a digest of the first parts of a value. It can only be compared with a later one of the same object.</summary>
+    /// <returns>The digest, and whether it covers the whole value.</returns>
+    public static (ulong Digest, bool IsComplete) Sample(object? value)
+    {
+        var (digest, traversal) = Run(value, Purpose.Sample);
+        return (digest, !traversal.SkipsItems);
+    }
+
+    /// <summary>Computes the digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
     /// <param name="value">The value.</param>
     /// <param name="path">The name of the value in the returned sentence.</param>
     /// <param name="dictionaries">Receives the large dictionaries that are found in the value.</param>
-    /// <returns>The digest, and a sentence with the path of the first such part and the remedy; null if there is none.</returns>
-    public static (ulong Digest, string? MachineDependence) Inspect(object? value, string path, LargeDictionaries? dictionaries = null)
+    /// <returns>The digest; a sentence with the path of the first such part and the remedy, or null; and the size of a copy.</returns>
+    public static (ulong Digest, string? MachineDependence, CopySize Size) Inspect(
+        object? value, string path, LargeDictionaries? dictionaries = null)
     {
-        var (digest, dependence) = Run(value, Purpose.Inspection, dictionaries);
-        return (digest, dependence is null ? null : path + dependence);
+        var (digest, traversal) = Run(value, Purpose.Inspection, dictionaries);
+        return (digest, traversal.machineDependence is { } dependence ? path + dependence : null, traversal.size);
     }
 
     /// <summary>Computes a digest that ignores the classes, the comparers and the order of all collections.</summary>
@@ -69,13 +82,15 @@ internal sealed class ValueDigest
         return Traverse(value);
     }
 
-    private static (ulong Digest, string? MachineDependence) Run(object? value, Purpose purpose, LargeDictionaries? dictionaries = null)
+    private bool SkipsItems => purpose == Purpose.Sample && partCount > MaxSampledParts;
+
+    private static (ulong Digest, ValueDigest Traversal) Run(object? value, Purpose purpose, LargeDictionaries? dictionaries = null)
     {
         var traversal = new ValueDigest(purpose, isCyclic: false, dictionaries);
-        if (traversal.Traverse(value) is { } digest) return (digest, traversal.machineDependence);
+        if (traversal.Traverse(value) is { } digest) return (digest, traversal);
 
         traversal = new(purpose, isCyclic: true);
-        return (traversal.Traverse(value)!.Value, traversal.machineDependence);
+        return (traversal.Traverse(value)!.Value, traversal);
     }
 
     /// <returns>Null if the value turns out to be cyclic.</returns>
@@ -88,7 +103,7 @@ internal sealed class ValueDigest
             if (digest is { } completedPart) frame.Add(completedPart);
             else if (depth > CyclicDepth && (depth > MaxDepth || !deepAncestors.Add(frame.Value))) return null;
 
-            digest = frame.TryGetNextPart(out var part) ? Enter(part) : Leave();
+            digest = frame.TryGetNextPart(SkipsItems, out var part) ? Enter(part) : Leave();
         }
 
         return digest;
@@ -104,6 +119,7 @@ internal sealed class ValueDigest
         if (purpose == Purpose.Inspection && machineDependence is null && shape.FindMachineDependence(value) is { } dependence)
             machineDependence = $"{string.Concat(frames.Take(depth).Select(frame => frame.CurrentPartName))} {dependence}";
 
+        if (purpose == Purpose.Inspection) size += CopySize.Estimate(value, shape);
         if (!shape.IsImmutable) lastMutablePart = partCount;
         if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
         if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
@@ -111,11 +127,12 @@ internal sealed class ValueDigest
         if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached))
         {
             lastMutablePart = partCount;        // the cache does not record mutability, so assume a mutable part
-            return cached;
+            size += cached.Size;                // a copy does not share it
+            return cached.Digest;
         }
 
         if (depth == frames.Length) System.Array.Resize(ref frames, 2 * depth);
-        frames[depth++] = new(value, shape, partCount, isContentOnly: purpose == Purpose.Content);
+        frames[depth++] = new(value, shape, partCount, isContentOnly: purpose == Purpose.Content) { SizeBefore = size };
         return null;
     }
 
@@ -123,12 +140,14 @@ internal sealed class ValueDigest
     {
         ref var frame = ref frames[--depth];
         var digest = frame.Complete();
+        if (purpose == Purpose.Inspection) size += CopySize.EstimateNodes(frame.Value, frame.ItemCount);
         if (depth >= CyclicDepth) deepAncestors.Remove(frame.Value);
         if (partCount - frame.FirstPart <= MinCachedParts || frame.Value is ValueType) return digest;
 
-        cache[GetKey(frame.Value)] = digest;
-        if (purpose == Purpose.Inspection)
-            dictionaries?.AddIfLarge(frame.Value, frame.PartsDigest, digest, hasMutableParts: lastMutablePart > frame.FirstPart);
+        var hasMutableParts = lastMutablePart > frame.FirstPart;
+        if (purpose == Purpose.Inspection && dictionaries?.AddIfLarge(frame.Value, frame.PartsDigest, digest, hasMutableParts) == true)
+            size = frame.SizeBefore + (size - frame.SizeBefore).ForSharedDictionary(frame.ItemCount);
+        cache[GetKey(frame.Value)] = (digest, size - frame.SizeBefore);
         return digest;
     }
 
@@ -150,13 +169,17 @@ internal sealed class ValueDigest
 
         public readonly object Value => value;
 
+        public CopySize SizeBefore { get; init; }
+
+        public int ItemCount { get; private set; }
+
         public readonly long FirstPart => firstPart;
 
         public readonly ulong PartsDigest => digest;
 
         public readonly string CurrentPartName => items is null ? $".{shape.Members[nextMember - 1].Name}" : "[]";
 
-        public bool TryGetNextPart(out object? part)
+        public bool TryGetNextPart(bool skipsItems, out object? part)
         {
             if (nextMember < shape.Members.Length)
             {
@@ -165,8 +188,9 @@ internal sealed class ValueDigest
             }
 
             items ??= shape.GetItems?.Invoke(value).GetEnumerator();
-            var hasItem = items is not null && items.MoveNext();
+            var hasItem = !skipsItems && items is not null && items.MoveNext();
             part = hasItem ? items!.Current : null;
+            if (hasItem) ItemCount++;
             return hasItem;
         }
 

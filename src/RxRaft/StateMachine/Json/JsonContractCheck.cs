@@ -43,6 +43,22 @@ internal sealed class JsonContractCheck
         return check.problems;
     }
 
+    /// <summary>Returns one text for each derived type that lacks its attribute, from the type's assembly and from another one.</summary>
+    public static IEnumerable<string> FindUnlistedTypes(Type type, JsonSerializerOptions options, string path, Assembly other)
+    {
+        if (type.IsSealed || ValueShape.IsLibraryType(type)) return [];
+
+        var contract = options.GetTypeInfo(type);
+        var union = contract.PolymorphismOptions ?? new();
+        var hasFallback = union.UnknownDerivedTypeHandling != JsonUnknownDerivedTypeHandling.FailSerialization;
+        if (contract.Kind != JsonTypeInfoKind.Object || hasFallback) return [];
+
+        return DeclaredPart.FindDerivedTypes(type, type.Assembly).Union(DeclaredPart.FindDerivedTypes(type, other))
+            .Where(derived => !derived.IsAbstract && !union.DerivedTypes.Any(listed => listed.DerivedType == derived))
+            .Select(derived => $"{path} can have the type {derived.Name}, which is not listed: "
+                + $"add [JsonDerivedType(typeof({derived.Name}), \"{derived.Name}\")] to {type.Name}");
+    }
+
     /// <summary>Returns whether a property is filled, instead of being replaced, when it is read.</summary>
     public static bool IsPopulated(JsonTypeInfo contract, JsonPropertyInfo property) =>
         (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
@@ -113,6 +129,7 @@ internal sealed class JsonContractCheck
     private void CheckObject(JsonTypeInfo contract, string path)
     {
         var type = contract.Type;
+        if (contract.PolymorphismOptions is not null) problems.AddRange(FindUnlistedTypes(type, options, path, type.Assembly));
         foreach (var derived in contract.PolymorphismOptions?.DerivedTypes.Where(derived => derived.DerivedType != type) ?? [])
             if (derived.TypeDiscriminator is null)
                 problems.Add($"{path} loses its type {derived.DerivedType.Name}: give its [JsonDerivedType] a type discriminator");

@@ -40,6 +40,7 @@ internal static class JsonOptions
             .WithAddedModifier(IncludeTupleItems)
             .WithAddedModifier(RejectUnknownDerivedTypes)
             .WithAddedModifier(OmitEndlessProperties)
+            .WithAddedModifier(MissingMembers.WriteRequiredNulls)
             .WithAddedModifier(collections.AdaptProperties);
         var copy = new JsonSerializerOptions(options)
         {
@@ -49,6 +50,8 @@ internal static class JsonOptions
         if (isForState)
         {
             if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
+            copy.Converters.Add(new ExactStringConverter());
+            copy.Converters.Add(new ExactCharConverter());
             copy.Converters.Add(new RawJsonConverter());
             copy.Converters.Add(new OptionalJsonConverter());
         }

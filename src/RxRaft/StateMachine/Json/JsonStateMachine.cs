@@ -6,21 +6,31 @@ namespace RxRaft;
 /// <typeparam name="TState">The state: an immutable value, such as a record or an immutable collection.</typeparam>
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients get.</typeparam>
-/// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
 /// <remarks>
 /// <see cref="SystemTextJsonSerializer{T}"/> supports tuples and the collections of LanguageExt. A node does not start if the declarations
 /// of the three types show that a member would be lost, or be sorted by a culture; the error names it. A command that cannot be read back
 /// is not proposed. A snapshot whose state is read back differently is discarded with an alarm. So is one whose state depends on a
 /// culture or time zone, or cannot be written, for example with a <c>NaN</c>.
 /// </remarks>
-public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializerOptions? options = null)
-    : IStateMachine<TState, TCommand, TResult>
+public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>
 {
+    /// <summary>Creates the serializers.</summary>
+    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    protected JsonStateMachine(JsonSerializerOptions? options = null)
+    {
+        StateSerializer = SystemTextJsonSerializer<TState>.ForState(options, () => InitialState);
+        CommandSerializer = new SystemTextJsonSerializer<TCommand>(options);
+        ResultSerializer = new SystemTextJsonSerializer<TResult>(options);
+    }
+
     /// <inheritdoc/>
     public abstract TState InitialState { get; }
 
     /// <inheritdoc/>
     public abstract (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context);
+
+    /// <inheritdoc/>
+    public virtual bool AllowsMutableTypes => false;
 
     /// <inheritdoc/>
     public virtual int MaxFeatureLevel => 1;
@@ -47,13 +57,13 @@ public abstract class JsonStateMachine<TState, TCommand, TResult>(JsonSerializer
     public virtual object? GetComparedValue(TState state) => state;
 
     /// <inheritdoc/>
-    public ISerializer<TState> StateSerializer { get; } = SystemTextJsonSerializer<TState>.ForState(options);
+    public ISerializer<TState> StateSerializer { get; }
 
     /// <inheritdoc/>
-    public ISerializer<TCommand> CommandSerializer { get; } = new SystemTextJsonSerializer<TCommand>(options);
+    public ISerializer<TCommand> CommandSerializer { get; }
 
     /// <inheritdoc/>
-    public ISerializer<TResult> ResultSerializer { get; } = new SystemTextJsonSerializer<TResult>(options);
+    public ISerializer<TResult> ResultSerializer { get; }
 
     /// <inheritdoc cref="Timer{TCommand}(TimeSpan, TCommand)"/>
     protected static Timer<TCommand> At(TimeSpan elapsedTime, TCommand command) => new(elapsedTime, command);

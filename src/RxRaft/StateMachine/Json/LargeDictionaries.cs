@@ -33,14 +33,16 @@ internal sealed class LargeDictionaries
     /// <param name="itemsDigest">Of its items, combined by <see cref="ValueDigest.AddItem"/>.</param>
     /// <param name="digest">Of the whole collection.</param>
     /// <param name="hasMutableParts">Whether a part of any of its items might be changed in place.</param>
-    public void AddIfLarge(object collection, ulong itemsDigest, ulong digest, bool hasMutableParts)
+    /// <returns>Whether it is one.</returns>
+    public bool AddIfLarge(object collection, ulong itemsDigest, ulong digest, bool hasMutableParts)
     {
-        if (collection is not IDictionary || CollectionLabel.Find(collection) is not { } label || !IsImmutable(label.Name)) return;
-        if (((IDictionary)collection).Count <= MaxCopiedItems) return;
+        if (collection is not IDictionary || CollectionLabel.Find(collection) is not { } label || !IsImmutable(label.Name)) return false;
+        if (((IDictionary)collection).Count <= MaxCopiedItems) return false;
 
         byItems[(label, itemsDigest)] = collection;
         digests[collection] = digest;
         areItemsMutable |= hasMutableParts;
+        return true;
     }
 
     /// <summary>Returns the digest of one of these dictionaries; null for any other object.</summary>

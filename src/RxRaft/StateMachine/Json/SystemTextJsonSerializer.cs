@@ -23,18 +23,29 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     internal JsonSerializerOptions Options { get; }
 
-    private JsonSerializerOptions ReadOptions => field ??= UnknownMembers.Reject(Options);
+    /// <summary>Null unless this is the serializer of a state machine's states.</summary>
+    private Func<T>? GetInitialState { get; init; }
+
+    private JsonSerializerOptions OptionsWithoutRequirements => UnknownMembers.Reject(Options);
+
+    private JsonSerializerOptions ReadOptions => field ??= GetInitialState is null
+        ? MissingMembers.Reject(OptionsWithoutRequirements)
+        : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialState());
 
     private JsonTemplate[] Templates => field ??= JsonTemplate.CreateAll(Options.GetTypeInfo(typeof(T)));
 
     /// <summary>Creates a serializer for states, as <see cref="JsonStateMachine{TState, TCommand, TResult}"/> uses it.</summary>
     /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
     /// <remarks>
-    /// It also restores the class of a collection behind an interface, <see cref="StringComparer.OrdinalIgnoreCase"/>, and JSON values
-    /// exactly. Its JSON has labels for that, which other readers do not understand. With a <c>ReferenceHandler</c> it writes no labels.
+    /// It also restores the class of a collection behind an interface, <see cref="StringComparer.OrdinalIgnoreCase"/>, JSON values, and
+    /// texts with half a surrogate pair. Its JSON has labels and escapes for that, which other readers do not understand.
+    /// With a <c>ReferenceHandler</c> it writes no labels.
     /// </remarks>
     [SuppressMessage("Design", "CA1000", Justification = "It is a second constructor, with a name")]
     public static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options = null) => new(options, isForState: true);
+
+    internal static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options, Func<T> getInitialState) =>
+        new(options, isForState: true) { GetInitialState = getInitialState };
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>
@@ -52,7 +63,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">
-    /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null.
+    /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null. Or they lack a
+    /// member that is always written, is not nullable, and has no default value in the constructor.
     /// </exception>
     public T Deserialize(ReadOnlyMemory<byte> bytes)
     {
@@ -60,20 +72,44 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
         foreach (var template in Templates)
             if (template.TryRead(json, out var value)) return (T)value!;
 
-        return JsonSerializer.Deserialize<T>(json, ReadOptions)!;
+        return Read(bytes, static (data, options) => JsonSerializer.Deserialize<T>(data.Span, options)!);
     }
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
-    public T DeserializeSequence(ReadOnlySequence<byte> bytes)
+    public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, ReadSequence);
+
+    private T Read<TBytes>(TBytes bytes, Func<TBytes, JsonSerializerOptions, T> read)
+    {
+        try
+        {
+            return read(bytes, ReadOptions);
+        }
+        catch (JsonException failure)
+        {
+            // A missing member has no exception of its own. All other faults of the JSON are thrown again here.
+            try
+            {
+                read(bytes, OptionsWithoutRequirements);
+            }
+            catch (Exception other) when (other is NullReferenceException or ArgumentException)
+            {
+                // A constructor has refused the null of the missing member.
+            }
+
+            throw MissingMembers.Explain(failure);
+        }
+    }
+
+    private static T ReadSequence(ReadOnlySequence<byte> bytes, JsonSerializerOptions options)
     {
         var reader = new Utf8JsonReader(bytes, new JsonReaderOptions
         {
-            AllowTrailingCommas = Options.AllowTrailingCommas,
-            CommentHandling = Options.ReadCommentHandling,
-            MaxDepth = Options.MaxDepth,
+            AllowTrailingCommas = options.AllowTrailingCommas,
+            CommentHandling = options.ReadCommentHandling,
+            MaxDepth = options.MaxDepth,
         });
-        var value = JsonSerializer.Deserialize<T>(ref reader, ReadOptions)!;
+        var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
         return reader.Read() ? throw new JsonException("More JSON follows the value") : value;
     }
 }

@@ -36,9 +36,9 @@ public class SnapshotScheduleTests
     [Fact]
     public void Little_memory_lowers_the_defaults_but_not_the_settings_of_an_operator()
     {
-        var (fitted, own) = (SnapshotPolicy.Default.FitInto(256 * MiB), new SnapshotPolicy { MaxLogBytes = 99, MaxVerifiedBytes = 0 });
+        var (fitted, own) = (SnapshotPolicy.Default.FitInto(256 * MiB), new SnapshotPolicy { MaxLogBytes = 99 });
 
-        Assert.Equal((32 * MiB, 8 * MiB), (fitted.LogLimit, fitted.VerificationLimit));
+        Assert.Equal(32 * MiB, fitted.LogLimit);
         Assert.Equal(own, own.FitInto(256 * MiB));
     }
 

@@ -182,6 +182,8 @@ public sealed class DeterminismCheckTests
 
         public override TState InitialState => initial;
 
+        public override bool AllowsMutableTypes => true;
+
         public override int MaxFeatureLevel => Upgrade is null ? 1 : 2;
 
         public override TState UpgradeState(TState state, int featureLevel) => Upgrade!(state);

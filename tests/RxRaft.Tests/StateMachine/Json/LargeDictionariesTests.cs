@@ -70,7 +70,7 @@ public sealed class LargeDictionariesTests
     [InlineData(Count - 1)]
     public void Loss_in_one_item_is_found_and_named(int key)
     {
-        var state = Numbers.ToImmutableSortedDictionary(number => number, number => number == key ? "\ud800" : "a");
+        var state = Numbers.ToImmutableSortedDictionary(number => number, number => number == key ? (object)1 : null);
 
         var loss = Assert.Throws<SerializationLossException>(() => Verify(state));
 

@@ -37,7 +37,7 @@ public sealed class UnknownMembersTests
 
     private static Order Read(string json) => new SystemTextJsonSerializer<Order>().Deserialize(Encoding.UTF8.GetBytes(json));
 
-    private sealed record Order(int Id, Seq<Item> Items, Point? Point, Lenient? Lenient)
+    private sealed record Order(int Id, Seq<Item> Items = default, Point? Point = null, Lenient? Lenient = null)
     {
         [JsonIgnore]
         public int Removed { get; init; }

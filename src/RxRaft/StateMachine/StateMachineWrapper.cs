@@ -1,4 +1,4 @@
-namespace RxRaft.Testing;
+namespace RxRaft;
 
 /// <summary>A state machine that forwards every member to another one, including those with a default implementation.</summary>
 internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> inner)
@@ -11,6 +11,8 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
     public ISerializer<TCommand> CommandSerializer => inner.CommandSerializer;
 
     public virtual ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
+
+    public bool AllowsMutableTypes => inner.AllowsMutableTypes;
 
     public virtual int MaxFeatureLevel => inner.MaxFeatureLevel;
 
@@ -29,5 +31,5 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public Option<Timer<TCommand>> GetNextTimer(TState state) => inner.GetNextTimer(state);
 
-    public object? GetComparedValue(TState state) => inner.GetComparedValue(state);
+    public virtual object? GetComparedValue(TState state) => inner.GetComparedValue(state);
 }

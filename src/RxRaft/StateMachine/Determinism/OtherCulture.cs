@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Threading;
 
-namespace RxRaft.Testing;
+namespace RxRaft;
 
 /// <summary>Runs code under a culture that formats numbers and dates, changes case and sorts unlike the current one.</summary>
 internal static class OtherCulture

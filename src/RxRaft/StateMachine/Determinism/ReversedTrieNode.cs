@@ -6,11 +6,16 @@ using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace RxRaft.Testing;
+namespace RxRaft;
 
 /// <summary>Replaces the root node of a HashMap or HashSet of LanguageExt. It enumerates backwards, also after updates.</summary>
 /// <remarks>These collections take no comparer, so this implements their internal interface. Tests show if a version changes it.</remarks>
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it at run time")]
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2060", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.NotWhenTrimmed)]
 internal class ReversedTrieNode : DispatchProxy
 {
     private Type nodeType = null!;

@@ -3,11 +3,13 @@ using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 
-namespace RxRaft.Testing;
+namespace RxRaft;
 
 /// <summary>Creates an equal value whose hash collections enumerate in another order. The original does not change.</summary>
 /// <remarks>
@@ -15,6 +17,9 @@ namespace RxRaft.Testing;
 /// HashMap and HashSet of LanguageExt, and the hash collections of .NET. The order of a Dictionary or HashSet depends on its history
 /// instead, which a snapshot does not keep either.
 /// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2060", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.NotWhenTrimmed)]
 internal sealed class HashOrderRewriter(HashOrder order)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
@@ -31,7 +36,8 @@ internal sealed class HashOrderRewriter(HashOrder order)
     /// <summary>Whether the value has a hash collection.</summary>
     public bool HasChanges { get; private set; }
 
-    public T Rewrite<T>(T value) => (T)Visit(value)!;
+    /// <returns>In a trimmed program, the value itself.</returns>
+    public T Rewrite<T>(T value) => JsonSerializer.IsReflectionEnabledByDefault ? (T)Visit(value)! : value;
 
     private object? Visit(object? value)
     {

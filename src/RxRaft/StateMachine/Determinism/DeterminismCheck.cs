@@ -1,38 +1,44 @@
 using System.Collections.Generic;
 using System.Runtime.ExceptionServices;
 
-namespace RxRaft.Testing;
+namespace RxRaft;
 
-/// <summary>Applies commands for all nodes with the same state machine, and reports the first one that is not deterministic.</summary>
+/// <summary>Calls a state machine, and checks that another node would come to the same state and result. Not thread-safe.</summary>
 /// <remarks>
-/// The first node that comes to a command applies it twice, then with reversed hash collections, and then to a copy of the state from its
-/// snapshot, under another culture. Every other node, and every replay after a restart, must come to the same state and result.
+/// It applies a command twice, then with reversed hash collections, and then to a copy of the state from its snapshot, under another
+/// culture. The simulator and real nodes decide which commands are checked.
 /// </remarks>
+/// <param name="stateMachine">The state machine of the application.</param>
+/// <param name="depth">What is checked.</param>
+/// <param name="report">Gets each finding. It must not throw, because an exception could become the result of the command.</param>
 internal sealed class DeterminismCheck<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, ClusterProperties properties)
+    IStateMachine<TState, TCommand, TResult> stateMachine, CheckDepth depth, Action<string> report)
 {
-    /// <summary>A check reads the whole state. So one entry is skipped per this number of values in the state.</summary>
-    private const int ValuesPerEntry = 1_000;
-
     private const string ClockAdvice = "Take times from ApplyContext.ElapsedTime, and put random values and new ids into the command";
+    private const string ChangeInPlace = "changes the state that it gets. Return a copy instead";
 
-    private readonly Dictionary<LogIndex, (NodeId Node, Execution Execution)> firstExecutions = [];
-    private LogIndex nextCheck;
+    private static readonly bool AreCommandsMutable = MutableTypes.FindProblems(typeof(TCommand), "command").Count > 0;
 
-    /// <summary>Returns or throws what the state machine does. Findings go to the cluster: an exception would become a result.</summary>
-    public (TState State, TResult Result) Apply(NodeId node, TState state, TCommand command, ApplyContext context)
+    /// <summary>The approximate number of values in the state for which a command was repeated last.</summary>
+    public long LastValueCount { get; private set; }
+
+    /// <summary>Applies a command, and checks that.</summary>
+    public Execution Apply(TState state, TCommand command, ApplyContext context)
     {
-        var isKnown = firstExecutions.TryGetValue(context.Index, out var first);
-        if (properties.Violation.IsSome || (!isKnown && context.Index < nextCheck)) return stateMachine.Apply(state, command, context);
-
-        var digestBefore = isKnown ? 0 : Evaluate(() => ValueDigest.Compute(GetComparedValue(state)));
+        var before = Evaluate(() => ComputeDigest(state));
+        var original = before.MayRepeat ? Evaluate(() => CopyIfMutable(command))! : command;
         var execution = Execute(state, command, context);
-        firstExecutions.TryAdd(context.Index, (node, execution));
-        var problem = Evaluate(() => isKnown ? CompareNodes(first, node, execution) : Repeat(execution, digestBefore, command, context));
-        if (problem is not null) Report($"the command at {context.Index} ({Evaluate(() => Format(command))}) {problem}");
+        Check(original, context, () =>
+            ComputeDigest(state) != before ? ChangeInPlace : before.MayRepeat ? Repeat(execution, original, context) : null);
+        return execution;
+    }
 
-        if (execution.Failure is { } failure) ExceptionDispatchInfo.Throw(failure);
-        return execution.Output;
+    /// <summary>Applies a command that a node has applied before, and compares the two executions.</summary>
+    public Execution ApplyAgain((NodeId Node, Execution Execution) first, NodeId node, TState state, TCommand command, ApplyContext context)
+    {
+        var execution = Execute(state, command, context);
+        Check(command, context, () => CompareNodes(first, node, execution));
+        return execution;
     }
 
     /// <summary>Changes a state without a command, and again with everything that can differ at another node.</summary>
@@ -41,13 +47,30 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     /// <param name="method">The name of the method that it calls.</param>
     public TState Change(TState state, Func<TState, TState> change, string method)
     {
+        var before = Evaluate(() => ComputeDigest(state));
         var changed = change(state);
+        if (Evaluate(() => ComputeDigest(state)) != before) report($"{method} {ChangeInPlace}");
+        if (!before.MayRepeat) return changed;
+
         var reordered = Evaluate(() => new HashOrderRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state)))!;
         var other = OtherCulture.Run(() => change(reordered));
         if (Evaluate(() => FindDifference(changed, new HashOrderRewriter(HashOrder.Original).Rewrite(other))) is { } path)
-            Report($"{method} gives a different {path} at another node. It must not "
+            report($"{method} gives a different {path} at another node. It must not "
                 + "depend on a clock, a culture, the order of a hash collection or the shape of a tree");
         return changed;
+    }
+
+    private (ulong Digest, bool MayRepeat) ComputeDigest(TState state)
+    {
+        if (depth == CheckDepth.AllStates) return (ValueDigest.Compute(GetComparedValue(state)), true);
+
+        var (digest, isComplete) = ValueDigest.Sample(GetComparedValue(state));
+        return (digest, isComplete && depth == CheckDepth.SmallStates);
+    }
+
+    private void Check(TCommand command, ApplyContext context, Func<string?> findProblem)
+    {
+        if (Evaluate(findProblem) is { } problem) report($"the command at {context.Index} ({Evaluate(() => Format(command))}) {problem}");
     }
 
     private string? CompareNodes((NodeId Node, Execution Execution) first, NodeId node, Execution execution)
@@ -60,11 +83,9 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
             : $"gives a different {path} {nodes}. {ClockAdvice}; a snapshot can also change the order of a dictionary or set";
     }
 
-    private string? Repeat(Execution execution, ulong digestBefore, TCommand command, ApplyContext context)
+    private string? Repeat(Execution execution, TCommand command, ApplyContext context)
     {
-        var state = execution.Before;
-        if (ValueDigest.Compute(GetComparedValue(state)) != digestBefore) return "changes the state that it gets. Return a copy instead";
-        if (FindDifference(execution, Execute(state, command, context)) is { } path)
+        if (FindDifference(execution, ExecuteAgain(execution.Before, command, context)) is { } path)
             return $"gives a different {path} when it is applied to the same state again. {ClockAdvice}";
 
         if (FindOrderDependence(execution, command, context, HashOrder.Reversed) is not null
@@ -72,7 +93,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
             return $"gives a different {orderedPath} when hash collections enumerate in another order, as they do in another process. "
                 + "Sort their items, or use a sorted collection; for strings, with StringComparer.Ordinal";
 
-        if (execution.Failure is null && ValueDigest.Inspect(GetComparedValue(execution.Output.State), "state") is (_, { } dependence))
+        if (execution.Failure is null && ValueDigest.Inspect(GetComparedValue(execution.Output.State), "state") is (_, { } dependence, _))
             return $"makes a state that no snapshot can have: {dependence}";
 
         return RepeatOnAnotherMachine(execution, command, context);
@@ -82,14 +103,14 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     {
         // Both changes at once, because usually neither matters.
         var restored = Restore(execution.Before);
-        if (FindDifference(execution, OtherCulture.Run(() => Execute(restored, command, context))) is null) return null;
+        if (FindDifference(execution, OtherCulture.Run(() => ExecuteAgain(restored, command, context))) is null) return null;
 
-        if (FindDifference(execution, Execute(restored, command, context)) is { } path)
+        if (FindDifference(execution, ExecuteAgain(restored, command, context)) is { } path)
             return $"gives a different {path} after the state is restored from a snapshot. Select and Map of LanguageExt's Set and Map "
                 + "follow the shape of the tree: call AsEnumerable() first. Nor does a snapshot keep which objects are the same instance";
 
         // A number in the text of a result or an exception does no harm.
-        var other = OtherCulture.Run(() => Execute(execution.Before, command, context));
+        var other = OtherCulture.Run(() => ExecuteAgain(execution.Before, command, context));
         return FindDifference(execution.After, other.After) is { } statePath
             ? $"gives a different {statePath} under another culture. Use CultureInfo.InvariantCulture to format, parse and change case, "
                 + "and StringComparer.Ordinal to sort"
@@ -113,13 +134,19 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     private string? FindOrderDependence(Execution execution, TCommand command, ApplyContext context, HashOrder order)
     {
         var rewriter = new HashOrderRewriter(order);
-        var input = rewriter.Rewrite((State: execution.Before, Command: command));
-        nextCheck = context.Index.Next + (int)(rewriter.ValueCount / ValuesPerEntry);
+        var input = rewriter.Rewrite((State: execution.Before, Command: CopyIfMutable(command)));
+        LastValueCount = rewriter.ValueCount;
         if (!rewriter.HasChanges) return null;
 
         var reordered = Execute(input.State, input.Command, context);
         return FindDifference(execution, reordered with { Output = new HashOrderRewriter(HashOrder.Original).Rewrite(reordered.Output) });
     }
+
+    /// <summary><c>Apply</c> may change its command, so each repetition needs its own.</summary>
+    private TCommand CopyIfMutable(TCommand command) =>
+        AreCommandsMutable ? stateMachine.CommandSerializer.Deserialize(stateMachine.CommandSerializer.ToBytes(command)) : command;
+
+    private Execution ExecuteAgain(TState state, TCommand command, ApplyContext context) => Execute(state, CopyIfMutable(command), context);
 
     private Execution Execute(TState state, TCommand command, ApplyContext context)
     {
@@ -161,17 +188,36 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         }
         catch (Exception failure) when (!LocalFailures.IsLocal(failure))
         {
-            Report($"the states cannot be compared. Correct GetComparedValue, or turn ChecksDeterminism off: {failure}");
+            report($"the states cannot be compared. Correct GetComparedValue, or turn ChecksDeterminism off: {failure}");
             return default;
         }
     }
 
-    private void Report(string detail) => properties.Report(SimulationFailure.Determinism, detail);
-
-    private sealed record Execution(TState Before, (TState State, TResult Result) Output, Exception? Failure)
+    /// <summary>One call of <c>Apply</c>.</summary>
+    public sealed record Execution(TState Before, (TState State, TResult Result) Output, Exception? Failure)
     {
         public TState After => Failure is null ? Output.State : Before;
 
         public string FailureText => Failure is null ? "none" : $"{Failure.GetType().Name}: {Failure.Message}";
+
+        /// <summary>Returns or throws what the state machine did.</summary>
+        public (TState State, TResult Result) GetOutput()
+        {
+            if (Failure is not null) ExceptionDispatchInfo.Throw(Failure);
+            return Output;
+        }
     }
+}
+
+/// <summary>How much a <see cref="DeterminismCheck{TState, TCommand, TResult}"/> does.</summary>
+internal enum CheckDepth
+{
+    /// <summary>It calls the state machine once, and looks for changes in the part that <see cref="ValueDigest.Sample"/> reads.</summary>
+    ChangesInPlace,
+
+    /// <summary>It also repeats the call, if that part is the whole state.</summary>
+    SmallStates,
+
+    /// <summary>It checks everything, however long that takes.</summary>
+    AllStates,
 }

@@ -1,8 +1,8 @@
 using System.Buffers;
 
-namespace RxRaft.Testing;
+namespace RxRaft;
 
-internal static class SerializerExtensions
+internal static class SerializedBytes
 {
     public static ReadOnlyMemory<byte> ToBytes<T>(this ISerializer<T> serializer, T value)
     {

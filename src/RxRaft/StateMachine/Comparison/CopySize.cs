@@ -1,0 +1,39 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+
+namespace RxRaft;
+
+/// <summary>An estimate of the memory that a value needs when it is read back from a snapshot, in bytes.</summary>
+/// <param name="Whole">For a copy that shares nothing with the original.</param>
+/// <param name="Sharing">For a copy that shares the <see cref="LargeDictionaries"/>.</param>
+internal readonly record struct CopySize(long Whole, long Sharing)
+{
+    private const int FieldBytes = 8, ObjectBytes = 24, NodeBytes = 40;
+
+    /// <summary>Estimates a value without its parts.</summary>
+    public static CopySize Estimate(object value, ValueShape shape) => Of(value switch
+    {
+        string text => ObjectBytes + sizeof(char) * (long)text.Length,
+        ReadOnlyMemory<byte> bytes => ObjectBytes + bytes.Length,
+        ImmutableArray<byte> { IsDefault: true } => FieldBytes,
+        IReadOnlyCollection<byte> bytes => ObjectBytes + bytes.Count,
+        ValueType => shape.GetScalarDigest is null ? 0 : FieldBytes,
+        _ => ObjectBytes,
+    });
+
+    /// <summary>Estimates what a collection needs beside its items.</summary>
+    public static CopySize EstimateNodes(object collection, int itemCount) =>
+        itemCount == 0 || IsArray(collection.GetType()) ? default : Of((long)itemCount * NodeBytes);
+
+    /// <summary>Returns the size of these items in a dictionary that can be shared. Only its first items are copied.</summary>
+    public CopySize ForSharedDictionary(int itemCount) => this with { Sharing = Sharing / itemCount * LargeDictionaries.MaxCopiedItems };
+
+    public static CopySize operator +(CopySize left, CopySize right) => new(left.Whole + right.Whole, left.Sharing + right.Sharing);
+
+    public static CopySize operator -(CopySize left, CopySize right) => new(left.Whole - right.Whole, left.Sharing - right.Sharing);
+
+    private static CopySize Of(long bytes) => new(bytes, bytes);
+
+    private static bool IsArray(Type type) => type.IsArray
+        || ValueShape.IsOneOf(type, typeof(ImmutableArray<>), typeof(ReadOnlyMemory<>), typeof(List<>), typeof(Arr<>), typeof(Seq<>));
+}

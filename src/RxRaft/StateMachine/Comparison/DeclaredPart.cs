@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using System.Reflection;
+using System.Text.Json.Serialization;
+
+namespace RxRaft;
+
+/// <summary>A place in a value, as the declarations of its types show it.</summary>
+/// <param name="Path">For messages, such as <c>state.Orders[].Total</c>.</param>
+/// <param name="Type">The declared type.</param>
+/// <param name="Member">The member that holds it; null for the value itself, an item of a collection, and a derived type.</param>
+/// <param name="IsFixed">Whether only members lead to it, and no collection or derived type.</param>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.UsedMembers)]
+internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, bool IsFixed)
+{
+    /// <summary>A generic type can contain ever larger instances of itself.</summary>
+    public const int MaxLevels = 24;
+
+    private static readonly ConcurrentDictionary<(Type, Assembly), Type[]> DerivedTypes = new();
+
+    /// <summary>Returns a value and all its parts, the outer ones first. The parts of a type are listed only at its first place.</summary>
+    public static List<DeclaredPart> FindAll(Type type, string path)
+    {
+        var visited = new System.Collections.Generic.HashSet<Type>();
+        List<DeclaredPart> parts = [new(path, type, Member: null, IsFixed: true)];
+        for (int level = 0, next = 0; level < MaxLevels; level++)
+            for (var end = parts.Count; next < end; next++)
+                if (visited.Add(parts[next].Type)) parts.AddRange(parts[next].GetParts());
+        return parts;
+    }
+
+    /// <summary>Returns the types of an assembly that derive from a type or implement it, except generic ones.</summary>
+    public static Type[] FindDerivedTypes(Type type, Assembly assembly) => type.IsSealed ? [] : DerivedTypes.GetOrAdd(
+        (type, assembly), _ => [.. GetTypes(assembly).Where(other => other != type && !other.IsGenericType && other.IsAssignableTo(type))]);
+
+    private IEnumerable<DeclaredPart> GetParts()
+    {
+        if (ValueShape.IsLibraryType(Type))
+        {
+            var items = Type.IsArray ? [Type.GetElementType()!] : Type.GenericTypeArguments;
+            return items.Select(item => new DeclaredPart($"{Path}[]", item, Member: null, IsFixed: false));
+        }
+
+        var members = DataMember.FindAll(Type)
+            .Where(member => !ValueShape.IsLibraryType(member.Field.DeclaringType!))
+            .Select(member => new DeclaredPart($"{Path}.{member.Name}", member.Field.FieldType, member, IsFixed));
+        var listed = Type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(listing => listing.DerivedType).ToArray();
+        var cases = listed.Length == 0 && Type.IsAbstract ? FindDerivedTypes(Type, Type.Assembly) : listed;
+        return members.Concat(cases.Select(type => new DeclaredPart($"({Path} as {type.Name})", type, Member: null, IsFixed: false)));
+    }
+
+    private static IEnumerable<Type> GetTypes(Assembly assembly)
+    {
+        try
+        {
+            return assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException failure)
+        {
+            return failure.Types.OfType<Type>();                        // a state cannot contain the others
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The mistakes that a real host names by itself.</summary>
+public sealed class StartChecksTests
+{
+    [Theory]
+    [InlineData("Development", "", true)]
+    [InlineData("Development", "false", false)]
+    [InlineData("Production", "", false)]
+    [InlineData("Production", "true", true)]
+    public async Task Determinism_is_checked_in_Development_unless_the_option_decides(string environment, string option, bool isChecked)
+    {
+        await using var hosts = await TestHosts.Start(1, (builder, section) =>
+        {
+            builder.Environment.EnvironmentName = environment;
+            builder.Services.AddRaft(section, new NewIds());
+        }, option == "" ? [] : [("ChecksDeterminism", option)]);
+        var node = hosts.GetService<RaftNode<Guid, int, int>>();
+
+        var failure = await Xunit.Record.ExceptionAsync(() => node.ProposeAsync(1));
+
+        Assert.Equal(isChecked, failure is RaftRequestException);
+        Assert.Equal(isChecked, node.Status.Alarms.Any(alarm => alarm.Message.Contains("new ids", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(true, "The outbox 'audit' in state.Audit has no handler")]
+    [InlineData(false, "The outbox in state.Audit or state.Mails has no handler")]
+    public async Task Host_does_not_start_with_an_outbox_that_has_no_handler(bool existsAtFirst, string message)
+    {
+        await using var hosts = TestHosts.Create(1, (builder, section) =>
+            builder.Services.AddRaft(section, new TwoOutboxes(existsAtFirst)).AddOutbox<string, Sender>(post => post.Mails, key => key));
+
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => hosts.First.StartAsync());
+
+        Assert.StartsWith(message, refusal.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class NewIds : JsonStateMachine<Guid, int, int>
+    {
+        public override Guid InitialState => default;
+
+        public override (Guid State, int Result) Apply(Guid state, int command, ApplyContext context) => (Guid.NewGuid(), 0);
+    }
+
+    private sealed record Post(Outbox<string> Mails, Outbox<string>? Audit);
+
+    private sealed class TwoOutboxes(bool hasAudit) : JsonStateMachine<Post, string, int>
+    {
+        public override Post InitialState => new(new("mail"), hasAudit ? new("audit") : null);
+
+        public override (Post State, int Result) Apply(Post state, string command, ApplyContext context) => (state, 0);
+    }
+
+    private sealed class Sender : IOutboxHandler<string>
+    {
+        public Task HandleAsync(OutboxItem<string> item, Term term, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
