@@ -49,7 +49,8 @@ public static class Raft
             if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
             if (!transition.State.LeaderId.IsSameAs(state.LeaderId)) transition = transition.Then(LeaderPreference.OnLeaderChanged);
             if (Compaction.MayStartOverdueSnapshot(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
-            if (Compaction.MustEntriesWait(transition.State) && !now.IsEarlyTick(input)) transition = transition.Then(Compaction.LimitWait);
+            if (transition.State.Compaction.SnapshotInProgress.IsSome && !now.IsEarlyTick(input))
+                transition = transition.Then(Compaction.LimitDuration);
             if (SnapshotRepair.IsDamaged(transition.State) && !now.IsEarlyTick(input))
                 transition = transition.Then(SnapshotRepair.RepairFromMemory);
             if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.AdvanceRequests, input);

@@ -21,6 +21,9 @@ internal sealed class LeaderServiceHost<T>(
     private readonly CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
     private Task? stopped;
+    private volatile FailureStreak? failures;
+
+    private MonotonicTime Now => raft.Node.Runtime.View.Now;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -51,8 +54,9 @@ internal sealed class LeaderServiceHost<T>(
     private async Task RunWhileLeaderAsync()
     {
         var node = await raft.NodeStarted.FirstAsync().ToTask(stop.Token).ConfigureAwait(false);
-        await node.RunWhileLeaderAsync(
-                (term, leadershipLost) => RunWithRestartsAsync(new Leadership(node.Id, term), leadershipLost), stop.Token)
+        await node.Runtime.LeaderWork.Run(
+                ServiceName, (term, leadershipLost) => RunWithRestartsAsync(new Leadership(node.Id, term), leadershipLost),
+                keepsFailing: () => failures?.IsAlarming(Now) == true, stop.Token)
             .ConfigureAwait(false);
     }
 
@@ -61,11 +65,14 @@ internal sealed class LeaderServiceHost<T>(
         while (!leadershipLost.IsCancellationRequested)
         {
             logger.LeaderServiceStarted(ServiceName, leadership);
-            if (await RunOnceAsync(leadership, leadershipLost).ConfigureAwait(false)) return;
+            if (await RunOnceAsync(leadership, leadershipLost).ConfigureAwait(false)) break;
 
+            failures = FailureStreak.Extend(failures, Now, options.Value.LeaderServiceRestartDelay);
             await Task.Delay(options.Value.LeaderServiceRestartDelay, raft.Time, leadershipLost)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        failures = null;
     }
 
     /// <returns>False if the service failed and must run again.</returns>

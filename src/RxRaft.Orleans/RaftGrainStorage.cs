@@ -29,7 +29,7 @@ internal sealed class RaftGrainStorage(
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var data = UnsafeByteOperations.UnsafeWrap(serializer.Serialize(grainState.State).ToMemory());
-        metrics.GrainStateSize.Record(data.Length);
+        metrics.RecordGrainState(data.Length);
         if (data.Length > options.Value.MaxGrainStateBytes)
             throw new OrleansException($"The state '{stateName}' of {grainId} has {data.Length} bytes, but MaxGrainStateBytes is "
                 + $"{options.Value.MaxGrainStateBytes}: use another storage provider for this grain, or raise the limit");

@@ -18,7 +18,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
     {
         StateMachine = stateMachine;
-        var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, stateMachine, () => ElapsedTime);
+        var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
+        var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, proposing, () => ElapsedTime);
         client = new(channel);
         Streams = new(channel, MeasureAttempt);
         Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
@@ -31,7 +32,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         var worker = new StateMachineWorker<TState, TCommand, TResult>(
             runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? sampled,
             runtime.Options.Storage, runtime.Clients.Pending, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
-            runtime.Options.Settings.Snapshots, progress, timers, Feed);
+            runtime.Options.Settings, progress, timers, Feed);
         runtime.Start(worker, monitor);
     }
 

@@ -249,7 +249,7 @@ public class RaftNode : IAsyncDisposable
     /// <returns>
     /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails when the
     /// work fails, or with the reason when the node halts, so await it. Work that returns is not started again in the same term. Work that
-    /// fails is never started again, although the node may still be the leader.
+    /// fails is never started again, although the node may still be the leader: that raises <see cref="AlarmKind.LeaderWorkStuck"/>.
     /// </returns>
     /// <remarks>
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
@@ -261,7 +261,7 @@ public class RaftNode : IAsyncDisposable
     public Task RunWhileLeaderAsync(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Runtime.LeaderWork.Run(work, cancellationToken);
+        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), work, static () => false, cancellationToken);
     }
 
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>

@@ -93,6 +93,8 @@ internal static class BackupCommands
     {
         if (source.Node.Alarms.Any(alarm => alarm is nameof(AlarmKind.IdentityRejected) or nameof(AlarmKind.RestoreUnconfirmed)))
             output.Warn($"S{info.Node} may belong to one of several clusters: run rxraft status with the addresses of all nodes");
+        if (source.Node.Alarms.Contains(nameof(AlarmKind.StateDiverged)))
+            output.Warn($"The state of S{info.Node} differs from that of another node: keep a backup of each until you know the right one");
         if (!info.MayBeStale) return;
 
         var reports = nodes.SelectMany(node => node.Status?.Members ?? []).Select(member => member.Node).OfType<RaftNodeStatus>();

@@ -20,9 +20,19 @@ internal sealed class LeaderWorkItem(
     private Action? cancelRun;
     private Option<Term> finishedTerm;              // work that returned without cancellation is not started again in its term
     private Task lastRun = Task.CompletedTask;
+    private volatile Task cancelledRun = Task.CompletedTask;
     private Exception? error;
     private volatile Thread? startingThread;
     private bool isStopped;
+
+    /// <summary>Names the work in alarms.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>For work that catches its own failures: whether they have lasted too long.</summary>
+    public required Func<bool> KeepsFailing { get; init; }
+
+    /// <summary>The oldest run that is cancelled and has not returned; null if there is none. Later runs wait for it.</summary>
+    public Task? CancelledRun => cancelledRun is { IsCompleted: false } run ? run : null;
 
     /// <summary>Completes after <see cref="Stop"/> or a failure of the work, when the last run has returned.</summary>
     public Task Completion => completion.Task;
@@ -76,6 +86,7 @@ internal sealed class LeaderWorkItem(
 
     private void CancelRun()
     {
+        if (cancelledRun.IsCompleted) cancelledRun = lastRun;
         var cancel = cancelRun;
         cancelRun = null;
         cancel?.Invoke();

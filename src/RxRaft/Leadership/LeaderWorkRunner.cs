@@ -18,6 +18,7 @@ internal sealed class LeaderWorkRunner(
     private Seq<LeaderWorkItem> workItems = [];
     private bool isStopped;
     private Exception? haltReason;
+    private string? lastFailure;
 
     /// <summary>Whether the calling code is part of this work.</summary>
     public bool IsCaller
@@ -29,9 +30,14 @@ internal sealed class LeaderWorkRunner(
     }
 
     /// <summary>Runs work in every lease, until it fails, the node stops or the token is cancelled.</summary>
-    public async Task Run(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken)
+    /// <param name="name"><inheritdoc cref="LeaderWorkItem.Name" path="/summary"/></param>
+    /// <param name="keepsFailing"><inheritdoc cref="LeaderWorkItem.KeepsFailing" path="/summary"/></param>
+    public async Task Run(
+        string name, Func<Term, CancellationToken, Task> work, Func<bool> keepsFailing, CancellationToken cancellationToken)
     {
-        var workItem = Add((lease, leaseLost) => work(lease.Term, leaseLost), run => scheduler.Schedule(run), _ => { }, cancellationToken);
+        var workItem = Add(
+            name, keepsFailing,
+            (lease, leaseLost) => work(lease.Term, leaseLost), run => scheduler.Schedule(run), _ => { }, cancellationToken);
         using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
         await workItem.Completion.ConfigureAwait(false);
     }
@@ -41,7 +47,7 @@ internal sealed class LeaderWorkRunner(
     public IObservable<T> Observe<T>(Func<Term, IObservable<T>> work) => Observable.Create<T>(observer =>
     {
         var forwarder = new LeaderWorkForwarder<T>(work, observer, leases, observers);
-        var workItem = Add(forwarder.Run, observers.Run, forwarder.End, CancellationToken.None);
+        var workItem = Add("WhileLeader", static () => false, forwarder.Run, observers.Run, forwarder.End, CancellationToken.None);
         return () =>
         {
             forwarder.Close();
@@ -49,6 +55,16 @@ internal sealed class LeaderWorkRunner(
             workItem.Stop(error: null);
         };
     });
+
+    /// <summary>Returns what the work is doing now.</summary>
+    public LeaderWorkSample TakeSample()
+    {
+        lock (gate)
+            return new(
+                [.. workItems.Choose(item => Optional(item.CancelledRun).Map(run => new CancelledWork(item.Name, run)))],
+                [.. workItems.Filter(item => item.KeepsFailing()).Map(item => item.Name)],
+                lastFailure);
+    }
 
     /// <summary>Cancels all work, also that which is added later.</summary>
     /// <returns>Completes when all work has returned, except for work that calls this method itself.</returns>
@@ -68,6 +84,7 @@ internal sealed class LeaderWorkRunner(
     }
 
     private LeaderWorkItem Add(
+        string name, Func<bool> keepsFailing,
         Func<Lease, CancellationToken, Task> work, Action<Action> start, Action<Exception?> onEnded, CancellationToken cancellationToken)
     {
         var watch = new SingleAssignmentDisposable();
@@ -75,14 +92,26 @@ internal sealed class LeaderWorkRunner(
         workItem = new(work, start, leases, cancel, error =>
         {
             watch.Dispose();
-            lock (gate) workItems = workItems.Filter(other => other != workItem).Strict();
+            lock (gate)
+            {
+                workItems = workItems.Filter(other => other != workItem).Strict();
+
+                // Without the message, which could quote data: a health check shows this text.
+                if (error is not null) lastFailure = $"The work of {name} has failed with {error.GetType().Name}";
+            }
+
             onEnded(error);
-        });
+        })
+        {
+            Name = name,
+            KeepsFailing = keepsFailing,
+        };
 
         bool isTooLate;
         lock (gate)
         {
             workItems = workItems.Add(workItem);
+            lastFailure = null;         // the application has started it again, as Retry does
             isTooLate = isStopped;
         }
 

@@ -25,19 +25,24 @@ internal enum JournalItemKind
 internal readonly record struct JournalItem(
     JournalItemKind Kind, Input? Input, NodeState? State, long DroppedSteps, int Weight)
 {
-    private const int BytesPerWeightUnit = 256;             // for the data of snapshot chunks
+    private const int BytesPerWeightUnit = 1_024;
 
     /// <summary>The wall-clock time at which the node's clock showed zero, in ticks since 1970.</summary>
     public long StartTime { get; init; }
 
-    /// <summary>Returns how much an input counts while it is waiting: 1, and 1 more for each entry or request in it.</summary>
+    /// <summary>Returns how much an input counts while it is waiting: 1, and 1 more for each entry, request and KiB in it.</summary>
     public static int GetWeight(Input input) => input switch
     {
-        Input.Receive(_, RaftMessage.AppendEntries append) => 1 + append.Entries.Count,
-        Input.Receive(_, RaftMessage.Forward forward) => 1 + forward.Proposals.Count,
+        Input.Receive(_, RaftMessage.AppendEntries append) => 1 + GetWeight(append.Entries.Count, append.Entries.Size),
+        Input.Receive(_, RaftMessage.Forward forward) => 1 + forward.Proposals.Sum(GetWeight),
         Input.Receive(_, RaftMessage.InstallSnapshot chunk) => 1 + chunk.Data.Length / BytesPerWeightUnit,
-        Input.Propose(var proposals) => 1 + proposals.Sum(proposal => proposal.Count),
+        Input.Propose(var proposals) => 1 + proposals.Sum(GetWeight),
         Input.Read(var requests) => 1 + requests.Count,
         _ => 1,
     };
+
+    private static int GetWeight(Proposal proposal) =>
+        GetWeight(proposal.Count, proposal.Payload.Size + (proposal.Packed?.Bytes.Length ?? 0));
+
+    private static int GetWeight(int count, long bytes) => count + (int)(bytes / BytesPerWeightUnit);
 }

@@ -19,7 +19,7 @@ public record JournalOptions
 
     /// <summary>
     /// The maximum number of inputs, and of entries in them, that wait to be written. Above it, steps are dropped. By default
-    /// 65,536.
+    /// 65,536. Each KiB of their data counts as one more, so by default at most 64 MiB wait.
     /// </summary>
     public int MaxQueuedInputs { get; init; } = 65_536;
 

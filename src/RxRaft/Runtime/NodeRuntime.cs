@@ -131,7 +131,7 @@ internal sealed class NodeRuntime : IDisposable
         return new InputSources(
             Local: Seq(
                 stateMachineResults, diskSpace, damage, refusals, busyLinks, foreignPeers, alarms, measurements, reachability, reports,
-                Clients.Queue.Inputs),
+                Clients.Queue.Inputs, LeaderWorkMonitor.Run(LeaderWork, Threads.Node)),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
     }

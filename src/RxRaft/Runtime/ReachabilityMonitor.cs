@@ -24,8 +24,15 @@ internal sealed class ReachabilityMonitor(ITransport transport, Func<NodeState> 
     public IObservable<Input> Run(IScheduler scheduler) => Observable.Create<Input>(observer =>
         scheduler.Schedule(SampleInterval, scheduleNext =>
         {
-            TakeSample(observer);
-            scheduleNext(SampleInterval);
+            try
+            {
+                TakeSample(observer);
+                scheduleNext(SampleInterval);
+            }
+            catch (Exception failure)
+            {
+                observer.OnError(failure);      // a transport that throws halts its node, and not the whole process
+            }
         }));
 
     private void TakeSample(IObserver<Input> observer)

@@ -31,10 +31,11 @@ internal sealed class DigestWorker<TState, TCommand, TResult>(IStateMachine<TSta
             var value = ValueDigest.Compute(stateMachine.GetComparedValue(state));
             return Observable.Return(new Input.DigestComputed(new(index, schema, value)));
         }
-        catch (Exception)
+        catch (Exception failure)
         {
-            // All nodes would halt at the same entry. The next verified snapshot runs the same code, and raises an alarm with the cause.
-            return Observable.Empty<Input>();
+            // All nodes would halt at the same entry. The next snapshot runs the same code, and ends the alarm if it succeeds.
+            var problem = $"The state cannot be compared with a snapshot or another node: {ApplyReports.Describe(failure)}";
+            return Observable.Return(new Input.AlarmChanged(AlarmKind.SnapshotFailed, problem));
         }
     }
 }

@@ -2,6 +2,7 @@ using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Threading;
 
 namespace RxRaft;
 
@@ -45,6 +46,8 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     private readonly SnapshotWorker<TState, TCommand, TResult> snapshots;
     private readonly DigestWorker<TState, TCommand, TResult> digests;
     private readonly TimerRunner<TState, TCommand, TResult>? timers;
+    private readonly int maxQueuedReads;
+    private int queuedReads;
 
     /// <param name="stateMachine">Applies commands to states.</param>
     /// <param name="storage">Stores the snapshots.</param>
@@ -54,14 +57,14 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
     /// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that reads a connection.
     /// </param>
     /// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
-    /// <param name="policy">Says which snapshots are verified; by default <see cref="SnapshotPolicy.Default"/>.</param>
+    /// <param name="settings">Has the limits; by default <see cref="ProtocolSettings.Default"/>.</param>
     /// <param name="progress">Tells a monitor what the state machine is doing, if there is one.</param>
     /// <param name="timers">Fires the state machine's timers; by default they are ignored.</param>
     /// <param name="feed">Gets the applied commands; by default they are not kept.</param>
     public StateMachineWorker(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
         IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler,
-        SnapshotPolicy? policy = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null,
+        ProtocolSettings? settings = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null,
         NodeFeed<TState, TCommand, TResult>? feed = null)
     {
         this.requests = requests;
@@ -70,23 +73,42 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         this.scheduler = scheduler;
         this.progress = progress ?? new();
         applier = new(stateMachine, requests, states, this.progress, scheduler, feed);
-        snapshots = new(new(stateMachine, policy?.MaxVerifiedBytes), storage, snapshotScheduler);
+        snapshots = new(new(stateMachine, settings?.Snapshots.MaxVerifiedBytes), storage, snapshotScheduler);
         digests = new(stateMachine, snapshotScheduler);
+        maxQueuedReads = (settings ?? ProtocolSettings.Default).Limits.MaxPendingReads;
     }
 
     public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => (timers?.AddWakeUps(work) ?? work)
+        .Where(TryAdmit)
         .Do(progress.OnQueued)
         .ObserveOn(scheduler)
         .SelectMany(workItem =>
         {
             var results = Process(workItem);
             if (workItem is StateMachineWorkItem.CheckTimers) timers?.OnWakeUp();
-            if (workItem is not StateMachineWorkItem.Read) timers?.Check(applier.Current);
+            if (workItem is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
+            else timers?.Check(applier.Current);
             progress.OnCompleted();
             return results;
         })
         .Do(_ => { }, states.OnError)
         .Finally(states.OnCompleted);
+
+    /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
+    private bool TryAdmit(StateMachineWorkItem workItem)
+    {
+        if (workItem is not StateMachineWorkItem.Read(var reads)) return true;
+
+        if (Volatile.Read(ref queuedReads) < maxQueuedReads)
+        {
+            Interlocked.Add(ref queuedReads, reads.Count);
+            return true;
+        }
+
+        var busy = AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingReads), maxQueuedReads);
+        foreach (var request in reads) requests.Answer(request, busy);
+        return false;
+    }
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {

@@ -8,7 +8,7 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual ISerializer<TState> StateSerializer => inner.StateSerializer;
 
-    public ISerializer<TCommand> CommandSerializer => inner.CommandSerializer;
+    public virtual ISerializer<TCommand> CommandSerializer => inner.CommandSerializer;
 
     public virtual ISerializer<TResult> ResultSerializer => inner.ResultSerializer;
 

@@ -84,11 +84,14 @@ public sealed class StateIntegrityTests
         Assert.Empty(cluster.Alarms);
     }
 
-    [Fact]
-    public void State_that_cannot_be_compared_raises_an_alarm_and_halts_no_node()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(1_000)]
+    public void State_that_cannot_be_compared_raises_an_alarm_and_halts_no_node(int snapshotEntries)
     {
         var cluster = new Cluster<int>(
-            new(0, (sum, _, amount) => sum + amount) { Select = sum => sum == 0 ? 0 : throw new FormatException("no value") });
+            new(0, (sum, _, amount) => sum + amount) { Select = sum => sum == 0 ? 0 : throw new FormatException("no value") },
+            snapshotEntries: snapshotEntries);
 
         Assert.Equal(Deposits, cluster.Read(1));
         Assert.Contains("no value", Assert.Single(cluster[1].State.Alarms).Message, StringComparison.Ordinal);

@@ -13,6 +13,8 @@ internal static class Compaction
     /// <summary>Entries wait for a snapshot at most this long. Then the cluster tries to do without the node.</summary>
     private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan MaxSnapshotDuration = TimeSpan.FromMinutes(10);
+
     /// <summary>Records how far the state machine has applied the log, and takes a snapshot if one is due.</summary>
     public static Transition OnApplied(NodeState state, LogIndex index)
     {
@@ -52,8 +54,15 @@ internal static class Compaction
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
         && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Settings.Snapshots.LogLimit;
 
+    /// <summary>Raises the alarm for a running snapshot that takes too long. A serializer that hangs also ends all digests.</summary>
+    public static Transition LimitDuration(NodeState state) =>
+        MustEntriesWait(state) ? LimitWait(state)
+        : state.Now - state.Compaction.StartTime <= MaxSnapshotDuration || state.HasAlarm(AlarmKind.SnapshotFailed) ? state.ToTransition()
+        : state.RaiseAlarm(AlarmKind.SnapshotFailed, TextFormat.Invariant(
+            $"A snapshot has not ended after {MaxSnapshotDuration.TotalMinutes} min: check the disk and the serializer"));
+
     /// <summary>Limits the wait of entries. The snapshot then counts as failed until it ends: see <see cref="SpaceShortage"/>.</summary>
-    public static Transition LimitWait(NodeState state) =>
+    private static Transition LimitWait(NodeState state) =>
         state.Compaction.WaitStart.Case is not MonotonicTime start
             ? (state with { Compaction = state.Compaction with { WaitStart = state.Now } }).ToTransition()
         : state.Now - start <= MaxSnapshotWait ? state.ToTransition()

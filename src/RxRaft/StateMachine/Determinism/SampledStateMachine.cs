@@ -53,11 +53,8 @@ internal sealed class SampledStateMachine<TState, TCommand, TResult> : StateMach
     }
 
     /// <remarks>A snapshot calls this too, and so never keeps a state that a look-ahead has changed.</remarks>
-    public override object? GetComparedValue(TState state)
-    {
-        ThrowIfFaulty();
-        return base.GetComparedValue(state);
-    }
+    public override object? GetComparedValue(TState state) =>
+        finding is null ? base.GetComparedValue(state) : throw new StateMachineDefectException("the state machine has failed a check");
 
     private void ThrowIfFaulty()
     {

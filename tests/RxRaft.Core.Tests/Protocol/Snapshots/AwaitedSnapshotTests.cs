@@ -64,6 +64,11 @@ public class AwaitedSnapshotTests
     public void Slow_snapshot_raises_no_alarm_while_the_log_has_room() =>
         Assert.Empty(CreateFollowerWithSnapshotInProgress().Receive(S2, Messages.Heartbeat(4, At(4, 3), 3), afterMs: 60_000).State.Alarms);
 
+    [Fact]
+    public void Snapshot_that_takes_ten_minutes_raises_the_alarm_although_the_log_has_room() => Assert.Matches(
+        "has not ended after 10 min",
+        CreateFollowerWithSnapshotInProgress().Receive(S2, Messages.Heartbeat(4, At(4, 3), 3), afterMs: 601_000).State.Alarms[0].Message);
+
     private static NodeState CreateFollowerWithSnapshotInProgress() =>
         Given.Follower(term: 4, log: Logs.Of(4, 4, 4), settings: SmallLog)
             .Receive(S2, Messages.Heartbeat(4, At(4, 3), 3)).State.Applied().State;

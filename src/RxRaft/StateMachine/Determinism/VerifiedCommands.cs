@@ -1,0 +1,24 @@
+using System.Buffers;
+
+namespace RxRaft;
+
+/// <summary>Reads each command back when it is written, and compares the two.</summary>
+/// <remarks>All nodes lose the same member if the serializer forgets it, so no comparison of states could show that.</remarks>
+internal sealed class VerifiedCommands<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
+    : StateMachineWrapper<TState, TCommand, TResult>(stateMachine), ISerializer<TCommand>
+{
+    public override ISerializer<TCommand> CommandSerializer => this;
+
+    /// <exception cref="SerializationLossException">The log would contain another command.</exception>
+    public void Serialize(TCommand value, IBufferWriter<byte> writer)
+    {
+        var bytes = base.CommandSerializer.ToBytes(value);
+        var copy = Deserialize(bytes);
+        if (!Equals(value, copy) && ValueDigest.ComputeForContent(value) != ValueDigest.ComputeForContent(copy))
+            throw new SerializationLossException($"{ValueDifference.Find(value, copy, "command")} is read back with another value, "
+                + "so the command was not proposed: correct the value or the serializer, or turn ChecksDeterminism off");
+        writer.Write(bytes.Span);
+    }
+
+    public TCommand Deserialize(ReadOnlyMemory<byte> bytes) => base.CommandSerializer.Deserialize(bytes);
+}
