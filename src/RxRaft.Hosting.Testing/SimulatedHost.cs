@@ -70,6 +70,8 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         InitialConfiguration = node.Deployment.ListedMembers,
     });
 
+    public void RunLogging(Action write) => write();
+
     private IHost Build(Action<NodeId, IServiceCollection> register)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());

@@ -9,6 +9,9 @@ internal interface INodeEnvironment
     /// <remarks>It is not the application's <see cref="TimeProvider"/>: a fake one would keep a real node from stopping.</remarks>
     TimeProvider Time { get; }
 
+    /// <summary>Runs log providers, which may block, outside the node. A simulation runs them at once.</summary>
+    void RunLogging(Action write);
+
     /// <summary>Opens the storage, the journal and the transport. If anything fails, everything that was opened is closed again.</summary>
     NodeResources Open(RaftOptions options, ResolvedRaftOptions resolved, NodeEventLogger eventLogger);
 

@@ -24,10 +24,11 @@ internal sealed class NodeFactory(
     {
         var resolved = ResolvedRaftOptions.Resolve(options, host.Name).Match(
             valid => valid, problems => throw new ArgumentException($"Raft: {string.Join("; ", problems)}"));
+        var log = new LogQueue(environment.RunLogging, loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory));
         var eventLogger = new NodeEventLogger(
             resolved.NodeId,
-            loggerFactory.CreateExceptionSafeLogger(LogMessages.NodeCategory),
-            loggerFactory.CreateExceptionSafeLogger(LogMessages.TransportCategory));
+            log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.NodeCategory)),
+            log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.TransportCategory)));
 
         var resources = environment.Open(options, resolved, eventLogger);
         if (resources.Transport is TcpTransport tcp) tcp.Clients.IsHandlerPromised = willServeClients;
@@ -55,7 +56,7 @@ internal sealed class NodeFactory(
                 Host                          = hooks,
             });
             outboxes.Start(node, options, environment.Time);
-            return new(node, resources, storage, telemetry);
+            return new(node, resources, storage, telemetry, log);
         }
         catch (Exception)
         {

@@ -5,7 +5,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>A started node with the resources that it uses.</summary>
 /// <param name="Storage">Wraps the storage of the node and measures its writes.</param>
-internal sealed record RunningNode(RaftNode Node, NodeResources Resources, InstrumentedStorage Storage, NodeTelemetry Telemetry)
+internal sealed record RunningNode(
+    RaftNode Node, NodeResources Resources, InstrumentedStorage Storage, NodeTelemetry Telemetry, LogQueue Log)
 {
     /// <summary>Stops the node, then closes its journal, its transport and its storage.</summary>
     /// <param name="cancellationToken">
@@ -23,6 +24,7 @@ internal sealed record RunningNode(RaftNode Node, NodeResources Resources, Instr
         {
             // On another thread, because closing the storage is synchronous and may hang.
             await Task.Run(Resources.CloseAsync, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Log.Drained.WaitAsync(cancellationToken).ConfigureAwait(false);
             return stoppedInTime;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -14,6 +14,8 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
 
     public TimeProvider Time => TimeProvider.System;
 
+    public void RunLogging(Action write) => ObserverThreads.Instance.Run(write);
+
     public NodeResources Open(RaftOptions options, ResolvedRaftOptions resolved, NodeEventLogger eventLogger)
     {
         var (storage, closeStorage) = OpenStorage(options, resolved);

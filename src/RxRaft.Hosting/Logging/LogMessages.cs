@@ -31,6 +31,9 @@ internal static partial class LogMessages
     public static partial void NodeStarting(
         this ILogger logger, NodeId node, ClusterId cluster, IPEndPoint endPoint, string storage);
 
+    [LoggerMessage(50, LogLevel.Warning, "{Count} messages of the node were dropped, because a log provider is too slow or blocks")]
+    public static partial void MessagesDropped(this ILogger logger, long count);
+
     [LoggerMessage(4, LogLevel.Warning,
         "{Node} has no DataDirectory: its vote and its log are only in memory. After a restart the other nodes reject it, "
         + "and after a restart of all nodes the data is gone. Use this only for tests")]

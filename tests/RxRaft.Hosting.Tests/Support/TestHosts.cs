@@ -78,7 +78,11 @@ internal sealed class TestHosts : IAsyncDisposable
     public RaftNode<Arr<string>, string, int> GetNode(NodeId? id = null) => GetService<RaftNode<Arr<string>, string, int>>(id);
 
     /// <summary>Returns the log records of a host so far. Default: the host of S1.</summary>
-    public IReadOnlyList<FakeLogRecord> GetLogRecords(NodeId? id = null) => GetService<FakeLogCollector>(id).GetSnapshot();
+    public IReadOnlyList<FakeLogRecord> GetLogRecords(NodeId? id = null)
+    {
+        GetService<RaftHost>(id).Running?.Log.Drained.Wait(MaxWait);
+        return GetService<FakeLogCollector>(id).GetSnapshot();
+    }
 
     /// <summary>Waits until all nodes have the same leader.</summary>
     /// <param name="stopped">Nodes that are ignored, and that must not be the leader.</param>
