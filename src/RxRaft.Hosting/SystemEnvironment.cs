@@ -63,6 +63,10 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
         logger.NodeStarting(resolved.NodeId, resolved.Cluster, resolved.Transport.Listen, options.DataDirectory ?? "memory");
         if (options.DataDirectory is not { } directory)
         {
+            if (!options.AllowInMemoryStorage && host?.IsDevelopment() != true)
+                throw new ArgumentException($"Raft: {nameof(options.DataDirectory)} is missing, so a restart would lose all data: "
+                    + $"name a directory or, for a test, set {nameof(options.AllowInMemoryStorage)} to true");
+
             logger.InMemoryStorageUsed(resolved.NodeId);
             return (new InMemoryStorage(), () => { });
         }

@@ -47,6 +47,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
     {
         var builder = WebApplication.CreateSlimBuilder(
         [
+            "Raft:AllowInMemoryStorage=true",
             "Urls=http://127.0.0.1:0", "Raft:Cluster=test", $"Raft:Id={id.Value}", $"Raft:Listen={addresses[id]}",
             .. addresses.Select(peer => $"Raft:Peers:{peer.Key.Value}={peer.Value}"),
         ]);

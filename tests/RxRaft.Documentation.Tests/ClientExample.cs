@@ -15,6 +15,7 @@ public sealed class ClientExample
         {
             Args = ["Raft:Cluster=bank", "Raft:Id=1", $"Raft:Listen={addresses[0]}", $"Raft:Peers:1={addresses[0]}"],
         });
+        builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
 
         // example

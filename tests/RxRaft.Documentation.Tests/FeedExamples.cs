@@ -160,6 +160,7 @@ public sealed class FeedExamples
         {
             Args = ["Raft:Cluster=bank", "Raft:Id=1", $"Raft:Listen={address}", $"Raft:Peers:1={address}"],
         });
+        builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(filters);
         var host = builder.Build();

@@ -160,6 +160,7 @@ public sealed class HostingExamples
         var address = FreeAddresses.Take(1)[0];
         return
         [
+            "--Raft:AllowInMemoryStorage=true",
             "--Raft:Cluster=bank", "--Raft:Id=1", $"--Raft:Listen={address}", $"--Raft:Peers:1={address}",
             "--Raft:MinElectionTimeout=00:00:00.150",
         ];

@@ -41,6 +41,23 @@ public sealed class StartChecksTests
         Assert.StartsWith(message, refusal.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Production", "Raft: DataDirectory is missing")]
+    [InlineData("Development", "has started")]
+    public async Task Host_needs_a_data_directory_except_in_Development(string environment, string message)
+    {
+        await using var hosts = TestHosts.Create(1, (builder, section) =>
+        {
+            builder.Environment.EnvironmentName = environment;
+            section["AllowInMemoryStorage"] = "false";
+            builder.Services.AddRaft(section);
+        });
+
+        var refusal = await Xunit.Record.ExceptionAsync(() => hosts.First.StartAsync());
+
+        Assert.StartsWith(message, refusal?.Message ?? "has started", StringComparison.Ordinal);
+    }
+
     private sealed class NewIds : JsonStateMachine<Guid, int, int>
     {
         public override Guid InitialState => default;

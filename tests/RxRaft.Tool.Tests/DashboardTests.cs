@@ -191,7 +191,7 @@ public sealed class DashboardTests : IDisposable
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls(url);
         addNode(builder.Services.AddRouting(), new ConfigurationBuilder().AddCommandLine(
-            ["Cluster=test", "Id=1", $"Listen={address}", $"Peers:1={address}", .. options]).Build());
+            ["Cluster=test", "AllowInMemoryStorage=true", "Id=1", $"Listen={address}", $"Peers:1={address}", .. options]).Build());
         builder.Services.AddAuthorization().AddAuthorizationBuilder().AddPolicy("deny", policy => policy.RequireAssertion(_ => false))
             .AddPolicy("allow", policy => policy.RequireAssertion(_ => true));
         return builder.Build();

@@ -115,7 +115,8 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         builder.WebHost.UseKestrelCore().UseUrls(otherUrl);
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower);
         builder.Services.AddRouting().AddRaft(new ConfigurationBuilder().AddCommandLine(
-            ["Cluster=test", "Id=1", $"Listen={address}", $"Peers:1={address}", "Join=true", "MinElectionTimeout=00:00:00.05"]).Build());
+            ["Cluster=test", "Id=1", $"Listen={address}", $"Peers:1={address}", "Join=true", "AllowInMemoryStorage=true",
+                "MinElectionTimeout=00:00:00.05"]).Build());
         builder.Services.AddAuthorization().AddAuthorizationBuilder()
             .AddPolicy("allow", policy => policy.RequireAssertion(_ => true))
             .AddPolicy("deny", policy => policy.RequireAssertion(_ => false));

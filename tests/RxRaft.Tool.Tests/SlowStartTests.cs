@@ -59,7 +59,7 @@ public sealed class SlowStartTests
         var builder = WebApplication.CreateSlimBuilder(
         [
             $"Urls={url}", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None", "Raft:Cluster=flags",
-            "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:Peers:1=127.0.0.1:{ports[1]}",
+            "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:Peers:1=127.0.0.1:{ports[1]}", "Raft:AllowInMemoryStorage=true",
         ]).UseRaftEarlyStart();
         builder.Services.AddHostedService(_ => service).AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
         builder.Services.AddAuthorizationBuilder().AddPolicy("nobody", nobody => nobody.RequireAssertion(_ => false));

@@ -16,7 +16,7 @@ internal static class HostingOptionsValidation
             (options.OutboxConcurrency < 1,
                 TextFormat.Invariant($"{nameof(options.OutboxConcurrency)} is {options.OutboxConcurrency}: it must be at least 1")),
             (options.DataDirectory is { Length: 0 },
-                $"{nameof(options.DataDirectory)} is '': remove it to keep everything in memory"))
+                $"{nameof(options.DataDirectory)} is '': name a directory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
         .Concat(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
             (nameof(options.LeaderServiceRestartDelay), options.LeaderServiceRestartDelay),

@@ -40,10 +40,16 @@ public class RaftOptions
     public bool Join { get; set; }
 
     /// <summary>
-    /// Directory for the log and the snapshots of this node. Without it they are kept in memory, and the other nodes reject this one after
-    /// a restart: use that only for tests.
+    /// Directory for the log and the snapshots of this node. Required, except in the host's environment Development or with
+    /// <see cref="AllowInMemoryStorage"/>.
     /// </summary>
     public string? DataDirectory { get; set; }
+
+    /// <summary>
+    /// Whether the node may start without a <see cref="DataDirectory"/>, for tests. It then loses its data at a restart, and the other
+    /// nodes reject it. By default false.
+    /// </summary>
+    public bool AllowInMemoryStorage { get; set; }
 
     /// <summary>
     /// Records all inputs of the node for a later replay; see <see cref="RxRaft.Recording.Journal"/>. By default nothing is

@@ -51,6 +51,7 @@ internal sealed class TestHosts : IAsyncDisposable
             var builder = Host.CreateEmptyApplicationBuilder(new());
             var defaults = addresses.Select(peer => ($"Peers:{peer.Key.Value}", $"{peer.Value}"))
                 .Append(("Cluster", "test")).Append(("Id", $"{id.Value}")).Append(("Listen", $"{address}"))
+                .Append(("AllowInMemoryStorage", "true"))
                 .Append(("MinElectionTimeout", count == 1 ? "00:00:00.050" : "00:00:01"))
                 .Append(("MaxElectionTimeout", count == 1 ? "00:00:00.100" : "00:00:02"))
                 .Append(("HeartbeatInterval", count == 1 ? "00:00:00.010" : "00:00:00.100"));

@@ -55,7 +55,7 @@ internal sealed class WebHosts(Action<IServiceCollection, IConfiguration> addNod
         builder.Logging.AddFakeLogging();
         addNode(builder.Services, new ConfigurationBuilder().AddCommandLine(
         [
-            "Cluster=test", $"Id={id.Value}", $"Listen={addresses[id]}", "MinElectionTimeout=00:00:00.4",
+            "Cluster=test", "AllowInMemoryStorage=true", $"Id={id.Value}", $"Listen={addresses[id]}", "MinElectionTimeout=00:00:00.4",
             .. addresses.Select(peer => $"Peers:{peer.Key.Value}={peer.Value}"), .. options,
         ]).Build());
         builder.Services.AddRouting().AddHealthChecks().AddRaftLiveness().AddRaftReadiness();
