@@ -129,6 +129,12 @@ public sealed class JournalTests
         Assert.Equal(node.StepCount, events[^1].Number);
     }
 
+    [Theory]
+    [InlineData(64, false)]
+    [InlineData(20_000, true)]
+    public void Queue_counts_the_bytes_of_commands(int bytes, bool isFull) =>
+        Assert.Equal(isFull, RecordWithBlockedFiles((_, _, _) => { }, commands: 10, bytes).DroppedSteps > 0);
+
     [Fact]
     public void Step_that_halts_the_node_is_recorded_although_the_queue_is_full()
     {
@@ -214,7 +220,8 @@ public sealed class JournalTests
 
     /// <summary>Records a run whose files cannot be created until its end, so that the queue is full.</summary>
     /// <param name="finish">Called with the node, the journal and an action that unblocks the files.</param>
-    private (SingleNode Node, long DroppedSteps) RecordWithBlockedFiles(Action<SingleNode, Journal, Action> finish)
+    private (SingleNode Node, long DroppedSteps) RecordWithBlockedFiles(
+        Action<SingleNode, Journal, Action> finish, int commands = 1_000, int bytes = 64)
     {
         using var unblocked = new ManualResetEventSlim();
         files.BeforeChange = call =>
@@ -223,7 +230,7 @@ public sealed class JournalTests
         };
         using var journal = Journal.Open(files, JournalOptions.Default with { MaxQueuedInputs = 100 });
         using var subscription = journal.Problems.Subscribe(problems.Add);
-        var node = new SingleNode().RecordTo(journal).Propose(1_000);
+        var node = new SingleNode().RecordTo(journal).Propose(commands, bytes);
         finish(node, journal, unblocked.Set);
         unblocked.Set();
         journal.Dispose();                                  // while its problems are still observed
