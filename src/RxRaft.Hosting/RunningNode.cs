@@ -8,6 +8,8 @@ namespace RxRaft.Hosting;
 internal sealed record RunningNode(
     RaftNode Node, NodeResources Resources, InstrumentedStorage Storage, NodeTelemetry Telemetry, LogQueue Log)
 {
+    private static readonly TimeSpan MaxLogWait = TimeSpan.FromSeconds(2);
+
     /// <summary>Stops the node, then closes its journal, its transport and its storage.</summary>
     /// <param name="cancellationToken">
     /// Ends the wait: the node stops at once, and the other resources are closed in the background.
@@ -24,7 +26,7 @@ internal sealed record RunningNode(
         {
             // On another thread, because closing the storage is synchronous and may hang.
             await Task.Run(Resources.CloseAsync, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
-            await Log.Drained.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Log.Drained.WaitAsync(MaxLogWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return stoppedInTime;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -35,7 +35,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </summary>
     /// <remarks>
     /// Return true only if your code copies each object before it changes it. The node checks that for each snapshot, and for as many
-    /// commands as it can in 2 % of its time. Each check reads the first 100,000 values of the state. A snapshot whose state has changed
+    /// commands as it can in 2 % of its time. Each check reads about 100,000 values of the state. A snapshot whose state has changed
     /// is discarded. At a command that has changed its state, the node stops applying, see <see cref="AlarmKind.ApplyStopped"/>.
     /// </remarks>
     bool AllowsMutableTypes => false;

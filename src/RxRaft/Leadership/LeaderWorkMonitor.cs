@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <summary>What the leader work of a node is doing at one moment.</summary>
 /// <param name="Cancelled">The runs that are cancelled, and have not returned.</param>
 /// <param name="Failing">The names of the work that restarts itself, and keeps failing.</param>
-/// <param name="LastFailure">Describes work that has failed, if none was added since; otherwise null.</param>
+/// <param name="LastFailure">Describes work that has failed, and was not started again; null if there is none.</param>
 internal sealed record LeaderWorkSample(CancelledWork[] Cancelled, string[] Failing, string? LastFailure);
 
 /// <summary>A run of leader work whose token is cancelled.</summary>

@@ -1,6 +1,9 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Reflection;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -15,10 +18,10 @@ internal sealed class LeaderWorkRunner(
     LeaseTracker leases, IScheduler scheduler, ObserverScheduler observers, Action<CancellationTokenSource> cancel)
 {
     private readonly Lock gate = new();
+    private readonly OrderedDictionary<MethodInfo, string> failures = [];       // by the application's code, until that is added again
     private Seq<LeaderWorkItem> workItems = [];
     private bool isStopped;
     private Exception? haltReason;
-    private string? lastFailure;
 
     /// <summary>Whether the calling code is part of this work.</summary>
     public bool IsCaller
@@ -36,7 +39,7 @@ internal sealed class LeaderWorkRunner(
         string name, Func<Term, CancellationToken, Task> work, Func<bool> keepsFailing, CancellationToken cancellationToken)
     {
         var workItem = Add(
-            name, keepsFailing,
+            name, work.Method, keepsFailing,
             (lease, leaseLost) => work(lease.Term, leaseLost), run => scheduler.Schedule(run), _ => { }, cancellationToken);
         using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
         await workItem.Completion.ConfigureAwait(false);
@@ -47,7 +50,8 @@ internal sealed class LeaderWorkRunner(
     public IObservable<T> Observe<T>(Func<Term, IObservable<T>> work) => Observable.Create<T>(observer =>
     {
         var forwarder = new LeaderWorkForwarder<T>(work, observer, leases, observers);
-        var workItem = Add("WhileLeader", static () => false, forwarder.Run, observers.Run, forwarder.End, CancellationToken.None);
+        var workItem = Add(
+            "WhileLeader", work.Method, static () => false, forwarder.Run, observers.Run, forwarder.End, CancellationToken.None);
         return () =>
         {
             forwarder.Close();
@@ -63,7 +67,7 @@ internal sealed class LeaderWorkRunner(
             return new(
                 [.. workItems.Choose(item => Optional(item.CancelledRun).Map(run => new CancelledWork(item.Name, run)))],
                 [.. workItems.Filter(item => item.KeepsFailing()).Map(item => item.Name)],
-                lastFailure);
+                failures.Values.LastOrDefault());
     }
 
     /// <summary>Cancels all work, also that which is added later.</summary>
@@ -84,7 +88,7 @@ internal sealed class LeaderWorkRunner(
     }
 
     private LeaderWorkItem Add(
-        string name, Func<bool> keepsFailing,
+        string name, MethodInfo code, Func<bool> keepsFailing,
         Func<Lease, CancellationToken, Task> work, Action<Action> start, Action<Exception?> onEnded, CancellationToken cancellationToken)
     {
         var watch = new SingleAssignmentDisposable();
@@ -97,7 +101,7 @@ internal sealed class LeaderWorkRunner(
                 workItems = workItems.Filter(other => other != workItem).Strict();
 
                 // Without the message, which could quote data: a health check shows this text.
-                if (error is not null) lastFailure = $"The work of {name} has failed with {error.GetType().Name}";
+                if (error is not null) failures[code] = $"The work of {name} has failed with {error.GetType().Name}";
             }
 
             onEnded(error);
@@ -111,7 +115,7 @@ internal sealed class LeaderWorkRunner(
         lock (gate)
         {
             workItems = workItems.Add(workItem);
-            lastFailure = null;         // the application has started it again, as Retry does
+            failures.Remove(code);
             isTooLate = isStopped;
         }
 

@@ -1,5 +1,6 @@
 using System.Linq;
 using System.Reactive.Linq;
+using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Simulation.ServiceCluster;
@@ -46,10 +47,14 @@ public sealed class LeaderWorkAlarmTests
     {
         using var test = new ServiceCluster(nodes: 1).Run(1);
 
-        _ = test.Cluster[S1].RunWhileLeaderAsync((_, _) => throw new TimeoutException());
+        var runs = 0;
+        Task FailOnce(Term term, CancellationToken leaseLost) => ++runs == 1 ? throw new TimeoutException() : Task.CompletedTask;
+
+        _ = test.Cluster[S1].RunWhileLeaderAsync(FailOnce);
+        using var otherWork = test.Advance(1).Cluster[S1].WhileLeader(_ => Observable.Never<int>()).Subscribe();
         Assert.Matches("RunWhileLeaderAsync has failed with TimeoutException", WriteFor(test, S1, seconds: 16));
 
-        using var work = test.Cluster[S1].WhileLeader(_ => Observable.Never<int>()).Subscribe();
+        _ = test.Cluster[S1].RunWhileLeaderAsync(FailOnce);
         Assert.Null(WriteFor(test, S1, seconds: 6));
     }
 

@@ -109,6 +109,17 @@ public sealed class SampledStateMachineTests
         Assert.Equal((100_000, false), (readCount, sample.IsComplete));
     }
 
+    [Fact]
+    public void Large_collection_does_not_hide_a_change_in_a_later_one()
+    {
+        var state = (Large: new int[300_000], Small: new int[1]);
+        var before = ValueDigest.Sample(state);
+
+        state.Small[0]++;
+
+        Assert.NotEqual(before, ValueDigest.Sample(state));
+    }
+
     private static Queue<TimeSpan> Dequeue(Queue<TimeSpan> due, int command)
     {
         due.TryDequeue(out _);

@@ -10,6 +10,8 @@ internal readonly record struct CopySize(long Whole, long Sharing)
 {
     private const int FieldBytes = 8, ObjectBytes = 24, NodeBytes = 40;
 
+    public static CopySize OfNull => Of(FieldBytes);
+
     /// <summary>Estimates a value without its parts.</summary>
     public static CopySize Estimate(object value, ValueShape shape) => Of(value switch
     {
@@ -17,6 +19,10 @@ internal readonly record struct CopySize(long Whole, long Sharing)
         ReadOnlyMemory<byte> bytes => ObjectBytes + bytes.Length,
         ImmutableArray<byte> { IsDefault: true } => FieldBytes,
         IReadOnlyCollection<byte> bytes => ObjectBytes + bytes.Count,
+        bool or byte => sizeof(byte),
+        char or short => sizeof(short),
+        int or float or Enum => sizeof(int),
+        decimal or Guid or DateTimeOffset => sizeof(decimal),
         ValueType => shape.GetScalarDigest is null ? 0 : FieldBytes,
         _ => ObjectBytes,
     });

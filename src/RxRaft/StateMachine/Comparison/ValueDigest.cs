@@ -22,6 +22,9 @@ internal sealed class ValueDigest
     /// <summary>Bounds the pause for a digest on the thread that applies commands.</summary>
     private const int MaxSampledParts = 100_000;
 
+    /// <summary>After that, each collection still gets this many items, up to twice as many parts, so none hides the others.</summary>
+    private const int MinSampledItems = 1_000;
+
     private const ulong NullDigest = 0x6E756C6C_9E3779B9;
 
     private readonly Purpose purpose;
@@ -49,7 +52,7 @@ internal sealed class ValueDigest
     public static (ulong Digest, bool IsComplete) Sample(object? value)
     {
         var (digest, traversal) = Run(value, Purpose.Sample);
-        return (digest, !traversal.SkipsItems);
+        return (digest, traversal.partCount <= MaxSampledParts);
     }
 
     /// <summary>Computes the digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
@@ -82,7 +85,8 @@ internal sealed class ValueDigest
         return Traverse(value);
     }
 
-    private bool SkipsItems => purpose == Purpose.Sample && partCount > MaxSampledParts;
+    private bool SkipsItems(int readCount) =>
+        purpose == Purpose.Sample && partCount > (readCount < MinSampledItems ? 2 * MaxSampledParts : MaxSampledParts);
 
     private static (ulong Digest, ValueDigest Traversal) Run(object? value, Purpose purpose, LargeDictionaries? dictionaries = null)
     {
@@ -103,7 +107,7 @@ internal sealed class ValueDigest
             if (digest is { } completedPart) frame.Add(completedPart);
             else if (depth > CyclicDepth && (depth > MaxDepth || !deepAncestors.Add(frame.Value))) return null;
 
-            digest = frame.TryGetNextPart(SkipsItems, out var part) ? Enter(part) : Leave();
+            digest = frame.TryGetNextPart(SkipsItems(frame.ItemCount), out var part) ? Enter(part) : Leave();
         }
 
         return digest;
@@ -113,6 +117,7 @@ internal sealed class ValueDigest
     private ulong? Enter(object? value)
     {
         partCount++;
+        if (purpose == Purpose.Inspection && value is null) size += CopySize.OfNull;
         if (value is null or JsonElement { ValueKind: JsonValueKind.Null }) return NullDigest;      // most serializers write both as null
 
         (value, var shape) = ValueShape.Of(value);
@@ -140,6 +145,8 @@ internal sealed class ValueDigest
     {
         ref var frame = ref frames[--depth];
         var digest = frame.Complete();
+        if (purpose == Purpose.Sample && frame.Value is ICollection all and not ValueType)
+            digest = StableHash.Add(digest, (ulong)all.Count);
         if (purpose == Purpose.Inspection) size += CopySize.EstimateNodes(frame.Value, frame.ItemCount);
         if (depth >= CyclicDepth) deepAncestors.Remove(frame.Value);
         if (partCount - frame.FirstPart <= MinCachedParts || frame.Value is ValueType) return digest;

@@ -49,6 +49,10 @@ internal static class JsonOptions
         };
         if (isForState)
         {
+            // Only then does a missing member show an older snapshot. Older programs skip a null that they do not know.
+            var skipsUnknownNulls = copy.UnmappedMemberHandling == JsonUnmappedMemberHandling.Skip;
+            if (skipsUnknownNulls && copy.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingNull)
+                copy.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
             if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
             copy.Converters.Add(new ExactStringConverter());
             copy.Converters.Add(new ExactCharConverter());

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -18,7 +19,7 @@ public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachin
     /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
     protected JsonStateMachine(JsonSerializerOptions? options = null)
     {
-        StateSerializer = SystemTextJsonSerializer<TState>.ForState(options, () => InitialState);
+        StateSerializer = SystemTextJsonSerializer<TState>.ForState(options, GetInitialStates);
         CommandSerializer = new SystemTextJsonSerializer<TCommand>(options);
         ResultSerializer = new SystemTextJsonSerializer<TResult>(options);
     }
@@ -77,5 +78,13 @@ public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachin
         var earliest = default(Timer<TCommand>);
         foreach (var timer in timers) earliest = earliest.Or(timer.IfNone(default(Timer<TCommand>)));
         return earliest.AtElapsedTime.IsNone && earliest.AtDate.IsNone ? None : earliest;
+    }
+
+    /// <summary>Returns the initial state at each feature level, from the lowest one.</summary>
+    private IEnumerable<TState> GetInitialStates()
+    {
+        var state = InitialState;
+        yield return state;
+        for (var level = MinFeatureLevel + 1; level <= MaxFeatureLevel; level++) yield return state = UpgradeState(state, level);
     }
 }

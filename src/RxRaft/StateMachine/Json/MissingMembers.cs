@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
@@ -16,6 +17,9 @@ namespace RxRaft;
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.UsedMembers)]
 internal static class MissingMembers
 {
+    /// <summary>Ends the search in a state with cycles.</summary>
+    private const int MaxLevels = 8;
+
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Copies = [];
     private static readonly Func<object, object?, bool> Always = static (_, _) => true;
 
@@ -24,23 +28,27 @@ internal static class MissingMembers
         Copies.GetValue(options, static original => Require(original, static (_, property) => !IsOptional(property)));
 
     /// <summary>The same, but an optional member of the state is required too if the initial state has a value for it.</summary>
+    /// <param name="options">The options for reading.</param>
+    /// <param name="initialStates">One for each feature level. A member that a level clears may be gone in the next release.</param>
     /// <remarks>A node without a snapshot would begin with that value, and a node with an old snapshot would not.</remarks>
-    public static JsonSerializerOptions Reject<TState>(JsonSerializerOptions options, TState initialState)
+    public static JsonSerializerOptions Reject<TState>(JsonSerializerOptions options, IEnumerable<TState> initialStates)
     {
         options.MakeReadOnly();
-        var initialized = options.GetTypeInfo(typeof(TState)).Properties
-            .Where(property => initialState is not null && IsAlwaysWritten(property) && IsOptional(property))
-            .Where(property => !Equals(property.Get!(initialState!), GetDefault(property)))
-            .Select(property => property.Name)
-            .ToArray();
-        return initialized.Length == 0
-            ? Reject(options)
-            : Require(Reject(options), (owner, property) => owner == typeof(TState) && initialized.Contains(property.Name));
+        List<Member>? initialized = null;
+        foreach (var state in initialStates)
+        {
+            var members = FindInitialized(state, options.GetTypeInfo(typeof(TState)), level: 0);
+            initialized = [.. initialized?.Intersect(members) ?? members];
+            if (initialized.Count == 0) return Reject(options);
+        }
+
+        return Require(Reject(options), (owner, property) => initialized!.Contains(new(owner, property.Name)));
     }
 
     /// <summary>Adds the remedy to the exception of System.Text.Json, which names the type and the members.</summary>
     public static JsonException Explain(JsonException failure) => new(
-        $"{failure.Message} An older program has written this data. Make a new member nullable, and leave it null in InitialState. "
+        $"{failure.Message} Another version wrote this data. Declare a new member as nullable, with the default null, "
+            + "and leave it null in InitialState. "
             + "Raise MaxFeatureLevel, use the member only from that level on, and set it in UpgradeState if it belongs to the state",
         failure);
 
@@ -52,6 +60,25 @@ internal static class MissingMembers
         foreach (var property in contract.Properties)
             if (IsRestored(property) && !property.PropertyType.IsValueType && !IsOptional(property)) property.ShouldSerialize ??= Always;
     }
+
+    /// <summary>Returns the optional members that have a value, also those of nested objects outside of collections.</summary>
+    private static IEnumerable<Member> FindInitialized(object? owner, JsonTypeInfo contract, int level)
+    {
+        if (owner is null || level == MaxLevels) yield break;
+
+        foreach (var property in contract.Properties.Where(IsRestored))
+        {
+            var value = property.Get!(owner);
+            if (IsOptional(property) && !IsDefault(property, value)) yield return new(contract.Type, property.Name);
+            if (property.CustomConverter is not null) continue;
+
+            foreach (var nested in FindInitialized(value, contract.Options.GetTypeInfo(property.PropertyType), level + 1))
+                yield return nested;
+        }
+    }
+
+    private static bool IsDefault(JsonPropertyInfo property, object? value) =>
+        GetDefault(property) is { } fallback ? ValueDigest.Compute(value) == ValueDigest.Compute(fallback) : value is null;
 
     private static JsonSerializerOptions Require(JsonSerializerOptions options, Func<Type, JsonPropertyInfo, bool> isRequired)
     {
@@ -76,15 +103,19 @@ internal static class MissingMembers
     {
         var options = property.Options;
         if (!IsRestored(property) || options.IgnoreNullValues) return false;
-        if (property.ShouldSerialize is { } condition) return condition == Always;
+        if (property.ShouldSerialize is { } condition) return condition == Always || IsNeverIgnored(property);
         if (property.Set is null && (options.IgnoreReadOnlyProperties || options.IgnoreReadOnlyFields)) return false;
 
         return options.DefaultIgnoreCondition == JsonIgnoreCondition.Never
             || (options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingNull && !CanBeNull(property.PropertyType));
     }
 
+    private static bool IsNeverIgnored(JsonPropertyInfo property) =>
+        (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Never;
+
     private static bool IsOptional(JsonPropertyInfo property) =>
-        property.AssociatedParameter is { HasDefaultValue: true } || (property.IsSetNullable && !LacksAnnotation(property));
+        property.AssociatedParameter is { HasDefaultValue: true } || (property.IsSetNullable && !LacksAnnotation(property))
+        || ValueShape.IsOneOf(property.PropertyType, typeof(Option<>));
 
     /// <summary>In code without nullable annotations every reference counts as nullable. A trimmer may remove the annotations.</summary>
     private static bool LacksAnnotation(JsonPropertyInfo property) =>
@@ -95,4 +126,6 @@ internal static class MissingMembers
         ?? (CanBeNull(property.PropertyType) ? null : RuntimeHelpers.GetUninitializedObject(property.PropertyType));
 
     private static bool CanBeNull(Type type) => !type.IsValueType || Nullable.GetUnderlyingType(type) is not null;
+
+    private sealed record Member(Type Owner, string Name);
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 
@@ -24,13 +25,13 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     internal JsonSerializerOptions Options { get; }
 
     /// <summary>Null unless this is the serializer of a state machine's states.</summary>
-    private Func<T>? GetInitialState { get; init; }
+    private Func<IEnumerable<T>>? GetInitialStates { get; init; }
 
     private JsonSerializerOptions OptionsWithoutRequirements => UnknownMembers.Reject(Options);
 
-    private JsonSerializerOptions ReadOptions => field ??= GetInitialState is null
+    private JsonSerializerOptions ReadOptions => field ??= GetInitialStates is null
         ? MissingMembers.Reject(OptionsWithoutRequirements)
-        : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialState());
+        : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialStates());
 
     private JsonTemplate[] Templates => field ??= JsonTemplate.CreateAll(Options.GetTypeInfo(typeof(T)));
 
@@ -44,8 +45,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     [SuppressMessage("Design", "CA1000", Justification = "It is a second constructor, with a name")]
     public static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options = null) => new(options, isForState: true);
 
-    internal static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options, Func<T> getInitialState) =>
-        new(options, isForState: true) { GetInitialState = getInitialState };
+    internal static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options, Func<IEnumerable<T>> getInitialStates) =>
+        new(options, isForState: true) { GetInitialStates = getInitialStates };
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>

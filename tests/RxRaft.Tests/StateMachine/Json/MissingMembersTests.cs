@@ -36,7 +36,26 @@ public sealed class MissingMembersTests
 
     [Fact]
     public void New_list_stops_the_node_although_the_options_omit_null() =>
-        AssertStops(new Audited(0, []), new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
+        AssertStops(new MaybeAudited(0, []), new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
+
+    [Fact]
+    public void Nested_member_with_an_initial_value_is_required()
+    {
+        var program = new DelegateStateMachine<Tuple<MaybeAudited>, Old>(() => new(new(0, [])), (state, _) => state);
+
+        Assert.Throws<JsonException>(() => program.StateSerializer.Deserialize("""{"Item1":{"Value":1}}"""u8.ToArray()));
+    }
+
+    [Fact]
+    public void Member_that_an_upgrade_clears_may_be_missing_because_the_next_release_deletes_it()
+    {
+        var program = new DelegateStateMachine<MaybeAudited, Old>(() => new(0, []), (state, _) => state)
+        {
+            Upgrade = state => state with { Audit = null },
+        };
+
+        Assert.Equal(new(1, null), program.StateSerializer.Deserialize("""{"Value":1}"""u8.ToArray()));
+    }
 
     [Fact]
     public void New_member_of_a_command_stops_the_node_at_the_first_old_command()
