@@ -76,7 +76,7 @@ public sealed record Limits
     public int MaxFeedCommands { get; init; } = 250_000;
 
     /// <summary>
-    /// The maximum size of these commands and results, in bytes. The size of results is estimated from samples.
+    /// The maximum memory of these commands and results, in bytes. Each result is measured; one that does not fit resets all subscribers.
     /// Default: null, which means 1/64 of the memory of the process, and at most 32 MiB.
     /// </summary>
     public int? MaxFeedBytes { get; init; }

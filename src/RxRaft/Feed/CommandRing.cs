@@ -21,6 +21,9 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     private int byteCount;
     private long size;
 
+    /// <summary>What each command counts in addition to its bytes and to the objects of its result.</summary>
+    public static int SlotBytes => Unsafe.SizeOf<Slot>();
+
     /// <summary>The index of the last command that was removed to make room, or did not fit.</summary>
     public LogIndex LastRemoved { get; private set; }
 
@@ -30,7 +33,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     public void Add(in AppliedCommand<TResult> command, int resultSize)
     {
         var length = command.Bytes.Length;
-        var commandSize = length + resultSize;
+        var commandSize = (long)SlotBytes + length + resultSize;
         while (count > 0 && (count == maxCommands || size + commandSize > maxBytes)) RemoveFirst();
         if (commandSize > maxBytes)
         {
@@ -38,10 +41,11 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
             return;
         }
 
-        if (count == slots.Length) Grow(ref slots, ref firstSlot, count, count + 1, maxCommands);
+        if (count == slots.Length) Grow(ref slots, ref firstSlot, count, count + 1, Math.Min(maxCommands, maxBytes / SlotBytes));
         if (byteCount + length > bytes.Length) Grow(ref bytes, ref firstByte, byteCount, byteCount + length, maxBytes);
 
-        slots[Wrap(firstSlot, count, slots.Length)] = new(command.Index, firstOffset + byteCount, length, commandSize, command.Result);
+        var slot = new Slot(command.Index, firstOffset + byteCount, length, (int)commandSize, command.Result);
+        slots[Wrap(firstSlot, count, slots.Length)] = slot;
         Write(command.Bytes.Span, Wrap(firstByte, byteCount, bytes.Length));
         count++;
         byteCount += length;
@@ -57,15 +61,15 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     /// <param name="after">Exclusive.</param>
     /// <param name="last">Inclusive. It is lowered if the limits leave commands out.</param>
     /// <param name="commandLimit">The largest number of commands.</param>
-    /// <param name="byteLimit">No command starts after this many bytes.</param>
+    /// <param name="byteLimit">The most that they may count with their results, which a subscriber that stops keeps alive.</param>
     public Range Find(LogIndex after, ref LogIndex last, int commandLimit, int byteLimit)
     {
-        var first = CountUpTo(after.Value, static slot => slot.Index.Value);
-        var end = CountUpTo(last.Value, static slot => slot.Index.Value);
+        var first = CountUpTo(after);
+        var end = CountUpTo(last);
         if (first == end) return default;
 
         var offset = GetSlot(first).Offset;
-        var limit = Math.Min(first + commandLimit, CountUpTo((ulong)(offset + byteLimit), static slot => (ulong)slot.Offset));
+        var limit = FindEndWithin(byteLimit, first, Math.Min(end, first + commandLimit));
         if (limit < end)
         {
             end = limit;
@@ -118,14 +122,25 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
 
     private Slot GetSlot(int number) => slots[Wrap(firstSlot, number, slots.Length)];
 
-    /// <summary>Returns the number of commands whose key is at most a value. Keys never decrease.</summary>
-    private int CountUpTo(ulong value, Func<Slot, ulong> getKey)
+    private int FindEndWithin(int byteLimit, int first, int end)
+    {
+        var total = 0;
+        for (var number = first; number < end; number++)
+        {
+            total += GetSlot(number).Size;
+            if (total > byteLimit) return Math.Max(number, first + 1);
+        }
+
+        return end;
+    }
+
+    private int CountUpTo(LogIndex index)
     {
         var (low, high) = (0, count);
         while (low < high)
         {
             var middle = low + (high - low) / 2;
-            if (getKey(GetSlot(middle)) <= value) low = middle + 1;
+            if (GetSlot(middle).Index <= index) low = middle + 1;
             else high = middle;
         }
 

@@ -45,7 +45,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
     /// <summary>Adds the next entry.</summary>
     /// <param name="applied">The entry's command, if the state machine has applied one.</param>
-    /// <param name="resultSize">The estimated size of the command's result, in bytes.</param>
+    /// <param name="resultSize">The memory of the command's result, in bytes.</param>
     /// <param name="entry">The position of the entry.</param>
     /// <param name="state">The state after it.</param>
     /// <param name="isUpgrade">Whether the entry has changed the state without a command.</param>
@@ -60,6 +60,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
             while (termStarts.Count > 1 && termStarts[1].Index <= Floor) termStarts.RemoveAt(0);
             while (upgrades.Count > 0 && upgrades[0].Entry.Index <= Floor) upgrades.RemoveAt(0);
+            if (latestCopy.Commands.Count > 0 && latestCopy.After.Index < Floor) latestCopy = default;
         }
     }
 
@@ -69,6 +70,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
         lock (gate)
         {
             commands.Clear();
+            latestCopy = default;
             upgrades.Clear();
             termStarts.Clear();
             termStarts.Add(last);

@@ -16,7 +16,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
         ObserverScheduler observers)
     {
         this.node = node;
-        resultSizes = new(stateMachine.ResultSerializer);
+        resultSizes = new(node.State.Settings.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
         CommandSerializer = stateMachine.CommandSerializer;
         Observers = observers;
         Window = new(stateMachine.InitialState, node.State.Settings.Limits);
@@ -45,6 +45,9 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;
 
+    /// <summary>Call it before each entry, on the thread that applies it.</summary>
+    public void OnApplying() => resultSizes.Start();
+
     /// <summary>Adds the next entry.</summary>
     /// <param name="command">Null unless it is a command that the state machine has applied.</param>
     /// <param name="entry">Its position.</param>
@@ -53,7 +56,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     public void OnApplied(in AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
         var isUpgrade = isConfiguration && !IsSame(Window.Latest.State, state);
-        var resultSize = command is { Result: var result } ? resultSizes.Estimate(result) : 0;
+        var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length) : 0;
         Window.Append(command, resultSize, entry, state, isUpgrade);
         Signal.Raise();
     }

@@ -1,63 +1,41 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 
 namespace RxRaft;
 
-/// <summary>Estimates the memory that a result keeps alive, by serializing one from time to time. Not thread-safe.</summary>
-/// <remarks>Without it, large results of small commands could fill the memory. Serializing all of them would slow every node.</remarks>
-internal sealed class ResultSizes<TResult>(ISerializer<TResult> serializer) : IBufferWriter<byte>
+/// <summary>Measures the memory that each result keeps alive. Not thread-safe.</summary>
+/// <remarks>
+/// <para>
+/// A result counts with all objects that it reaches. But results often share most of these with the state and with each other, and
+/// cannot keep more new memory than the state machine has allocated. So no result counts more than the allocated bytes that earlier
+/// results have not counted. That also makes the time for measuring proportional to the work of the state machine, not to its state.
+/// </para>
+/// <para>Consecutive results therefore keep at most what they count, and parts of the one state that came before them.</para>
+/// </remarks>
+/// <param name="maxBytes">The size of the window. A larger result is not measured to its end.</param>
+/// <param name="usesAllocations">False in virtual time, where a run must repeat exactly, which allocations do not.</param>
+internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
 {
-    /// <summary>A prime number, so that the samples do not follow a cycle of commands.</summary>
-    private const int SampleInterval = 251;
+    private readonly ObjectSizes objects = new();
+    private long allocatedAtStart;
+    private long uncounted;
 
-    /// <summary>Limits the time for a sample. A larger result is often a part of the state, and then needs no memory of its own.</summary>
-    private const int MaxSize = 32 << 10;
+    /// <summary>Call it before the state machine applies a command, and then <see cref="Measure"/> on the same thread.</summary>
+    public void Start()
+    {
+        if (RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) allocatedAtStart = GC.GetAllocatedBytesForCurrentThread();
+    }
 
-    private byte[] scratch = [];
-    private int untilSample;
-    private int written;
-    private int? average;
-
-    /// <summary>Returns the bytes that a result counts. Call it for every result.</summary>
-    public int Estimate(TResult result)
+    /// <summary>Returns the bytes that a result counts.</summary>
+    /// <param name="result">The result.</param>
+    /// <param name="commandBytes">The size of the command in the log. A serializer may use these bytes without a copy.</param>
+    public int Measure(TResult result, int commandBytes)
     {
         if (!RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) return 0;
 
-        if (untilSample-- == 0) Sample(result);
-        return average.GetValueOrDefault();
-    }
-
-    public void Advance(int count) => written += count;
-
-    public Memory<byte> GetMemory(int sizeHint = 0)
-    {
-        // A serializer may ask for several times the room that it needs.
-        if (written >= MaxSize || sizeHint > 8 * MaxSize)
-        {
-            written = MaxSize;
-            throw new InvalidOperationException("The result is larger than a sample");
-        }
-
-        if (scratch.Length < Math.Max(sizeHint, 1)) scratch = new byte[Math.Max(sizeHint, 256)];
-        return scratch;
-    }
-
-    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
-
-    private void Sample(TResult result)
-    {
-        untilSample = SampleInterval - 1;
-        written = 0;
-        try
-        {
-            serializer.Serialize(result, this);
-        }
-        catch (Exception)
-        {
-            // What it has written so far counts. A result need not be serializable.
-        }
-
-        var size = Math.Min(written, MaxSize);
-        average = average is { } previous ? (3 * previous + size) / 4 : size;
+        var allocated = usesAllocations ? GC.GetAllocatedBytesForCurrentThread() - allocatedAtStart + commandBytes : maxBytes;
+        uncounted = Math.Clamp(uncounted + allocated, 0, maxBytes);
+        var size = objects.Measure(result, typeof(TResult).IsValueType, limit: uncounted);
+        uncounted -= size;
+        return (int)size;
     }
 }

@@ -91,6 +91,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     private void ApplyAndAnswer(EntryRun run, int offset)
     {
         var index = run.First.Index + offset;
+        feed?.OnApplying();
         progress.OnStarted(StateMachineActivity.Applying, index);
         var outcome = ApplyEntry(run, offset);
         if (stopped is not null) return;

@@ -378,6 +378,30 @@ public sealed class RemoteFeedTests
         await all.WaitAsync(MaxWait);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rare_large_results_stay_in_memory_only_as_far_as_they_fit_into_the_window(bool hasStoppedSubscriber)
+    {
+        await using var cluster = new ServingCluster(1) { ConfigureNode = all => all with { Limits = new() { MaxFeedBytes = 4 << 20 } } };
+        cluster.Start(S1, new Reports());
+        var node = (RaftNode<int, int, string>)cluster[S1];
+        var reports = new List<WeakReference>();
+        await using var subscriber = node.ReadChangesAsync().GetAsyncEnumerator();
+        if (hasStoppedSubscriber) await subscriber.MoveNextAsync();
+
+        for (var i = 1; i < 310; i++)
+        {
+            var result = await node.ProposeAsync(i % 10 == 0 ? 500_000 : 0);
+            if (result != "") reports.Add(new(result));
+            if (hasStoppedSubscriber && i == 40)
+                do await subscriber.MoveNextAsync(); while (subscriber.Current is not FeedItem<int, int, string>.Applied);
+        }
+
+        GC.Collect();
+        Assert.InRange(reports.Count(report => report.IsAlive), 4, 6);      // the stack of a thread may still refer to an old one
+    }
+
     private static ProtocolSettings KeepTwo(ProtocolSettings settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
 
     private static ServingCluster Start(ServingCluster cluster)
@@ -404,6 +428,13 @@ public sealed class RemoteFeedTests
     {
         var failure = await Assert.ThrowsAsync<RaftRequestException>(() => feed.ToTask().WaitAsync(MaxWait));
         Assert.Equal(cause, Assert.IsType<RequestOutcome.Rejected>(failure.Outcome).Cause);
+    }
+
+    private sealed class Reports : JsonStateMachine<int, int, string>
+    {
+        public override int InitialState => 0;
+
+        public override (int State, string Result) Apply(int count, int length, ApplyContext context) => (count + 1, new('x', length));
     }
 
     private sealed class Echo : JsonStateMachine<int, string, string>

@@ -20,7 +20,7 @@ public sealed class FeedWindowTests
             for (var index = 1UL; index < 200; index++)
             {
                 kept.Add(Append(window, index, random.Next(100)));
-                while (kept.Count > limits.MaxFeedCommands || kept.Sum(command => command.Bytes.Length) > limits.MaxFeedBytes)
+                while (kept.Count > limits.MaxFeedCommands || kept.Sum(GetSize) > limits.MaxFeedBytes)
                 {
                     floor = GetPosition(kept[0].Index.Value);
                     kept.RemoveAt(0);
@@ -61,11 +61,17 @@ public sealed class FeedWindowTests
         }
     }
 
-    [Theory]
-    [InlineData(1_000, 1_002)]
-    [InlineData(1_000_000, 32 << 10)]
-    public void Results_count_with_their_serialized_size_up_to_a_limit(int length, int expected) =>
-        Assert.Equal(expected, new ResultSizes<string>(new SystemTextJsonSerializer<string>()).Estimate(new('x', length)));
+    [Fact]
+    public void Large_result_has_a_page_of_its_own_so_that_a_stopped_subscriber_keeps_no_other()
+    {
+        var window = new FeedWindow<int, string>(0, new());
+        int[] sizes = [10, 10, 1 << 20, 1 << 20, 10];
+        for (var index = 1UL; index <= 5; index++)
+            window.Append(new(new(index), new byte[1], ""), sizes[index - 1], GetPosition(index), state: 0, isUpgrade: false);
+
+        Assert.Equal(2, window.Read(LogPosition.Zero).Commands.Count);
+        Assert.Equal(1, window.Read(GetPosition(2)).Commands.Count);
+    }
 
     [Fact]
     public void Stream_of_states_begins_at_the_latest_one_and_misses_none_while_another_thread_appends()
@@ -104,6 +110,8 @@ public sealed class FeedWindowTests
 
     /// <summary>Each term has 16 entries.</summary>
     private static LogPosition GetPosition(ulong index) => new(new((index + 15) / 16), new(index));
+
+    private static int GetSize(AppliedCommand<ulong> command) => CommandRing<ulong>.SlotBytes + command.Bytes.Length;
 
     private static string Describe(AppliedCommand<ulong> command) =>
         $"{command.Index} {command.Result} {Convert.ToBase64String(command.Bytes.Span)}";

@@ -1,0 +1,104 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace RxRaft;
+
+/// <summary>Adds up the managed memory of all objects that a value reaches, without the padding between fields. Not thread-safe.</summary>
+/// <remarks>It reads only fields, so it runs no code of the application.</remarks>
+internal sealed class ObjectSizes
+{
+    private const int HeaderBytes = 16, LengthBytes = 8;
+
+    /// <summary>Within its first bytes, a value may count an object twice. To remember objects costs more than to measure them.</summary>
+    private const int UntrackedBytes = 4 << 10;
+
+    private const int MaxIdleCapacity = 1_024;
+
+    private static readonly ConditionalWeakTable<Type, Layout> Layouts = [];
+
+    private readonly Stack<(object Value, Layout Layout)> unread = new();
+    private System.Collections.Generic.HashSet<object>? counted;
+    private long total;
+
+    /// <summary>Returns the bytes of a value, or the limit if it has more. The time is proportional to the returned number.</summary>
+    /// <param name="value">Any value.</param>
+    /// <param name="isInline">Whether it is a struct whose own bytes are a part of something else.</param>
+    /// <param name="limit">In bytes.</param>
+    public long Measure(object? value, bool isInline, long limit)
+    {
+        total = 0;
+        Add(value, isInline);
+        while (total < limit && unread.TryPop(out var next)) AddReferences(next.Value, next.Layout, limit);
+
+        counted = null;
+        unread.Clear();
+        if (unread.Capacity > MaxIdleCapacity) unread.TrimExcess();
+        return Math.Min(total, limit);
+    }
+
+    private static Layout GetLayout(Type type) => Layouts.GetValue(type, CreateLayout);
+
+    private static Layout CreateLayout(Type type)
+    {
+        if (type.GetElementType() is { } element) return new(GetSlotBytes(element), [], CanRefer(element), element.IsValueType);
+
+        var fields = GetFields(type).ToList();
+        var references = fields.Where(field => CanRefer(field.FieldType)).Select(field => (field, field.FieldType.IsValueType)).ToArray();
+        return new(fields.Sum(field => GetSlotBytes(field.FieldType)), references, references.Length > 0, HasInlineElements: false);
+    }
+
+    private static IEnumerable<FieldInfo> GetFields(Type? type) => type is null
+        ? []
+        : type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
+            .Concat(GetFields(type.BaseType));
+
+    private static int GetSlotBytes(Type type) => type.IsValueType ? RuntimeHelpers.SizeOf(type.TypeHandle) : IntPtr.Size;
+
+    private static bool CanRefer(Type type) =>
+        !type.IsPrimitive && !type.IsPointer && !type.IsFunctionPointer && (!type.IsValueType || GetLayout(type).CanRefer);
+
+    private void Add(object? value, bool isInline)
+    {
+        if (value is string text)
+        {
+            TryCount(text, LengthBytes + (long)sizeof(char) * text.Length);
+        }
+        else if (value is not (null or MemberInfo))         // the runtime keeps types and methods anyway
+        {
+            var layout = GetLayout(value.GetType());
+            var bytes = value is Array array ? LengthBytes + array.LongLength * layout.Bytes : layout.Bytes;
+            var isNew = isInline || TryCount(value, bytes);
+            if (isNew && layout.CanRefer) unread.Push((value, layout));
+        }
+    }
+
+    private bool TryCount(object value, long bytes)
+    {
+        if (total + bytes > UntrackedBytes) counted ??= new(ReferenceEqualityComparer.Instance);
+        if (counted?.Add(value) == false) return false;
+
+        total += (HeaderBytes + bytes + 7) / 8 * 8;
+        return true;
+    }
+
+    private void AddReferences(object value, Layout layout, long limit)
+    {
+        foreach (var (field, isInline) in layout.References) Add(field.GetValue(value), isInline);
+        if (value is not Array array) return;
+
+        foreach (var element in array)
+        {
+            if (total >= limit) return;
+
+            Add(element, layout.HasInlineElements);
+        }
+    }
+
+    /// <param name="Bytes">The size of all fields, or of one element of an array.</param>
+    /// <param name="References">The fields that can lead to other objects.</param>
+    /// <param name="CanRefer">Whether a field or an element can.</param>
+    /// <param name="HasInlineElements">Whether it is an array of structs.</param>
+    private sealed record Layout(int Bytes, (FieldInfo Field, bool IsInline)[] References, bool CanRefer, bool HasInlineElements);
+}

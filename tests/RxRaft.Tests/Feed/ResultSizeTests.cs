@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+public sealed class ResultSizeTests
+{
+    private const int Window = 8 << 20;
+
+    private readonly ResultSizes<object?> sizes = new(Window, usesAllocations: true);
+
+    [Fact]
+    public void Size_is_what_the_runtime_has_allocated_for_the_objects()
+    {
+        CreateRows();       // loads the types
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var rows = CreateRows();
+        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        Assert.InRange(new ObjectSizes().Measure(rows, isInline: false, Window), 0.95 * allocated, 1.05 * allocated);
+
+        static (int, Row)[] CreateRows()
+        {
+            var rows = new (int, Row)[1_000];
+            for (var i = 0; i < rows.Length; i++) rows[i] = (i, new(new('x', 20), new byte[50], i));
+            return rows;
+        }
+    }
+
+    [Fact]
+    public void Object_that_is_reached_again_counts_once()
+    {
+        object?[] cycle = [new byte[100_000], null];
+        cycle[1] = cycle;
+
+        Assert.InRange(new ObjectSizes().Measure(cycle, isInline: false, Window), 100_000, 101_000);
+    }
+
+    [Fact]
+    public void Result_that_takes_over_what_earlier_commands_have_built_counts_in_full()
+    {
+        var queue = ImmutableList<string>.Empty;
+        for (var i = 0; i < 1_000; i++) Apply(() => (queue = queue.Add(new('x', 500))).Count);
+
+        Assert.InRange(Apply(() => queue), 1_000_000, 1_100_000);
+    }
+
+    [Fact]
+    public void Results_that_share_a_large_state_count_only_what_is_new()
+    {
+        var state = Enumerable.Range(0, 100_000).ToImmutableList();
+
+        Assert.InRange(Enumerable.Range(0, 1_000).Sum(i => Apply(() => state = state.Add(i))), 500_000, 2_000_000);
+    }
+
+    [Fact]
+    public void Garbage_of_a_command_does_not_count() => Assert.InRange(Apply(() => new string('x', Window)[..10]), 20, 100);
+
+    private int Apply(Func<object?> command)
+    {
+        sizes.Start();
+        return sizes.Measure(command(), commandBytes: 0);
+    }
+
+    private abstract record Named(string Name);
+
+    private sealed record Row(string Name, ReadOnlyMemory<byte>? Data, decimal Price) : Named(Name);
+}
