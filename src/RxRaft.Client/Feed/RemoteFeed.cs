@@ -9,6 +9,7 @@ namespace RxRaft.Client;
 /// <summary>Reads the feed for the subscribers of a client. Each moves between the nodes with its own position. Thread-safe.</summary>
 internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
 {
+    private readonly RecentValues<FeedItem<TState, TCommand, TResult>> decoded = new(Limits.Default.FeedLimit);
     private int subscriptionCount;
 
     /// <inheritdoc cref="ReadAsync"/>
@@ -112,8 +113,19 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         {
             var change = ChangeRecord.Read(data);
             data = data[change.Length..];
-            yield return Decode(change, last with { Index = change.Index });
+            yield return DecodeOnce(change, last with { Index = change.Index });
         }
+    }
+
+    /// <summary>Gives the same item to all subscriptions of this client that keep up.</summary>
+    private FeedItem<TState, TCommand, TResult> DecodeOnce(in ChangeRecord change, FeedPosition position)
+    {
+        if (Volatile.Read(ref subscriptionCount) == 1) return Decode(change, position);
+        if (decoded.TryGet(position, out var item)) return item;
+
+        // A copy, because the item may keep its bytes, and with them those of a whole message.
+        var copy = change with { Command = change.Command.ToArray(), Result = change.Result.ToArray() };
+        return decoded.Add(position, Decode(copy, position));
     }
 
     private FeedItem<TState, TCommand, TResult> Decode(in ChangeRecord change, FeedPosition position)

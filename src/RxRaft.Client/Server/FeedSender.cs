@@ -20,8 +20,7 @@ internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder S
 
 /// <summary>What all subscriptions of a node share.</summary>
 internal sealed record FeedSource<TState, TCommand, TResult>(
-    NodeFeed<TState, TCommand, TResult> Feed, ISerializer<TState> StateSerializer, ChangeCache<TState, TCommand, TResult> Cache,
-    int MaxFrameBytes);
+    NodeFeed<TState, TCommand, TResult> Feed, ISerializer<TState> StateSerializer, ChangeEncoder<TResult> Encoder, int MaxFrameBytes);
 
 /// <inheritdoc cref="IFeedSender"/>
 /// <remarks>
@@ -137,9 +136,10 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         for (; nextCommand < current.Commands.Count && !isOverdue; nextCommand++)
         {
             var applied = current.Commands[nextCommand];
-            if (filter?.Includes(source.Cache.Decode(applied), applied.Result) != false)
+            var appliedAt = current.Position with { Index = applied.Index };
+            if (filter?.Includes(source.Feed.Decode(appliedAt, applied.Bytes), applied.Result) != false)
             {
-                var record = source.Cache.Encode(applied);
+                var record = source.Encoder.Encode(appliedAt, applied);
                 if (records.Count > 0 && records.Count + record.Length > MaxMessageBytes) break;
 
                 record.Write(records);

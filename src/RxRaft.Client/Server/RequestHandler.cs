@@ -20,7 +20,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         (this.node, this.transport, this.queries) = (node, transport, queries);
         createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome.ToOutcome());
-        feed = new(node.Feed, node.StateMachine.StateSerializer, new(node.StateMachine, MaxFrameBytes), MaxFrameBytes);
+        var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
+        feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 
         // The subscription ends with the node.
         node.Runtime.Observers.States

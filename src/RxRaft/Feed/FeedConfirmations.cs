@@ -29,6 +29,8 @@ internal sealed class FeedConfirmations(
 
     public FeedConfirmation? Latest => latest;
 
+    public int SubscriberCount => Volatile.Read(ref subscriberCount);
+
     public bool IsRecent(FeedConfirmation confirmation) => node.Now - confirmation.StartedAt <= 2 * Interval;
 
     /// <returns>The number of the first read that begins after this call.</returns>

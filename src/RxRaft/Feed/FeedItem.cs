@@ -40,7 +40,7 @@ public abstract record FeedItem<TState, TCommand, TResult>
             this.result = result;
         }
 
-        /// <summary>The command, as the state machine's serializer reads it from the log.</summary>
+        /// <summary>The command, as the state machine's serializer reads it from the log. Subscribers share this object.</summary>
         public TCommand Command { get; init; }
 
         /// <summary>What <c>Apply</c> has returned.</summary>

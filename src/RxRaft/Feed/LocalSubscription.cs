@@ -11,7 +11,7 @@ namespace RxRaft;
 internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
 {
     private readonly FeedCursor<TState, TCommand, TResult> cursor;
-    private readonly ISerializer<TCommand> serializer;
+    private readonly NodeFeed<TState, TCommand, TResult> feed;
     private readonly bool allowReset;
     private FeedPage<TState, TCommand, TResult>? page;
     private int nextCommand;
@@ -20,7 +20,7 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
     private LocalSubscription(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset)
     {
         cursor = new(feed, after);
-        serializer = feed.CommandSerializer;
+        this.feed = feed;
         this.allowReset = allowReset;
     }
 
@@ -98,6 +98,7 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
         }
 
         var (index, bytes, result) = page.Commands[nextCommand++];
-        return new FeedItem<TState, TCommand, TResult>.Applied(page.Position with { Index = index }, serializer.Deserialize(bytes), result);
+        var position = page.Position with { Index = index };
+        return new FeedItem<TState, TCommand, TResult>.Applied(position, feed.Decode(position, bytes), result);
     }
 }

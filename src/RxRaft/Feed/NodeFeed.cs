@@ -9,6 +9,8 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 {
     private readonly LocalNodeView node;
     private readonly ResultSizes<TResult> resultSizes;
+    private readonly ISerializer<TCommand> serializer;
+    private readonly RecentValues<TCommand> decoded;
     private volatile StrongBox<Exception?>? end;
 
     public NodeFeed(
@@ -17,7 +19,8 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     {
         this.node = node;
         resultSizes = new(node.State.Settings.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
-        CommandSerializer = stateMachine.CommandSerializer;
+        serializer = stateMachine.CommandSerializer;
+        decoded = new(node.State.Settings.Limits.FeedLimit);
         Observers = observers;
         Window = new(stateMachine.InitialState, node.State.Settings.Limits);
         Signal = new(observers);
@@ -25,8 +28,6 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
             node, timers, () => requests.Read((TState _) => Window.Latest.Entry.Index, requests.CreateDeadline(), CancellationToken.None),
             Signal.Raise);
     }
-
-    public ISerializer<TCommand> CommandSerializer { get; }
 
     public ObserverScheduler Observers { get; }
 
@@ -44,6 +45,15 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;
+
+    /// <summary>Reads a command of the window. All subscribers that keep up get the same object. Thread-safe.</summary>
+    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes)
+    {
+        if (Confirmations.SubscriberCount <= 1) return serializer.Deserialize(bytes);
+
+        // A copy, because the command may keep its bytes, and with them those of a whole page.
+        return decoded.TryGet(position, out var command) ? command : decoded.Add(position, serializer.Deserialize(bytes.ToArray()));
+    }
 
     /// <summary>Call it before each entry, on the thread that applies it.</summary>
     public void OnApplying() => resultSizes.Start();

@@ -402,6 +402,32 @@ public sealed class RemoteFeedTests
         Assert.InRange(reports.Count(report => report.IsAlive), 4, 6);      // the stack of a thread may still refer to an old one
     }
 
+    [Fact]
+    public async Task Large_command_is_decoded_once_at_the_node_and_once_at_a_client()
+    {
+        var filtered = new ConcurrentQueue<string>();
+        var spy = new RemoteFilter<ImmutableList<string>, string, double, int>("spy", (lines, _) => lines, (line, _, _) =>
+        {
+            filtered.Enqueue(line);
+            return true;
+        });
+        await using var cluster = new ServingCluster(1);
+        cluster.Start(S1, new Lines(), spy);
+        var node = (RaftNode<ImmutableList<string>, string, double>)cluster[S1];
+        var client = cluster.Connect(new Lines());
+        var start = (await client.Changes().FirstAsync()).Position;
+        await client.ProposeAsync(new('x', 20_000));
+        await SubscribeAsync(client.Changes());     // nothing is kept for a single subscriber
+
+        var local = await ReadCommandAsync(node.Changes(start));
+
+        Assert.Same(local, await ReadCommandAsync(node.Changes(start)));
+        Assert.Same(await ReadCommandAsync(client.Changes(spy, 0, start)), await ReadCommandAsync(client.Changes(start)));
+        Assert.Same(local, filtered.First());
+
+        static async Task<string> ReadCommandAsync(IObservable<Item> feed) => GetCommands(await ReadUntilCaughtUpAsync(feed)).Single();
+    }
+
     private static ProtocolSettings KeepTwo(ProtocolSettings settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
 
     private static ServingCluster Start(ServingCluster cluster)

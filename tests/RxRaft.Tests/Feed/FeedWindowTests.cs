@@ -108,6 +108,18 @@ public sealed class FeedWindowTests
         Assert.Equal(2, window.Read(GetPosition(1)).Commands.Count);
     }
 
+    [Fact]
+    public void Decoded_values_take_a_sixteenth_of_the_window_and_belong_to_one_history()
+    {
+        var values = new RecentValues<byte[]>(windowBytes: 16 * 35_000);
+        var positions = Enumerable.Range(1, 100).Select(index => new FeedPosition(1, GetPosition((ulong)index))).ToList();
+
+        foreach (var position in positions) values.Add(position, new byte[10_000]);
+
+        Assert.Equal(positions[^3..], positions.Where(position => values.TryGet(position, out _)));
+        Assert.False(values.TryGet(positions[^1] with { History = 2 }, out _));
+    }
+
     /// <summary>Each term has 16 entries.</summary>
     private static LogPosition GetPosition(ulong index) => new(new((index + 15) / 16), new(index));
 
