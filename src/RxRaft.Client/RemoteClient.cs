@@ -176,6 +176,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// <returns>
     /// A cold observable, which completes when the client is disposed. It fails with a <see cref="RaftRequestException"/> if a node rejects
     /// the client or the filter, or if a state or a command cannot be read. A result that cannot be sent or read is marked as missing.
+    /// A new subscription fails with <see cref="RejectionCause.TooManySubscribers"/> if all connected nodes, or this process, lack room.
     /// </returns>
     /// <remarks>
     /// The subscription moves between the nodes, and waits while none can be reached. It accepts a reset only when the cluster has a leader

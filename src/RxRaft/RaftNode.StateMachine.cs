@@ -192,7 +192,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     /// </param>
     /// <returns>
     /// A cold observable. After the commands that the node has applied, it completes when the node is disposed, and fails with the reason
-    /// when the node halts.
+    /// when the node halts. If there is no room for another subscriber, it fails at once with a <see cref="RaftRequestException"/> whose
+    /// cause is <see cref="RejectionCause.TooManySubscribers"/>.
     /// </returns>
     /// <remarks>
     /// All items arrive outside the node, on a thread of RxRaft, one at a time; under load in batches, about every 5 ms. In virtual time

@@ -37,6 +37,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
     private async IAsyncEnumerable<IEnumerable<FeedItem<TState, TCommand, TResult>>> ReadMessagesAsync(
         Query? filter, FeedPosition? after, bool allowReset, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        FeedAdmission.CheckProcess();
         Interlocked.Increment(ref subscriptionCount);
         using var counted = Disposable.Create(() => Interlocked.Decrement(ref subscriptionCount));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, sender.Closed);
@@ -76,7 +77,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
                 failures = 0;
             }
 
-            if (receiver.LastReply is { Rejected: { } refusal }) throw new RaftRequestException(refusal.ToOutcome());
+            if (receiver.LastReply is { Rejected: { } refusal }) router.OnRejected(connection, refusal.ToOutcome());
             if (receiver.LastReply is { HasResetRequired: true } reply) router.OnResetRequired(connection, (ResetCause)reply.ResetRequired);
         }
 

@@ -81,6 +81,12 @@ public sealed record Limits
     /// </summary>
     public int? MaxFeedBytes { get; init; }
 
+    /// <summary>
+    /// The maximum number of subscribers of a node's feed: local ones, browsers, and those of remote clients together. One more is
+    /// rejected with <see cref="RejectionCause.TooManySubscribers"/>. Default: 10,000.
+    /// </summary>
+    public int MaxFeedSubscribers { get; init; } = 10_000;
+
     /// <summary>The <see cref="MaxBacklogBytes"/> in force.</summary>
     internal long BacklogLimit => MaxBacklogBytes ?? 64 << 20;
 
@@ -99,7 +105,7 @@ public sealed record Limits
         Check(MaxAppendBytes), Check(MaxInflightAppends), Check(MaxInflightBytes), Check(MaxCommandBytes),
         Check(MaxPendingProposals), Check(BacklogLimit, nameof(MaxBacklogBytes)), Check(MaxPendingReads), Check(SnapshotChunkBytes),
         Check(MaxInflightChunks), Check(MaxSessions), Check(MaxPromotionLag), Check(MaxIdempotencyKeys),
-        Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)));
+        Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)), Check(MaxFeedSubscribers));
 
     private static (bool, string) Check(long limit, [CallerArgumentExpression(nameof(limit))] string name = "") =>
         (limit <= 0, TextFormat.Invariant($"{name} is {limit}: it must be above 0"));

@@ -80,4 +80,9 @@ public enum RejectionCause
     /// fail, or it has stopped applying. The alarm of that node says why.
     /// </summary>
     LogFull = 30,
+
+    /// <summary>
+    /// A feed has <see cref="Limits.MaxFeedSubscribers"/>, or its process is short of threads or file descriptors. Subscribe again later.
+    /// </summary>
+    TooManySubscribers = 40,
 }

@@ -34,12 +34,14 @@ internal sealed class FeedConfirmations(
     public bool IsRecent(FeedConfirmation confirmation) => node.Now - confirmation.StartedAt <= 2 * Interval;
 
     /// <returns>The number of the first read that begins after this call.</returns>
+    /// <exception cref="RaftRequestException">There are too many subscribers.</exception>
     public long AddSubscriber()
     {
         long next;
         bool isPlanned;
         lock (gate)
         {
+            FeedAdmission.CheckCount(subscriberCount, node.State.Settings.Limits);
             subscriberCount++;
             next = lastStarted + 1;
             isPlanned = isReading || lastWanted == next;

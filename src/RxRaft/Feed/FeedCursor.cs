@@ -26,8 +26,10 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
 
     /// <param name="feed">The feed.</param>
     /// <param name="after">Null to begin with the state that the node has now.</param>
+    /// <exception cref="RaftRequestException">There is no room for another subscriber.</exception>
     public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after)
     {
+        if (feed.Observers.IsConcurrent) FeedAdmission.CheckProcess();      // a simulation must not depend on its machine
         this.feed = feed;
         Position = after;
         if (after is null) start = feed.Window.Latest;

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
@@ -29,9 +30,17 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
         NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset) =>
         Observable.Create<FeedItem<TState, TCommand, TResult>>(observer =>
         {
-            var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset);
-            feed.Observers.Run(() => subscription.Deliver(observer));
-            return subscription;
+            try
+            {
+                var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset);
+                feed.Observers.Run(() => subscription.Deliver(observer));
+                return subscription;
+            }
+            catch (RaftRequestException refusal)
+            {
+                observer.OnError(refusal);
+                return Disposable.Empty;
+            }
         });
 
     public static async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Enumerate(

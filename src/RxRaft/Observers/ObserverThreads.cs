@@ -8,10 +8,13 @@ namespace RxRaft;
 /// <remarks>
 /// Code after <c>await observable</c> runs within an observer, and may block for ever. So before a thread runs an action, it makes sure
 /// that another thread is on its way to the remaining ones. The thread pool cannot do this: it adds threads slowly, and a blocked
-/// pool is a common cause of a lost lease.
+/// pool is a common cause of a lost lease. Only while the process has no thread to spare do actions wait for each other.
 /// </remarks>
 internal sealed class ObserverThreads : ObserverScheduler
 {
+    /// <summary>So many threads may come out of the reserve of the node.</summary>
+    private const int ReservedThreads = 4;
+
     /// <summary>Waking a thread takes 10 to 50 µs, so two wake-ups in this time take at most 2 % of a core.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
@@ -23,12 +26,24 @@ internal sealed class ObserverThreads : ObserverScheduler
     private readonly Queue<Action> paused = new();              // their pause is over
     private readonly List<AutoResetEvent> idleThreads = [];     // the last one is woken first, so that the others can end
     private readonly IScheduler timer;
+    private readonly Action<Thread> start;
+    private readonly Func<bool> hasRoom;
+    private int threadCount;
     private bool isThreadOnItsWay;
     private bool isTimerSet;
 
-    private ObserverThreads(IScheduler timer) => this.timer = timer;
+    /// <param name="timer">Ends the pauses, and tries again to start a thread.</param>
+    /// <param name="start">Starts a thread, or throws as <see cref="Thread.Start()"/> does.</param>
+    /// <param name="hasRoom">Whether the process can spare a thread.</param>
+    public ObserverThreads(IScheduler timer, Action<Thread> start, Func<bool> hasRoom)
+    {
+        (this.timer, this.start, this.hasRoom) = (timer, start, hasRoom);
+        lock (gate) SetTimer();         // so that the timer has its thread before threads run out
+    }
 
-    public static ObserverThreads Instance { get; } = new(new DedicatedThreadScheduler("raft observers' timer"));
+    public static ObserverThreads Instance { get; } = new(
+        new DedicatedThreadScheduler("raft observers' timer"), thread => thread.UnsafeStart(),
+        () => ProcessHeadroom.FindShortage(Headroom.ForNode) is null);
 
     public override bool IsConcurrent => true;
 
@@ -66,7 +81,7 @@ internal sealed class ObserverThreads : ObserverScheduler
         {
             isTimerSet = false;
             while (pausing.TryDequeue(out var action)) paused.Enqueue(action);
-            if (paused.Count == 0) return;
+            if (paused.Count == 0 && urgent.Count == 0) return;
 
             SetTimer();
             CallThread();
@@ -82,9 +97,29 @@ internal sealed class ObserverThreads : ObserverScheduler
             idleThreads.RemoveAt(idleThreads.Count - 1);
             signal.Set();
         }
-        else new Thread(RunThread) { IsBackground = true, Name = "raft observers" }.UnsafeStart();
+        else if (!TryStartThread())
+        {
+            SetTimer();
+            return;
+        }
 
         isThreadOnItsWay = true;
+    }
+
+    private bool TryStartThread()
+    {
+        if (threadCount >= ReservedThreads && !hasRoom()) return false;
+
+        try
+        {
+            start(new(RunThread) { IsBackground = true, Name = "raft observers" });
+            threadCount++;
+            return true;
+        }
+        catch (Exception failure) when (failure is OutOfMemoryException or ThreadStartException)
+        {
+            return false;
+        }
     }
 
     private void RunThread()
@@ -118,7 +153,11 @@ internal sealed class ObserverThreads : ObserverScheduler
 
         lock (gate)
         {
-            if (idleThreads.Remove(signal)) return false;
+            if (idleThreads.Remove(signal))
+            {
+                threadCount--;
+                return false;
+            }
         }
 
         return signal.WaitOne();        // it was called just now

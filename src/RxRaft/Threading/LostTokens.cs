@@ -24,11 +24,18 @@ internal static class LostTokens
             IsBackground = true,
             Name = "raft lost leases",
         };
-        thread.UnsafeStart();
+        try
+        {
+            thread.UnsafeStart();
 
-        // A token is cancelled before its callbacks run, so this waits only for the start of the thread.
-        first.Token.WaitHandle.WaitOne();
-        if (sources.Length == 1 || thread.Join(MaxWait)) return;
+            // A token is cancelled before its callbacks run, so this waits only for the start of the thread.
+            first.Token.WaitHandle.WaitOne();
+            if (sources.Length == 1 || thread.Join(MaxWait)) return;
+        }
+        catch (Exception failure) when (failure is OutOfMemoryException or ThreadStartException)
+        {
+            // No thread is left, so the pool must run all callbacks.
+        }
 
         foreach (var source in sources) _ = source.CancelAsync();
     }

@@ -428,6 +428,25 @@ public sealed class RemoteFeedTests
         static async Task<string> ReadCommandAsync(IObservable<Item> feed) => GetCommands(await ReadUntilCaughtUpAsync(feed)).Single();
     }
 
+    [Fact]
+    public async Task New_subscription_is_refused_only_when_all_nodes_are_full()
+    {
+        await using var cluster = Start(new(3) { ConfigureNode = all => all with { Limits = new() { MaxFeedSubscribers = 1 } } });
+        var client = cluster.Connect(new Lines());
+        await client.ProposeAsync("a");
+        var leader = await cluster.WaitForLeader();
+        var spare = cluster.Addresses.Keys.First(id => id != leader);
+        foreach (var id in cluster.Addresses.Keys.Where(id => id != spare)) await SubscribeAsync(GetNode(id).Changes());
+
+        await ReadUntilCaughtUpAsync(client.Changes());
+        await WaitUntil(() => GetNode(spare).Feed.Confirmations.SubscriberCount == 0);
+        await SubscribeAsync(GetNode(spare).Changes());
+
+        await AssertRejectedAsync(RejectionCause.TooManySubscribers, client.Changes());
+
+        RaftNode<ImmutableList<string>, string, double> GetNode(NodeId id) => (RaftNode<ImmutableList<string>, string, double>)cluster[id];
+    }
+
     private static ProtocolSettings KeepTwo(ProtocolSettings settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
 
     private static ServingCluster Start(ServingCluster cluster)

@@ -70,6 +70,8 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
         if (Handler is not { } serve)
             throw Handshake.SendRejection(
                 stream, ConnectionRejectionReason.ClientNotServed, $"{options.NodeId} serves no remote clients: call ServeClients there");
+        if (ProcessHeadroom.FindShortage(Headroom.ForNode) is { } shortage)
+            throw Handshake.SendRejection(stream, ConnectionRejectionReason.TooManyClients, $"At {options.NodeId}, {shortage}");
 
         // Also a client that is too old is admitted. So its callers get the reason at once, and operators see it.
         var version = ClientVersion.FromProto(hello.ClientVersion ?? new());

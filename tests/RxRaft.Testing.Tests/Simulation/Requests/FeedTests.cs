@@ -331,6 +331,25 @@ public sealed class FeedTests : IDisposable
         Assert.Equal(2, reads);
     }
 
+    [Fact]
+    public void Subscriber_above_the_limit_is_refused_until_another_has_left()
+    {
+        Replace(ProtocolSettings.Paper with { Limits = new() { MaxFeedSubscribers = 2 } });
+        var staying = Subscribe(Leader);
+        var leaving = GetNode(Leader).Changes().Subscribe(_ => { });
+        Propose(1);
+
+        Exception? error = null;
+        GetNode(Leader).Changes().Subscribe(_ => { }, failure => error = failure);
+        leaving.Dispose();
+        var next = Subscribe(Leader);
+        Propose(2);
+
+        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Outcome);
+        Assert.Equal(RejectionCause.TooManySubscribers, rejected.Cause);
+        Assert.Equal(("Start 0, +1=1, +2=3", "Start 1, +2=3"), (Describe(staying), Describe(next)));
+    }
+
     [Theory]
     [InlineData("00000000000000ff-1a-12", true)]
     [InlineData("ffffffffffffffff-ffffffffffffffff-18446744073709551615", true)]

@@ -1,0 +1,21 @@
+namespace RxRaft;
+
+/// <summary>Refuses a new subscriber, with <see cref="RejectionCause.TooManySubscribers"/>.</summary>
+internal static class FeedAdmission
+{
+    /// <exception cref="RaftRequestException">The process is short of threads or file descriptors.</exception>
+    public static void CheckProcess()
+    {
+        if (ProcessHeadroom.FindShortage(Headroom.AfterSubscriber) is { } shortage) throw CreateRefusal(shortage);
+    }
+
+    /// <exception cref="RaftRequestException">The node has all the subscribers that it may have.</exception>
+    public static void CheckCount(int subscribers, Limits limits)
+    {
+        if (subscribers >= limits.MaxFeedSubscribers)
+            throw CreateRefusal(TextFormat.Invariant($"it has {subscribers}: end unused subscriptions, or raise MaxFeedSubscribers"));
+    }
+
+    private static RaftRequestException CreateRefusal(string reason) =>
+        new(new RequestOutcome.Rejected(RejectionCause.TooManySubscribers, $"the feed takes no more subscribers, because {reason}"));
+}
