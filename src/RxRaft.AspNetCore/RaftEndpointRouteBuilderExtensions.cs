@@ -156,8 +156,9 @@ public static class RaftEndpointRouteBuilderExtensions
     /// </para>
     /// <para>
     /// The response ends, so that the browser reconnects, when the host stops, when the caller's credentials expire, and when the feed has
-    /// been silent for 10 s. The two functions run outside the node, one call at a time for each caller. If one throws, the response is
-    /// aborted, and no event is skipped. If <paramref name="applied"/> needs a result that a client's feed lacks, a reset is sent instead.
+    /// been silent for 10 s. The two functions run outside the node, one call at a time for each caller.
+    /// If <paramref name="applied"/> throws, or its data cannot be serialized, the error is logged and a reset is sent instead. If
+    /// <paramref name="reset"/> fails, or the feed has too many subscribers, that is logged and the browser tries again after 5 s.
     /// </para>
     /// </remarks>
     public static IEndpointConventionBuilder MapRaftFeed<TState, TCommand, TResult>(
@@ -197,7 +198,9 @@ public static class RaftEndpointRouteBuilderExtensions
         ArgumentNullException.ThrowIfNull(read);
         ArgumentNullException.ThrowIfNull(reset);
         ArgumentNullException.ThrowIfNull(applied);
-        return app.MapGet(pattern, new FeedEndpoint<TState, TCommand, TResult>(read, reset, applied).ServeAsync);
+        var time = app.ServiceProvider.GetService<TimeProvider>() ?? TimeProvider.System;
+        var log = new FeedLog(app.ServiceProvider.GetRequiredService<ILogger<FeedLog>>(), time, pattern);
+        return app.MapGet(pattern, new FeedEndpoint<TState, TCommand, TResult>(time, log, read, reset, applied).ServeAsync);
     }
 
     /// <summary>Answers with problem details (RFC 9457) when a later part of the pipeline lets a failed Raft request escape.</summary>

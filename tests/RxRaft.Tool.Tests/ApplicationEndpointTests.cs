@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
 using System.Net.Http;
 using System.Net.Http.Json;
+using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Security.Claims;
 using System.Text.Json.Nodes;
@@ -12,6 +14,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Item = RxRaft.FeedItem<string, int, string>;
 
 namespace RxRaft.Tool;
@@ -26,6 +29,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     private readonly TaskCompletionSource unsubscribed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ManualTimers time = new();
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 });
+    private readonly FeedEvents log = new();
     private readonly WebApplication app;
     private Exception failure = new InvalidOperationException();
 
@@ -36,11 +40,14 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         builder.Services.AddRouting().AddSingleton<TimeProvider>(time).AddAuthorization();
         builder.Services.AddAuthenticationCore(options => options.AddScheme<SignedInForAnHour>("test", displayName: null));
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.WriteIndented = true);
+        builder.Logging.AddProvider(log);
         app = builder.Build();
         app.UseRaftProblems();
         app.MapGet("/fail", string () => throw failure);
         app.MapRaftFeed<string, int, string>(
             "/events", Read, (state, _) => new[] { state }, (item, _) => item.Command < 0 ? null : item.Result);
+        app.MapRaftFeed<string, int, string>(
+            "/fragile", Read, (state, _) => state[0], (item, _) => (double)item.Result[0] / item.Command);
         app.MapRaftFeed<string, int, string>("/private", Read, (_, context) => context.User.Identity!.Name, (_, _) => null)
             .RequireAuthorization();
     }
@@ -65,8 +72,8 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         feed.Writer.Complete();
 
         Assert.Equal(
-            $"retry: 1000\n\nevent: reset\nid: {At(1)}\ndata: [   \"a\\nb\" ]\n\nevent: applied\nid: {At(3)}\ndata: \"x\"\n\n"
-            + $"event: caught-up\nid: {At(4)}\ndata: null\n\n",
+            $"retry: 1000\n\nevent: reset\ndata: [   \"a\\nb\" ]\nid: {At(1)}\n\nevent: applied\ndata: \"x\"\nid: {At(3)}\n\n"
+            + $"event: caught-up\ndata: null\nid: {At(4)}\n\n",
             (await http.GetStringAsync("/events")).Replace("[    ", "[   ").Replace("  ]", " ]"));        // Windows has two line ends
     }
 
@@ -91,6 +98,55 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         await http.GetStringAsync($"/events?after={At(5)}");
 
         Assert.Equal([At(5), null], await subscriptions.Reader.ReadAllAsync().Take(2).ToListAsync().AsTask().WaitAsync(Limit));
+    }
+
+    [Theory]
+    [InlineData(1, "")]         // the projection throws
+    [InlineData(0, "x")]        // JSON has no infinity
+    public async Task Event_that_cannot_be_projected_is_logged_and_replaced_by_a_reset(int command, string result)
+    {
+        Write(new Item.Applied(At(6), command, result), new Item.Reset(At(6), "s", ResetCause.Start));
+        feed.Writer.Complete();
+
+        Assert.Equal($"retry: 1000\n\nevent: reset\ndata: \"s\"\nid: {At(6)}\n\n", await http.GetStringAsync($"/fragile?after={At(5)}"));
+        Assert.Equal([At(5), null], await subscriptions.Reader.ReadAllAsync().Take(2).ToListAsync().AsTask().WaitAsync(Limit));
+        Assert.Equal(["RaftFeedEventFailed"], log.Names);
+    }
+
+    [Fact]
+    public async Task Reset_that_cannot_be_projected_is_logged_and_tried_again_later()
+    {
+        Write(new Item.Reset(At(1), "", ResetCause.Start));
+
+        Assert.Equal("retry: 1000\n\nretry: 5000\n\n", await http.GetStringAsync("/fragile"));
+        Assert.Equal(["RaftFeedResetFailed"], log.Names);
+    }
+
+    [Theory]
+    [InlineData(RejectionCause.TooManySubscribers, "RaftFeedRefused")]
+    [InlineData(RejectionCause.QueryFailed, "RaftFeedEventFailed RaftFeedResetFailed")]
+    public async Task Rejected_feed_is_logged_once_for_all_browsers_and_tried_again_later(RejectionCause cause, string logged)
+    {
+        feed.Writer.Complete(new RaftRequestException(new RequestOutcome.Rejected(cause, "secret")));
+
+        for (var browser = 0; browser < 3; browser++)
+            Assert.Equal("retry: 1000\n\nretry: 5000\n\n", await http.GetStringAsync($"/events?after={At(5)}"));
+        Assert.Equal(logged.Split(' '), log.Names);
+    }
+
+    [Fact]
+    public async Task Parser_does_not_take_the_id_of_an_event_that_is_cut_within_its_lines()
+    {
+        Write(new Item.Applied(At(1), 1, "x"));
+        feed.Writer.Complete();
+        var bytes = await http.GetByteArrayAsync("/events");
+
+        for (var length = 0; length < bytes.Length - 1; length++)
+        {
+            var parser = SseParser.Create(new MemoryStream(bytes, 0, length));
+            Assert.Empty(await parser.EnumerateAsync().ToListAsync());
+            Assert.Equal("", parser.LastEventId);
+        }
     }
 
     [Fact]
@@ -135,7 +191,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         while (await events.ReadLineAsync() is { } line && line != "data: \"ada\"") { }
         await time.Fire(TimeSpan.FromHours(1)).WaitAsync(Limit);
 
-        Assert.Equal("\n", await events.ReadToEndAsync().WaitAsync(Limit));
+        Assert.Equal($"id: {At(1)}\n\n", await events.ReadToEndAsync().WaitAsync(Limit));
     }
 
     [Fact]
@@ -178,6 +234,24 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         {
             unsubscribed.TrySetResult();
         }
+    }
+
+    private sealed class FeedEvents : ILoggerProvider, ILogger
+    {
+        public ConcurrentQueue<string> Names { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel level, EventId id, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (id.Name?.StartsWith("RaftFeed", StringComparison.Ordinal) == true) Names.Enqueue(id.Name);
+        }
+
+        public void Dispose() { }
     }
 
     /// <summary>A clock that stands still. Its timers fire only when the test says so.</summary>

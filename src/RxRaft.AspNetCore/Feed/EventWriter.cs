@@ -24,10 +24,14 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-cache,no-store";
         response.Headers["X-Accel-Buffering"] = "no";       // for nginx
+
+        // An idle connection would keep the file descriptor of a browser that was refused.
+        if (HttpProtocol.IsHttp11(response.HttpContext.Request.Protocol)) response.Headers.Connection = "close";
         response.HttpContext.Features.GetRequiredFeature<IHttpResponseBodyFeature>().DisableBuffering();
         WriteText("retry: 1000\n\n");
     }
 
+    /// <summary>Writes an event. If its data cannot be serialized, this throws and writes nothing.</summary>
     public void Write(string name, FeedPosition position, object? data)
     {
         // A line break would end the data. In JSON it can only be white space.
@@ -35,11 +39,15 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
         bytes.AsSpan().Replace((byte)'\n', (byte)' ');
         bytes.AsSpan().Replace((byte)'\r', (byte)' ');
 
-        WriteText($"event: {name}\nid: {position}\ndata: ");
+        // The id is last, because the SseParser of .NET 10 sets its LastEventId before the event is complete.
+        WriteText($"event: {name}\ndata: ");
         response.BodyWriter.Write(bytes);
         unflushedBytes += bytes.Length;
-        WriteText("\n\n");
+        WriteText($"\nid: {position}\n\n");
     }
+
+    /// <summary>Makes the browser wait longer before it reconnects, because the next attempt will probably fail too.</summary>
+    public void DelayReconnection() => WriteText("retry: 5000\n\n");
 
     /// <summary>Waits until the connection has room again.</summary>
     public async Task FlushAsync(CancellationToken cancellationToken)

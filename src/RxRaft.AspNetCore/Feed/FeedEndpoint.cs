@@ -12,6 +12,7 @@ namespace RxRaft.AspNetCore;
 
 /// <summary>Serves a feed as server-sent events. It reads the next item only when the connection has room, so it queues nothing.</summary>
 internal sealed class FeedEndpoint<TState, TCommand, TResult>(
+    TimeProvider time, FeedLog log,
     Func<HttpContext, FeedPosition?, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
     Func<TState, HttpContext, object?> projectReset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> projectApplied)
 {
@@ -24,7 +25,6 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
     public async Task ServeAsync(HttpContext http)
     {
         var services = http.RequestServices;
-        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
 
         // The web server waits for open requests before the host stops, and authorizes each request only once.
         using var expiry = new CancellationTokenSource(GetLifetime(http, time), time);
@@ -35,12 +35,17 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         {
             events.Start();
             await events.FlushAsync(end.Token).ConfigureAwait(false);
-            for (var after = FindPosition(http.Request); await ForwardAsync(http, after, events, time, end).ConfigureAwait(false);)
+            for (var after = FindPosition(http.Request); await ForwardAsync(http, after, events, end).ConfigureAwait(false);)
                 after = null;
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
             // The browser is gone, or shall reconnect.
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.TooManySubscribers, var why))
+        {
+            log.OnRefused(why);
+            events.DelayReconnection();
         }
     }
 
@@ -56,22 +61,45 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
             : null;
 
     /// <returns>True if the browser needs a reset; false if the feed has ended.</returns>
-    private async Task<bool> ForwardAsync(
-        HttpContext http, FeedPosition? after, EventWriter events, TimeProvider time, CancellationTokenSource end)
+    private async Task<bool> ForwardAsync(HttpContext http, FeedPosition? after, EventWriter events, CancellationTokenSource end)
     {
         var items = read(http, after, end.Token).GetAsyncEnumerator(end.Token);
         await using var disposal = items.ConfigureAwait(false);
-        while (true)
+        try
         {
-            end.Token.ThrowIfCancellationRequested();
-            var next = items.MoveNextAsync();
-            var hasItem = next.IsCompleted
-                ? await next.ConfigureAwait(false)
-                : await FlushAndWaitAsync(next.AsTask(), events, time, end).ConfigureAwait(false);
-            if (!hasItem) return false;
-            if (!TryWrite(items.Current, http, events)) return true;
-            if (events.IsFull) await events.FlushAsync(end.Token).ConfigureAwait(false);
+            while (true)
+            {
+                end.Token.ThrowIfCancellationRequested();
+                var next = items.MoveNextAsync();
+                var hasItem = next.IsCompleted
+                    ? await next.ConfigureAwait(false)
+                    : await FlushAndWaitAsync(next.AsTask(), events, time, end).ConfigureAwait(false);
+                if (!hasItem) return false;
+                if (Write(items.Current, http, events) is { } failure) return Recover(failure, after, events);
+
+                after = items.Current.Position;
+                if (events.IsFull) await events.FlushAsync(end.Token).ConfigureAwait(false);
+            }
         }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.QueryFailed, _))
+        {
+            return Recover(failure, after, events);         // a filter has thrown, or a remote client cannot read the item
+        }
+    }
+
+    /// <summary>Handles an item that would fail again after each reconnection. A reset passes it, and contains its effect.</summary>
+    /// <returns>False if no reset can help, because the item was the first reset.</returns>
+    private bool Recover(Exception failure, FeedPosition? after, EventWriter events)
+    {
+        if (after is { } position)
+        {
+            log.OnEventFailed(position, failure);
+            return true;
+        }
+
+        log.OnResetFailed(failure);
+        events.DelayReconnection();
+        return false;
     }
 
     private static async ValueTask<bool> FlushAndWaitAsync(
@@ -92,8 +120,8 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         return await next.ConfigureAwait(false);
     }
 
-    /// <returns>False if the projection needs a result that is missing. It would fail again after each reconnection.</returns>
-    private bool TryWrite(FeedItem<TState, TCommand, TResult> item, HttpContext http, EventWriter events)
+    /// <returns>The exception of the projection or of its serialization; null if there was none.</returns>
+    private Exception? Write(FeedItem<TState, TCommand, TResult> item, HttpContext http, EventWriter events)
     {
         try
         {
@@ -103,11 +131,11 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
                 events.Write("caught-up", item.Position, data: null);
             else if (projectApplied(applied, http) is { } data)
                 events.Write("applied", item.Position, data);
-            return true;
+            return null;
         }
-        catch (ResultLostException) when (item is FeedItem<TState, TCommand, TResult>.Applied { HasResult: false })
+        catch (Exception failure)
         {
-            return false;
+            return failure;
         }
     }
 }
