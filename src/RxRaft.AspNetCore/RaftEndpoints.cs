@@ -3,6 +3,8 @@ using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.AspNetCore;
 
@@ -49,6 +51,10 @@ internal sealed class RaftEndpoints(RaftOperations operations)
     {
         if (!bool.TryParse(stale ?? "false", out var allowStale))
             throw new BadHttpRequestException($"stale is '{stale}': it must be true or false");
+
+        // The web server waits for open requests before the host stops, and a caller may read slowly or not at all.
+        var stopping = response.HttpContext.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        response.RegisterForDispose(stopping.Register(response.HttpContext.Abort));
 
         var backup = await operations.CreateBackupAsync(allowStale, aborted).ConfigureAwait(false);
         response.RegisterForDispose(backup);

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Tool;
 
@@ -83,6 +84,29 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
 
         await AssertProblem(otherUrl, "DELETE members/2", 503, "no leader");
         await AssertProblem(otherUrl, "GET backup?stale=true", 503, "cannot take a backup");
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Backup_that_is_not_read_fails_and_does_not_hold_the_shutdown()
+    {
+        var address = FreePorts.GetEndPoint();
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls(otherUrl).ConfigureKestrel(server => server.Limits.MinResponseDataRate = null);
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromHours(1));
+        builder.Configuration.AddCommandLine(["Raft:Cluster=test", "Raft:Id=1", $"Raft:Listen={address}", $"Raft:Peers:1={address}"]);
+        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), ListStateMachine.Instance);
+        builder.Services.AddAuthorization().AddAuthorizationBuilder().AddPolicy("allow", policy => policy.RequireAssertion(_ => true));
+        await using var app = builder.Build();
+        app.MapRaft(new() { OperatorPolicy = "allow" });
+        await app.StartAsync();
+        var node = app.Services.GetRequiredService<RaftNode<LanguageExt.Arr<string>, string, int>>();
+        for (var i = 0; i < 20; i++) await node.ProposeAsync(new('x', 1_000_000));      // more than the buffers of a connection take
+        await using var download = await http.GetStreamAsync($"{otherUrl}/raft/backup");
+
+        await app.StopAsync().WaitAsync(Replicas.MaxWait);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => download.CopyToAsync(Stream.Null));
     }
 
     [Fact]
