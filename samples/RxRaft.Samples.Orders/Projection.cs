@@ -29,7 +29,25 @@ internal sealed class Projection : IDisposable
     {
         using var projection = new Projection(file);
         await using var client = RemoteClient.Connect(new() { Cluster = new("orders"), Addresses = addresses }, new Shop());
-        await foreach (var item in client.ReadChangesAsync(after: projection.Position, cancellationToken: stop)) projection.Apply(item);
+        await projection.FollowAsync(after => client.ReadChangesAsync(after, cancellationToken: stop));
+    }
+
+    /// <summary>Applies the feed from the stored position on, until it ends.</summary>
+    public async Task FollowAsync(Func<FeedPosition?, IAsyncEnumerable<ShopItem>> read)
+    {
+        for (var after = Position; ; after = null)
+        {
+            try
+            {
+                await foreach (var item in read(after)) Apply(item);
+                return;
+            }
+            catch (ResultLostException missing)
+            {
+                // The result would be missing again after a restart. The state contains the effect of its command.
+                Console.WriteLine($"Projection: loading the state again. {missing.Message}");
+            }
+        }
     }
 
     public void Apply(ShopItem item)

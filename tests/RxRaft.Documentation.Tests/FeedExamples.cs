@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Reactive.Threading.Tasks;
 using DynamicData;
 using Microsoft.Data.Sqlite;
@@ -98,15 +100,7 @@ public sealed class FeedExamples
         using var host = await StartAsync();
         await client.ProposeAsync(new("ada", 100));
 
-        // example
-        using var balances = new SourceCache<KeyValuePair<string, long>, string>(account => account.Key);
-        using var updates = client.Changes().Subscribe(change => balances.Edit(cache =>
-        {
-            if (change is Change.Reset reset) cache.Load(reset.State);
-            if (change is Change.Applied applied) cache.AddOrUpdate(KeyValuePair.Create(applied.Command.Account, applied.Result));
-        }));
-        // end
-
+        using var balances = ToChangeSets(client.Changes()).AsObservableCache();
         await balances.Connect().FirstAsync().ToTask().WaitAsync(MaxWait);
         var next = balances.Connect().Skip(1).FirstAsync().ToTask();
         await host.StopAsync();
@@ -114,6 +108,57 @@ public sealed class FeedExamples
 
         var removal = Assert.Single(await next.WaitAsync(MaxWait));
         Assert.Equal((ChangeReason.Remove, "ada"), (removal.Reason, removal.Key));
+    }
+
+    [Fact]
+    public void Rows_that_swap_their_groups_across_a_reset_are_both_kept()
+    {
+        using var feed = new Subject<Change>();
+        using var groups = ToChangeSets(feed).Group(account => account.Value).AsObservableCache();
+
+        Reset(ada: 1, bob: 2);
+        Reset(ada: 2, bob: 1);
+
+        Assert.Equal(["1 bob", "2 ada"], groups.Items.SelectMany(group => group.Cache.Keys.Select(name => $"{group.Key} {name}")).Order());
+
+        void Reset(long ada, long bob) =>
+            feed.OnNext(new Change.Reset(default, new Bank().InitialState.Add("ada", ada).Add("bob", bob), ResetCause.TooOld));
+    }
+
+    [Fact]
+    public async Task Observer_of_the_change_sets_that_throws_stops_no_other()
+    {
+        await using var client = Connect();
+        using var host = await StartAsync();
+        var balances = ToChangeSets(client.Changes());
+        var unsubscribed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var faulty = balances.Finally(unsubscribed.SetResult).Subscribe(_ => throw new InvalidOperationException("a bug in a view"));
+        var healthy = balances.WatchValue("bob").FirstAsync().ToTask();
+
+        await client.ProposeAsync(new("ada", 100));
+        await unsubscribed.Task.WaitAsync(MaxWait);
+        await client.ProposeAsync(new("bob", 5));
+
+        Assert.Equal(5, (await healthy.WaitAsync(MaxWait)).Value);
+    }
+
+    private static IObservable<IChangeSet<KeyValuePair<string, long>, string>> ToChangeSets(IObservable<Change> feed)
+    {
+        // example
+        var balances = Observable.Create<IChangeSet<KeyValuePair<string, long>, string>>(observer =>
+        {
+            var cache = new SourceCache<KeyValuePair<string, long>, string>(account => account.Key);
+            var output = cache.Connect().Subscribe(observer);
+            var input = feed.Subscribe(change =>
+            {
+                if (change is Change.Reset reset) cache.EditDiff(reset.State, (old, current) => old.Value == current.Value);
+                if (change is Change.Applied applied) cache.AddOrUpdate(KeyValuePair.Create(applied.Command.Account, applied.Result));
+            }, observer.OnError, observer.OnCompleted);
+            return new CompositeDisposable(input, output, cache);
+        });
+        // end
+
+        return balances;
     }
 
     [SuppressMessage("Security", "CA2100", Justification = "All statements are constants.")]
