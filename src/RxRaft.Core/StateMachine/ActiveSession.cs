@@ -9,9 +9,6 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal sealed class ActiveSession<TResult>
 {
-    /// <summary>The minimum number of new results that are collected before the answered ones are removed.</summary>
-    private const int MinTrimCount = 512;
-
     // In ascending order, and above all merged results.
     private readonly List<(ulong Sequence, CommandOutcome<TResult> Outcome)> newResults = [];
     private SessionResults<TResult> mergedResults;
@@ -21,7 +18,6 @@ internal sealed class ActiveSession<TResult>
     private int featureLevel;
     private ulong lastSequence;
     private Option<ulong> nextSequence;
-    private int trimThreshold = MinTrimCount;
 
     /// <summary>The id of the session; <see cref="SessionId.None"/> if none is loaded.</summary>
     public SessionId Id { get; private set; }
@@ -83,7 +79,9 @@ internal sealed class ActiveSession<TResult>
         if (sequence < FirstUnanswered) return;
         if (sequence < lastSequence) AddOutOfOrder(sequence, outcome.ToStored(featureLevel));
         else newResults.Add((lastSequence = sequence, outcome));
-        if (newResults.Count >= trimThreshold) RemoveAnswered();
+
+        // A result may be large, so answered ones must not pile up. To wait for half of them keeps the cost of the removal constant.
+        if (newResults.Count > 0 && newResults[(newResults.Count - 1) / 2].Sequence < FirstUnanswered) RemoveAnswered();
     }
 
     private RequestOutcome<TResult>? FindStored(ulong sequence) => MergeNewResults().Find(sequence).Case as RequestOutcome<TResult>;
@@ -96,7 +94,6 @@ internal sealed class ActiveSession<TResult>
         var answeredCount = 0;
         while (answeredCount < newResults.Count && newResults[answeredCount].Sequence < FirstUnanswered) answeredCount++;
         newResults.RemoveRange(0, answeredCount);
-        trimThreshold = Math.Max(MinTrimCount, 3 * newResults.Count);       // by then, two thirds of them may be answered
     }
 
     private SessionResults<TResult> MergeNewResults()
