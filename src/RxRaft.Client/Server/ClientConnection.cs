@@ -206,7 +206,7 @@ internal sealed class ClientConnection
             {
                 Rejected = new()
                 {
-                    Cause = (int)RejectionCause.InvalidRequest,
+                    Cause = (int)(request.Subscribe is null ? RejectionCause.InvalidRequest : RejectionCause.TooManySubscribers),
                     Reason = $"a client may have {MaxObservations} observations and subscriptions, each with its own id, "
                         + $"and with {MaxObservationMebibytes} MiB of arguments in total",
                 },

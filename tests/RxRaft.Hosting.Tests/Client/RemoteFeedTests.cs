@@ -447,6 +447,17 @@ public sealed class RemoteFeedTests
         RaftNode<ImmutableList<string>, string, double> GetNode(NodeId id) => (RaftNode<ImmutableList<string>, string, double>)cluster[id];
     }
 
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task One_client_cannot_take_all_places_of_a_node()
+    {
+        await using var cluster = Start(new(1));
+        var greedy = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromSeconds(10) });
+        await greedy.ProposeAsync("a");
+
+        await AssertRejectedAsync(RejectionCause.TooManySubscribers, Enumerable.Repeat(greedy.Changes(), 4_097).Merge());
+    }
+
     private static ProtocolSettings KeepTwo(ProtocolSettings settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
 
     private static ServingCluster Start(ServingCluster cluster)
