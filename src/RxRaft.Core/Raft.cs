@@ -54,6 +54,7 @@ public static class Raft
             if (SnapshotRepair.IsDamaged(transition.State) && !now.IsEarlyTick(input))
                 transition = transition.Then(SnapshotRepair.RepairFromMemory);
             if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.AdvanceRequests, input);
+            if (WallClocks.IsComparisonDue(transition.State) && !now.IsEarlyTick(input)) transition = transition.Then(WallClocks.Compare);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }
@@ -88,6 +89,8 @@ public static class Raft
     private static Transition ApplyInput(NodeState state, Input input) => input switch
     {
         Input.Tick => OnTick(state),
+        Input.Receive(var from, RaftMessage.ReadClock request) => WallClocks.OnReadClock(state, from, request),
+        Input.Receive(var from, RaftMessage.ReadClockReply reply) => WallClocks.OnReadClockReply(state, from, reply),
         Input.Receive(var from, var message) => Identification.CheckSender(state, from, message, OnMessage),
         Input.ConnectionRefused(var peer) => EarlyElection.OnConnectionRefused(state, peer),
         Input.LinkBusy(var peer) => BusyLinks.OnLinkBusy(state, peer),
@@ -112,8 +115,7 @@ public static class Raft
         Input.StateMachineMeasured(var status) => StateMachineStalls.OnMeasured(state, status),
         Input.StorageMeasured(var status) => SlowStorage.OnMeasured(state, status),
         Input.ProbeStorage => SlowStorage.OnProbeStorage(state),
-        Input.WallClockChanged(var start) => (state with { Clock = state.Clock with { WallClockStart = start } }).ToTransition(),
-        Input.CompareWallClocks => WallClocks.OnCompareWallClocks(state),
+        Input.WallClockChanged(var start) => WallClocks.OnWallClockChanged(state, start),
         Input.TimersDue due => TimerEntries.OnTimersDue(state, due),
         Input.AlarmChanged(var kind, var message) => state.SetAlarm(kind, message),
         Input.ObserverFailed(var observable, var exception) => state.WithReason(new Reason.ObserverFailed(observable, exception)),
@@ -182,8 +184,7 @@ public static class Raft
         RaftMessage.ReadIndex request => LinearizableReads.OnReadIndex(state, from, request),
         RaftMessage.ReadIndexReply reply => LinearizableReads.OnReadIndexReply(state, from, reply),
         RaftMessage.ReportDigest report => StateChecks.OnDigest(state, from, report.Digest),
-        RaftMessage.ReadClock request => WallClocks.OnReadClock(state, from, request),
-        RaftMessage.ReadClockReply reply => WallClocks.OnReadClockReply(state, from, reply),
+        RaftMessage.ReadClock or RaftMessage.ReadClockReply => throw Unreachable.Case(message),
         RaftMessage.Forward request => Proposals.OnForward(state, from, request),
         RaftMessage.ForwardReply reply => Proposals.OnForwardReply(state, from, reply),
         RaftMessage.PreVote => throw Unreachable.Case(message),         // OnMessage handles it for every term

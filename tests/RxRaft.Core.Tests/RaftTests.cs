@@ -62,7 +62,7 @@ public class RaftTests
     public void Message_of_the_largest_possible_term_violates_an_invariant()
     {
         foreach (var node in CreateNodes())
-            foreach (var message in Samples.Messages(term: ulong.MaxValue).Where(message => message is not SenderRejected))
+            foreach (var message in Samples.Messages(term: ulong.MaxValue).Where(sent => sent is not SenderRejected && !sent.IsAboutClocks))
                 Assert.Equal("a term is below the largest 64-bit number",
                     Assert.Throws<InvariantViolationException>(() => node.Receive(S2, message)).Rule);
     }

@@ -42,6 +42,9 @@ public abstract record RaftMessage
     /// <summary>Whether the message may pass between different clusters. Its term then has no meaning for the receiver.</summary>
     internal bool IsAboutIdentity => this is Discover or DiscoverReply or SenderRejected;
 
+    /// <summary>Whether the message only compares wall clocks. It changes nothing of Raft itself, whatever its term is.</summary>
+    internal bool IsAboutClocks => this is ReadClock or ReadClockReply;
+
     /// <summary>Asks whether the receiver belongs to a cluster, and a leader to add the sender.</summary>
     /// <param name="Term">The sender's term. The receiver ignores it.</param>
     /// <param name="IsBlank">Whether the sender has neither a log nor a leader.</param>
@@ -222,13 +225,13 @@ public abstract record RaftMessage
     /// <param name="Digest">The digest at a committed entry, so it is valid in every term.</param>
     public sealed record ReportDigest(Term Term, StateDigest Digest) : RaftMessage(Term);
 
-    /// <summary>Asks for the receiver's wall clock. Only a leader does that, while a timer waits for a date.</summary>
-    /// <param name="Term">The leader's term.</param>
-    /// <param name="SentAt">The leader's own time. The reply repeats it.</param>
+    /// <summary>Asks for the receiver's wall clock. Every member asks every voter from time to time.</summary>
+    /// <param name="Term">The sender's term. The receiver ignores it.</param>
+    /// <param name="SentAt">The sender's own time. The reply repeats it.</param>
     public sealed record ReadClock(Term Term, MonotonicTime SentAt) : RaftMessage(Term);
 
     /// <summary>The reply to <see cref="ReadClock"/>.</summary>
-    /// <param name="Term">The term of the request.</param>
+    /// <param name="Term">The sender's term. The receiver ignores it.</param>
     /// <param name="SentAt">That of the request.</param>
     /// <param name="WallClock">The sender's wall clock, in milliseconds since the year 1 in UTC.</param>
     public sealed record ReadClockReply(Term Term, MonotonicTime SentAt, long WallClock) : RaftMessage(Term);

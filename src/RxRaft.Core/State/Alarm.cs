@@ -40,10 +40,10 @@ public enum AlarmKind
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
     IncomingSnapshotDropped = 11,
 
-    /// <summary>The leader's next timer fails or changes nothing, and so blocks the later ones. It is tried again after pauses.</summary>
+    /// <summary>The leader's next timer is 5 s late, for example because its command fails. The later ones wait behind it.</summary>
     TimerStuck = 12,
 
-    /// <summary>The leader's wall clock disagrees with a majority, so it holds back the timers that wait for a date.</summary>
+    /// <summary>This node's wall clock differs from that of the majority, which is used instead, or no majority agrees.</summary>
     WallClockDisagrees = 13,
 
     /// <summary>An item of the leader's outbox keeps failing, or its handler hangs. The later items of its group wait.</summary>

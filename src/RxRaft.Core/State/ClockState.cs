@@ -6,17 +6,29 @@ namespace RxRaft.Protocol;
 /// None if the node has no wall clock.
 /// </param>
 /// <param name="LastTimerEntry">The last entry that the node has appended for timers, as leader.</param>
-/// <param name="Peers">The latest reading of each other node's wall clock.</param>
+/// <param name="Peers">The latest reading of each other voter's wall clock.</param>
 [Experimental("RXRAFT001")]
 public sealed record ClockState(Option<TimeSpan> WallClockStart, LogPosition LastTimerEntry, NodeMap<PeerClock> Peers)
 {
     /// <summary>The state of a node without a wall clock, at its start.</summary>
     public static readonly ClockState Initial = new(None, LogPosition.Zero, []);
+
+    /// <summary>The same as <see cref="WallClockStart"/> for the clock that dates commands. None before the first comparison.</summary>
+    public Option<TimeSpan> ClusterClockStart { get; init; }
+
+    /// <summary>Whether <see cref="ClusterClockStart"/> comes from an agreement of a majority, and of at least two clocks.</summary>
+    public bool IsAgreed { get; init; }
+
+    /// <summary>The first step from this time on reads the other clocks again.</summary>
+    public MonotonicTime NextComparison { get; init; }
+
+    /// <summary>Exclusive: until when a new leader lets commands wait for the first agreement.</summary>
+    public MonotonicTime WaitEnd { get; init; }
 }
 
 /// <summary>The range in which another node's wall clock was at this node's <see cref="MonotonicTime.Zero"/>.</summary>
-/// <param name="Term">The term in which this node has asked, as leader.</param>
+/// <param name="ReadAt">When the reply arrived.</param>
 /// <param name="Earliest">Inclusive, as the time since the year 1. It is right if the reply took no time.</param>
 /// <param name="Latest">Inclusive. It is right if the request took no time.</param>
 [Experimental("RXRAFT001")]
-public readonly record struct PeerClock(Term Term, TimeSpan Earliest, TimeSpan Latest);
+public readonly record struct PeerClock(MonotonicTime ReadAt, TimeSpan Earliest, TimeSpan Latest);

@@ -52,7 +52,7 @@ public abstract record Payload
         /// <summary>The highest <see cref="WallClock"/>: the end of the year 9999.</summary>
         internal const long MaxWallClock = 315_537_897_599_999;
 
-        /// <summary>The leader's wall clock, in milliseconds since the year 1 in UTC; 0 if it is that of the previous command.</summary>
+        /// <summary>The cluster's wall clock, in milliseconds since the year 1 in UTC; 0 if it is that of the previous command.</summary>
         public long WallClock { get; init; }
 
         /// <summary>Identifies the request at all nodes; null if its caller gave no key.</summary>

@@ -17,10 +17,10 @@ public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTim
     /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolSettings.MinTerm"/>.</remarks>
     public Term Term { get; init; }
 
-    /// <summary>The leader's wall clock when it appended the command, in UTC and in whole milliseconds. For calendar deadlines.</summary>
+    /// <summary>The date at which the leader appended the command, in UTC and in whole milliseconds. For calendar deadlines.</summary>
     /// <remarks>
-    /// It is only as right as that clock, and goes backwards when the clock is corrected or the next leader's is behind. It also advances
-    /// while the whole cluster is down. Measure durations with <see cref="ElapsedTime"/>.
+    /// It comes from a wall clock with which a majority of the voters agrees within 2 s, so one wrong clock of three does no harm. It can
+    /// go backwards, and it advances while the whole cluster is down. Measure durations with <see cref="ElapsedTime"/>.
     /// </remarks>
     public DateTimeOffset WallClock { get; init; }
 

@@ -10,8 +10,8 @@ public readonly record struct Timer<TCommand>
     /// <param name="command">Not null.</param>
     public Timer(TimeSpan elapsedTime, TCommand command) => AtElapsedTime = (elapsedTime, command);
 
-    /// <summary>Creates a timer for a date. It waits while the leader's wall clock disagrees with a majority.</summary>
-    /// <param name="date">The command is proposed when the leader's <see cref="ApplyContext.WallClock"/> is at least this.</param>
+    /// <summary>Creates a timer for a date. It waits until the wall clocks of a majority of the voters have agreed.</summary>
+    /// <param name="date">The command is proposed when <see cref="ApplyContext.WallClock"/> is at least this.</param>
     /// <param name="command">Not null.</param>
     public Timer(DateTimeOffset date, TCommand command) => AtDate = (date, command);
 

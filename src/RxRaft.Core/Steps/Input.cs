@@ -108,9 +108,6 @@ public abstract record Input
     /// <param name="Start">The new <see cref="ClockState.WallClockStart"/>.</param>
     public sealed record WallClockChanged(TimeSpan Start) : Input;
 
-    /// <summary>A timer waits for a date, so a leader should read the wall clocks of the other nodes.</summary>
-    public sealed record CompareWallClocks : Input;
-
     /// <summary>The state machine of a leader has timers. There is no answer.</summary>
     /// <param name="Term">The term in which the node was the leader. In any other one, the input has no effect.</param>
     /// <param name="LastApplied">Inclusive: the index of the state that has the timers.</param>

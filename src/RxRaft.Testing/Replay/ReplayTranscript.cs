@@ -47,7 +47,6 @@ internal static class ReplayTranscript
         Input.StorageMeasured(var status) => $"{self}  the storage is {(status.IsSlow ? "slow" : "fast")}",
         Input.DamageChanged(var damage) => $"{self}  the files are {(damage == DamagedFiles.Intact ? "intact" : "damaged")}",
         Input.ProbeStorage => $"{self}  the storage is to be measured",
-        Input.CompareWallClocks => $"{self}  a timer waits for a date",
         Input.TimersDue { Commands.IsEmpty: true } => $"{self}  a timer waits",
         Input.TimersDue due => TextFormat.Invariant($"{self}  {due.Commands.Count} timers are due"),
         Input.AlarmChanged(var kind, var message) => $"{self}  the problem {kind} {(message.IsSome ? "exists" : "has ended")}",

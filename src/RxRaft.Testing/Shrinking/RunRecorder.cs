@@ -90,7 +90,10 @@ internal sealed class RunRecorder
         node.CurrentEventNumber = Add(new ScheduleEvent.NodeStart(
             NextEventNumber, started.At, started.Node, state.Identity.Discovery.ListedMembers,
             state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Settings), state.Identity.Info,
-            backupNumber is null ? preparedState : None, backupNumber));
+            backupNumber is null ? preparedState : None, backupNumber)
+        {
+            WallClockStart = state.Clock.WallClockStart,
+        });
         RecordSentMessages(started.Node, started.Transition);
     }
 
@@ -127,7 +130,7 @@ internal sealed class RunRecorder
             Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
             Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound
                 or Input.StorageMeasured or Input.ProbeStorage or Input.DamageChanged or Input.ReachabilityChanged or Input.LinkBusy
-                or Input.ResultsDropped or Input.WallClockChanged or Input.CompareWallClocks or Input.TimersDue or Input.AlarmChanged =>
+                or Input.ResultsDropped or Input.WallClockChanged or Input.TimersDue or Input.AlarmChanged =>
                 Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
             Input.DiskSpaceChanged or Input.SnapshotChunkEnded => Add(new ScheduleEvent.SpaceReport(NextEventNumber, at, id, input)),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),

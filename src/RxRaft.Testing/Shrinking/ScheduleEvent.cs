@@ -29,7 +29,11 @@ internal abstract record ScheduleEvent
     public sealed record NodeStart(
         int Number, TimeSpan At, NodeId Node, ClusterConfiguration ListedMembers, ProtocolSettings Settings, NodeInfo Info,
         Option<PersistentState> PreparedState, int? BackupNumber)
-        : ScheduleEvent(Number, At, Node);
+        : ScheduleEvent(Number, At, Node)
+    {
+        /// <summary>The node's <see cref="ClockState.WallClockStart"/>.</summary>
+        public Option<TimeSpan> WallClockStart { get; init; }
+    }
 
     /// <summary>The node crashes, and loses everything except its persistent state.</summary>
     /// <param name="IsWriteCompleted">Whether the pending write becomes durable before the crash.</param>

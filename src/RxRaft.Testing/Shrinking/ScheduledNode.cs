@@ -102,6 +102,7 @@ internal sealed class ScheduledNode(
             id, start.ListedMembers, start.Settings, PersistentState,
             NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId, start.Info.MaxFeatureLevel,
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel));
+        boot = WallClocks.OnStart(boot, start.WallClockStart);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
         subscription = System.Reactive.Disposables.Disposable.Empty;

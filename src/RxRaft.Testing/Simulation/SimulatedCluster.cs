@@ -37,7 +37,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
         var random = new SeededRandom(options.Seed);
         Nodes = options.Configuration.Members.Concat(options.NewMembers).ToSortedIds();
-        Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), options.Network, toSeq(Nodes), PublishEvent);
+        var clockRandom = new SeededRandom(~options.Seed);
+        Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), clockRandom, options.Network, toSeq(Nodes), PublishEvent);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         if (options.ChecksDeterminism) options = new DeterminismChecks(properties).AddTo(options);
         nodesById = NodeMap.From(Nodes.Select(id =>

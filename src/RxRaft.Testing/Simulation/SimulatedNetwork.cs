@@ -11,7 +11,7 @@ public sealed class SimulatedNetwork
 {
     private readonly IScheduler scheduler;
     private readonly IStopwatch stopwatch;
-    private readonly SeededRandom random;
+    private readonly SeededRandom random, clockRandom;
     private readonly NodeMap<Subject<Input.Receive>> inboxes;
     private readonly NodeMap<Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
@@ -20,10 +20,11 @@ public sealed class SimulatedNetwork
     private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
 
     internal SimulatedNetwork(
-        IScheduler scheduler, IStopwatch stopwatch, SeededRandom random, NetworkFaults faults, Seq<NodeId> nodes,
+        IScheduler scheduler, IStopwatch stopwatch, SeededRandom random, SeededRandom clockRandom, NetworkFaults faults, Seq<NodeId> nodes,
         Action<SimulationEvent> publishEvent)
     {
         (this.scheduler, this.stopwatch, this.random, this.publishEvent) = (scheduler, stopwatch, random, publishEvent);
+        this.clockRandom = clockRandom;
         Faults = faults;
         inboxes = NodeMap.From(nodes.Map(node => (node, new Subject<Input.Receive>())).Strict());
         refusals = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
@@ -94,26 +95,31 @@ public sealed class SimulatedNetwork
         CountMessage(message);
         publishEvent(new SimulationEvent.Sent(stopwatch.Elapsed, from, to, message));
 
-        var isLost = random.NextBool(Faults.LossProbability);
-        var isDuplicated = random.NextBool(Faults.DuplicationProbability);
+        var dice = GetRandom(message);
+        var isLost = dice.NextBool(Faults.LossProbability);
+        var isDuplicated = dice.NextBool(Faults.DuplicationProbability);
         if (!IsLinkUp(from, to)) DropMessage(from, to, message, LossCause.LinkCut);
         else if (isLost) DropMessage(from, to, message, LossCause.RandomLoss);
         else
         {
-            ScheduleDelivery(from, to, message, mayBeReordered: random.NextBool(Faults.ReorderingProbability));
+            ScheduleDelivery(from, to, message, mayBeReordered: dice.NextBool(Faults.ReorderingProbability));
             if (isDuplicated) ScheduleDelivery(from, to, message, mayBeReordered: true);
         }
     }
 
+    /// <summary>Only nodes with a state machine compare clocks. That should not change what a seed does to the other messages.</summary>
+    private SeededRandom GetRandom(RaftMessage message) => message.IsAboutClocks ? clockRandom : random;
+
     private void ScheduleDelivery(NodeId from, NodeId to, RaftMessage message, bool mayBeReordered)
     {
-        var arrival = stopwatch.Elapsed + random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
-        if (mayBeReordered) arrival += random.NextBetween(TimeSpan.Zero, Faults.MaxReorderingDelay);
+        var dice = GetRandom(message);
+        var arrival = stopwatch.Elapsed + dice.NextBetween(Faults.MinLatency, Faults.MaxLatency);
+        if (mayBeReordered) arrival += dice.NextBetween(TimeSpan.Zero, Faults.MaxReorderingDelay);
         else
         {
             var previousArrival = lastArrivals.GetValueOrDefault((from, to));
             arrival = arrival < previousArrival ? previousArrival : arrival;
-            lastArrivals[(from, to)] = arrival;
+            if (!message.IsAboutClocks) lastArrivals[(from, to)] = arrival;
         }
 
         scheduler.Schedule(arrival - stopwatch.Elapsed, () => DeliverOrDrop(from, to, message));

@@ -68,6 +68,7 @@ public static class Transcript
         SimulationEvent.Paused e => Seq1($"{e.Node}  paused for {FormatTime(e.Duration)}"),
         SimulationEvent.Halted e => Seq1($"{e.Node}  halted: {e.Cause.Message}"),
         SimulationEvent.LinksChanged e => Seq1($"--  {e.Description}"),
+        SimulationEvent.Sent { Message.IsAboutClocks: true } or SimulationEvent.Lost { Message.IsAboutClocks: true } => [],
         SimulationEvent.Sent e when messages => Seq1($"{e.From} -> {e.To}  {Describe(e.Message)}"),
         SimulationEvent.Lost e when messages => Seq1($"{e.From} -x {e.To}  {Describe(e.Message)} lost: {Describe(e.Cause)}"),
         SimulationEvent.Sent or SimulationEvent.Lost or SimulationEvent.Delivered => [],

@@ -43,7 +43,6 @@ internal sealed class StepReader(int maxItems)
             Kind.ProbeStorage => new Input.ProbeStorage(),
             Kind.ObserverFailed => ReadObserverFailure(step),
             Kind.WallClockChanged => new Input.WallClockChanged(TreeCodec.Read<TimeSpan>(step.Value ?? new())),
-            Kind.CompareWallClocks => new Input.CompareWallClocks(),
             Kind.TimersDue => new Input.TimersDue(new(step.Term), new(step.Index), ReadProposals(step.Proposals ?? new(), attachment)),
             Kind.AlarmChanged => ReadAlarmChange(step),
             Kind.ConnectionRefused => new Input.ConnectionRefused(new(step.NodeId)),

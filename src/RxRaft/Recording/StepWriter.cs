@@ -54,7 +54,6 @@ internal sealed class StepWriter
         Input.StorageMeasured(var status) => SetValue(new() { Kind = Kind.StorageMeasured }, TreeCodec.Write(status)),
         Input.DamageChanged(var damage) => SetValue(new() { Kind = Kind.DamageChanged }, TreeCodec.Write(damage)),
         Input.ProbeStorage => new() { Kind = Kind.ProbeStorage },
-        Input.CompareWallClocks => new() { Kind = Kind.CompareWallClocks },
         Input.TimersDue(var term, var index, var commands) =>
             new() { Kind = Kind.TimersDue, Term = term.Value, Index = index.Value, Proposals = EncodeProposals(commands) },
         Input.AlarmChanged(var kind, var message) => SetValue(new() { Kind = Kind.AlarmChanged }, TreeCodec.Write((kind, message))),

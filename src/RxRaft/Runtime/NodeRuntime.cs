@@ -13,7 +13,7 @@ namespace RxRaft;
 internal sealed class NodeRuntime : IDisposable
 {
     private readonly Func<MonotonicTime> now;                       // the same clock for steps and leases
-    private readonly WallClockWatch wallClock;
+    private readonly WallClockWatch? wallClock;
     private readonly TransportMembership membership;
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
@@ -43,8 +43,8 @@ internal sealed class NodeRuntime : IDisposable
 
         var getWallClock = options.Simulation.WallClock ?? (() => Threads.Node.Now);
         var wallClockStart = new TimeSpan(getWallClock().UtcTicks) - now().SinceStart;
-        wallClock = new(getWallClock, now, wallClockStart);
-        bootTransition = boot with { State = boot.State with { Clock = boot.State.Clock with { WallClockStart = wallClockStart } } };
+        wallClock = options.Simulation.HasWallClock ? new(getWallClock, now, wallClockStart) : null;
+        bootTransition = boot;
 
         membership = new TransportMembership(options.Transport);
         Senders = new SenderFilter(options.Id, options.Transport);
@@ -78,6 +78,9 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Starts the node with this state machine.</summary>
     public void Start(IStateMachineWorker stateMachine, StateMachineMonitor? monitor = null)
     {
+        // Only a state machine uses dates, so other nodes need not compare their clocks.
+        if (monitor is not null && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
+
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var inputs = CollectInputs(stateMachine.Run(stateMachineWork), monitor);
         var inputQueue = Threads.InputQueue;

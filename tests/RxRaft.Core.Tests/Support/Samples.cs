@@ -65,7 +65,6 @@ internal static class Samples
         new Input.StorageMeasured(new(TimeSpan.FromSeconds(1), node.Now)) { At = node.Now },
         new Input.DamageChanged(new((node.Snapshot.LastIncluded, "a problem"), "another one")) { At = node.Now },
         new Input.ProbeStorage { At = node.Now },
-        new Input.CompareWallClocks { At = node.Now },
         new Input.TimersDue(node.CurrentTerm, node.CommitIndex, []) { At = node.Now },
         new Input.AlarmChanged(AlarmKind.TimerStuck, "a problem") { At = node.Now },
         new Input.ConnectionRefused(S2) { At = node.Now },

@@ -158,6 +158,7 @@ internal static class Election
         {
             CurrentTerm = GetElectionTerm(state),
             VotedFor = state.Self,
+            Clock = WallClocks.OnCampaign(state),
             Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound)
             {
                 IsEarly = isEarly,

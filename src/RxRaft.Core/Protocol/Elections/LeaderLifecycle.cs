@@ -37,7 +37,7 @@ internal static class LeaderLifecycle
         };
 
         var duration = state.Now - candidate.CampaignStart;
-        return (state with { Role = leader, Log = state.Log.Append(Seq1(noop)) })
+        return (state with { Role = leader, Log = state.Log.Append(Seq1(noop)), Clock = WallClocks.OnElected(state) })
             .WithReason(new Reason.ElectionWon(state.Self, state.CurrentTerm, supporters, duration))
             .Then(LeaseHandover.OnElected)
             .Then(Replication.SendHeartbeats, leader);

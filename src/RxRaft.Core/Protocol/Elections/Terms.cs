@@ -53,10 +53,11 @@ internal static class Terms
 
             RaftMessage.PreVoteReply or RaftMessage.RequestVoteReply or RaftMessage.AppendEntriesReply
                 or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow
-                or RaftMessage.ReadIndexReply or RaftMessage.ForwardReply or RaftMessage.ReadClock or RaftMessage.ReadClockReply =>
+                or RaftMessage.ReadIndexReply or RaftMessage.ForwardReply =>
                 state.WithReason(new Reason.MessageIgnored(from, message, IgnoreCause.EarlierTerm)),
 
             RaftMessage.PreVote => throw Unreachable.Case(message),     // Raft handles it for every term
+            RaftMessage.ReadClock or RaftMessage.ReadClockReply => throw Unreachable.Case(message),
             RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected => throw Unreachable.Case(message),
             _ => throw Unreachable.Case(message),
         };

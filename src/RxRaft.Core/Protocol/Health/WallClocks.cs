@@ -1,58 +1,157 @@
 namespace RxRaft.Protocol;
 
-/// <summary>Compares a leader's wall clock with those of the other voters, while a timer waits for a date.</summary>
+/// <summary>Finds the cluster's wall clock: one with which the clocks of a majority of the voters agree.</summary>
 /// <remarks>
-/// Raft itself never uses a wall clock. A reading is kept relative to the leader's monotonic clock (Cristian, 1989), so a jump of the
-/// leader's own wall clock is noticed without asking again.
+/// Raft itself never uses a wall clock. Every member reads the clocks of all voters, so that a new leader knows the date before its first
+/// command, although one of the right clocks may have failed with the old leader. A reading is kept relative to the node's monotonic clock
+/// (Cristian, 1989), so a jump of its own wall clock is outvoted without asking again.
 /// </remarks>
 internal static class WallClocks
 {
     /// <summary>By how much two wall clocks may differ and still agree. With NTP they differ by milliseconds.</summary>
-    public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
-    /// <summary>Asks the other members for their clocks, if the node is the leader.</summary>
-    public static Transition OnCompareWallClocks(NodeState state) => state.Role is Role.Leader
-        ? state.Configuration.MemberSet.Remove(state.Self).Fold(
-            state.ToTransition(), (transition, member) => transition.Send(member, new RaftMessage.ReadClock(state.CurrentTerm, state.Now)))
-        : state.ToTransition();
+    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Shorter, because the other clocks may be set at about the same time as this one.</summary>
+    private static readonly TimeSpan DisagreementInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The monotonic clock drifts, so an old reading says little about the other clock.</summary>
+    private static readonly TimeSpan MaxReadingAge = 3 * ComparisonInterval;
+
+    /// <summary>Gives the first state of a node its <see cref="ClockState.WallClockStart"/>.</summary>
+    public static Transition OnStart(Transition boot, Option<TimeSpan> start) =>
+        boot with { State = boot.State with { Clock = boot.State.Clock with { WallClockStart = start } } };
+
+    /// <summary>Whether to <see cref="Compare"/> now. That needs no timer, because heartbeats and elections cause enough steps.</summary>
+    public static bool IsComparisonDue(NodeState state) =>
+        state.Now >= state.Clock.NextComparison && state.Clock.WallClockStart.IsSome && !state.IsBlank;
+
+    /// <summary>Judges the readings that the node has, and asks for new ones.</summary>
+    public static Transition Compare(NodeState state)
+    {
+        var judged = SelectClusterClock(state);
+        var disagreement = DescribeDisagreement(judged);
+        var interval = LacksReadings(judged) || state.IsQuorumAlone ? state.Settings.HeartbeatInterval
+            : disagreement.IsSome ? DisagreementInterval
+            : ComparisonInterval;
+        return judged.SetAlarm(AlarmKind.WallClockDisagrees, disagreement).Then(RequestReadings, interval);
+    }
+
+    /// <summary>Handles a jump of the node's own clock. It changes the cluster's clock only if a majority agrees with it.</summary>
+    public static Transition OnWallClockChanged(NodeState state, TimeSpan start)
+    {
+        var changed = SelectClusterClock(state with { Clock = state.Clock with { WallClockStart = start } });
+        var isJump = state.Clock.WallClockStart.Exists(before => (start - before).Duration() > Tolerance);
+        return isJump ? RequestReadings(changed, DisagreementInterval) : changed.ToTransition();
+    }
+
+    /// <summary>Asks again along with the votes, if the candidate does not know the date yet.</summary>
+    public static ClockState OnCampaign(NodeState state) =>
+        LacksReadings(state) ? state.Clock with { NextComparison = state.Now } : state.Clock;
+
+    /// <summary>Begins the wait of a leader that does not know the date yet. It is bounded: clocks must not stop a cluster.</summary>
+    public static ClockState OnElected(NodeState state) =>
+        LacksReadings(state) ? state.Clock with { WaitEnd = state.Now + state.Settings.MaxElectionTimeout } : state.Clock;
+
+    /// <summary>Whether a new leader appends no commands yet, because a reading that is under way may decide their date.</summary>
+    public static bool MustCommandsWait(NodeState state) => state.Now < state.Clock.WaitEnd && LacksReadings(state);
+
+    /// <summary>Whether the cluster's clock is more than a guess. A single voter has no other clock to compare its own with.</summary>
+    public static bool IsConfirmed(NodeState state) => state.Clock.IsAgreed || state.IsQuorumAlone;
+
+    /// <summary>Answers a node of the same cluster, in any term.</summary>
     public static Transition OnReadClock(NodeState state, NodeId from, RaftMessage.ReadClock request) =>
-        state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, state.Clock.GetWallClock(state.Now)));
+        IsOfSameCluster(state, request) && state.Clock.WallClockStart.Case is TimeSpan start
+            ? state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, ReplicatedClock.ToDate(start, state.Now)))
+            : state.ToTransition();
 
     /// <summary>Records a reading, unless it took so long that almost any clock would agree with it.</summary>
     public static Transition OnReadClockReply(NodeState state, NodeId from, RaftMessage.ReadClockReply reply)
     {
-        if (state.Role is not Role.Leader || reply.SentAt > state.Now || state.Now - reply.SentAt > state.Settings.MaxElectionTimeout)
+        var isTimely = reply.SentAt <= state.Now && state.Now - reply.SentAt <= state.Settings.MaxElectionTimeout;
+        if (!isTimely || !IsOfSameCluster(state, reply) || state.Clock.WallClockStart.IsNone)
             return state.WithReason(new Reason.MessageIgnored(from, reply, IgnoreCause.UnexpectedReply));
 
         var wallClock = TimeSpan.FromMilliseconds(reply.WallClock);
-        var reading = new PeerClock(state.CurrentTerm, wallClock - state.Now.SinceStart, wallClock - reply.SentAt.SinceStart);
-        return (state with { Clock = state.Clock with { Peers = state.Clock.Peers.AddOrUpdate(from, reading) } }).ToTransition();
+        var reading = new PeerClock(state.Now, wallClock - state.Now.SinceStart, wallClock - reply.SentAt.SinceStart);
+        var clock = state.Clock with { Peers = state.Clock.Peers.AddOrUpdate(from, reading) };
+        return SelectClusterClock(state with { Clock = clock }).ToTransition();
     }
 
-    /// <summary>Returns whether a quorum, which may include the leader itself, agrees with the leader's wall clock.</summary>
-    public static bool IsConfirmed(NodeState state) =>
-        state.Configuration.CountVotes(GetDifferences(state).Map(Agrees).AddOrUpdate(state.Self, true)) == VoteResult.Won;
+    private static bool IsOfSameCluster(NodeState state, RaftMessage message) =>
+        !state.IsBlank && message.Sender.Cluster == state.Identity.Info.Cluster;
 
-    /// <summary>Describes the clocks that disagree with the leader's, for an alarm; none if no such clock has answered.</summary>
-    public static Option<string> DescribeDisagreement(NodeState state)
+    private static bool LacksReadings(NodeState state) =>
+        state.Clock is { IsAgreed: false, WallClockStart.IsSome: true }
+        && state.GetOtherVoters().Exists(voter => !state.Clock.Peers.ContainsKey(voter));
+
+    private static Transition RequestReadings(NodeState state, TimeSpan untilNextComparison)
     {
-        var others = GetDifferences(state).Filter(difference => !Agrees(difference));
-        if (others.IsEmpty) return None;
-
-        var directions = toSeq(others).Map(other => $"{(other.Item2 > TimeSpan.Zero ? "ahead of" : "behind")} that of {other.Item1}");
-        return $"The wall clock of the leader {state.Self} is {string.Join(" and ", directions)}, so timers at a date are held back: "
-            + "correct the wrong clock, or transfer the leadership to a node whose clock is right";
+        var waiting = state with { Clock = state.Clock with { NextComparison = state.Now + untilNextComparison } };
+        return state.Configuration.MemberSet.Contains(state.Self)
+            ? waiting.SendToAll(state.GetOtherVoters(), new RaftMessage.ReadClock(state.CurrentTerm, state.Now))
+            : waiting.ToTransition();
     }
 
-    private static bool Agrees(TimeSpan difference) => difference.Duration() <= Tolerance;
-
-    /// <summary>Returns by how much the leader's clock is certainly ahead of each one that it has read in its term.</summary>
-    private static NodeMap<TimeSpan> GetDifferences(NodeState state)
+    private static NodeState SelectClusterClock(NodeState state)
     {
-        var own = state.Clock.WallClockStart.IfNone(TimeSpan.Zero);
-        return state.Clock.Peers
-            .Filter((node, peer) => peer.Term == state.CurrentTerm && state.Configuration.IsVoter(node))
-            .Map(peer => own > peer.Latest ? own - peer.Latest : own < peer.Earliest ? own - peer.Earliest : TimeSpan.Zero);
+        var peers = state.Clock.Peers.Filter((node, peer) => state.Configuration.IsVoter(node) && state.Now - peer.ReadAt <= MaxReadingAge);
+        var own = GetOwnClock(state);
+        var clocks = peers.AddOrUpdate(state.Self, own);
+
+        // The node's own clock comes first, because it is read without the delay of a message.
+        var candidates = own.Cons(toSeq(peers).Map(peer => peer.Item2)).Strict();
+        var agreed = state.IsQuorumAlone ? None : FindMajority() | ContinueAgreement();
+
+        // Without any agreement, the earliest clock at least lets no deadline pass too soon.
+        var start = agreed.IfNone(() => candidates.Fold(own.Earliest, (earliest, clock) => Quorum.Min(earliest, clock.Latest)));
+        return state with { Clock = state.Clock with { Peers = peers, ClusterClockStart = start, IsAgreed = agreed.IsSome } };
+
+        Option<TimeSpan> FindMajority() => candidates.Find(HasMajority).Map(clock => clock.Earliest);
+
+        bool HasMajority(PeerClock candidate)
+        {
+            var votes = clocks.Map(clock => Agree(clock, candidate));
+            return votes.Filter(agrees => agrees).Count > 1 && state.Configuration.CountVotes(votes) == VoteResult.Won;
+        }
+
+        // A right clock is down. The last agreement, which the monotonic clock has kept running, shows which of the others is right.
+        Option<TimeSpan> ContinueAgreement() => GetAgreedClock(state)
+            .Map(last => candidates.Find(clock => Agree(clock, last)).IfNone(last).Earliest);
     }
+
+    private static Option<string> DescribeDisagreement(NodeState state)
+    {
+        var own = GetOwnClock(state);
+        if (GetAgreedClock(state).Case is PeerClock agreed && !Agree(own, agreed))
+        {
+            return $"The wall clock of {state.Self} is more than 2 s {GetDirection(agreed)} that of the majority, which commands and "
+                + $"timers use instead: correct the clock of {state.Self}";
+        }
+
+        // While a majority agrees with this node, a node with another clock has the alarm itself.
+        var votes = state.Clock.Peers.Map(peer => Agree(own, peer)).AddOrUpdate(state.Self, true);
+        var others = toSeq(state.Clock.Peers).Filter(peer => !Agree(own, peer.Item2)).Strict();
+        if (others.IsEmpty || state.Configuration.CountVotes(votes) == VoteResult.Won) return None;
+
+        var directions = others.Map(other => $"{GetDirection(other.Item2)} that of {other.Item1}");
+        var consequence = state.Clock.IsAgreed
+            ? "the date continues from the last agreement"
+            : "commands get the earliest of these dates, and timers at a date wait";
+        return $"The wall clock of {state.Self} is {string.Join(" and ", directions)}. No majority agrees, so {consequence}: "
+            + "correct the wrong clock";
+
+        string GetDirection(PeerClock other) => own.Earliest > other.Latest ? "ahead of" : "behind";
+    }
+
+    private static PeerClock GetOwnClock(NodeState state) => CreateExactReading(state, (TimeSpan)state.Clock.WallClockStart);
+
+    private static Option<PeerClock> GetAgreedClock(NodeState state) =>
+        state.Clock.IsAgreed ? CreateExactReading(state, (TimeSpan)state.Clock.ClusterClockStart) : None;
+
+    private static PeerClock CreateExactReading(NodeState state, TimeSpan start) => new(state.Now, start, start);
+
+    private static bool Agree(PeerClock first, PeerClock second) =>
+        first.Earliest - second.Latest <= Tolerance && second.Earliest - first.Latest <= Tolerance;
 }

@@ -14,14 +14,16 @@ internal static class ReplicatedClock
             ? command
             : command with { TimeSincePrevious = state.Now - state.LastCommandTime, WallClock = state.Clock.GetWallClock(state.Now) };
 
-    /// <summary>Returns the wall clock at a time of the node, in whole milliseconds since the year 1; 0 if there is none.</summary>
+    /// <summary>Returns the cluster's wall clock at a time of the node, in milliseconds since the year 1; 0 if there is none.</summary>
     public static long GetWallClock(this ClockState clock, MonotonicTime now)
     {
-        if (clock.WallClockStart.IsNone) return 0;
-
-        var sinceYearOne = (TimeSpan)clock.WallClockStart + now.SinceStart;
-        return Math.Clamp(sinceYearOne.Ticks / TimeSpan.TicksPerMillisecond, 0, Payload.Command.MaxWallClock);
+        var start = clock.ClusterClockStart.IsSome ? clock.ClusterClockStart : clock.WallClockStart;
+        return start.IsSome ? ToDate((TimeSpan)start, now) : 0;
     }
+
+    /// <summary>Returns what a wall clock with this start shows at a time of the node, in whole milliseconds since the year 1.</summary>
+    public static long ToDate(TimeSpan start, MonotonicTime now) =>
+        Math.Clamp((start + now.SinceStart).Ticks / TimeSpan.TicksPerMillisecond, 0, Payload.Command.MaxWallClock);
 
     /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>
     public static MonotonicTime GetTimeAfter(NodeState state, LogEntries entries)

@@ -26,6 +26,9 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <summary>Why a timer is stuck; null if none is.</summary>
     public string? Problem => elapsedBackoff.Problem ?? dateBackoff.Problem;
 
+    /// <summary>Whether the state machine threw in the last call of <see cref="GetNext"/>, so that any timer may be due.</summary>
+    public bool IsNextUnknown { get; private set; }
+
     /// <summary>When a stuck timer is tried again; <see cref="MonotonicTime.Never"/> if none has a pause after this time.</summary>
     public MonotonicTime GetPauseEnd(MonotonicTime now) => MonotonicTime.Min(
         elapsedBackoff.PauseEnd > now ? elapsedBackoff.PauseEnd : MonotonicTime.Never,
@@ -45,10 +48,12 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
             var timer = stateMachine.GetNextTimer(state).IfNone(default(Timer<TCommand>));
             if (timer.AtElapsedTime.IsNone) elapsedBackoff.Reset();
             if (timer.AtDate.IsNone) dateBackoff.Reset();
+            IsNextUnknown = false;
             return timer;
         }
         catch (Exception failure)
         {
+            IsNextUnknown = true;
             elapsedBackoff.OnDue(long.MinValue, default, now);
             if (now >= elapsedBackoff.PauseEnd) elapsedBackoff.OnFailure($"GetNextTimer throws {ApplyReports.Describe(failure)}", now);
             return default;
@@ -59,7 +64,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <param name="next">The next timers of the state.</param>
     /// <param name="state">The leader's state.</param>
     /// <param name="context">The clocks now, and the index that the first command is likely to get.</param>
-    /// <param name="allowsDates">Whether the leader's wall clock is confirmed.</param>
+    /// <param name="allowsDates">Whether the cluster's wall clock is confirmed.</param>
     /// <param name="now">The node's time.</param>
     public Seq<Proposal> Collect(Timer<TCommand> next, TState state, ApplyContext context, bool allowsDates, MonotonicTime now)
     {

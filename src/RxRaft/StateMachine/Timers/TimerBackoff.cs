@@ -4,9 +4,6 @@ namespace RxRaft;
 /// <remarks>A timer is recognized by its time and by the bytes of its command. Any other timer starts without a pause.</remarks>
 internal sealed class TimerBackoff
 {
-    /// <summary>They take 0.3 s. One failure is normal if <c>Apply</c> waits until a deadline has <i>passed</i>.</summary>
-    private const int FailuresBeforeAlarm = 6;
-
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
 
@@ -19,14 +16,13 @@ internal sealed class TimerBackoff
     private (long Due, ReadOnlyMemory<byte> Command)? timer;
     private MonotonicTime firstFired;
     private int failures;
-    private string? problem;
     private bool hasCompared;
 
     /// <summary>The timer must not fire before this time.</summary>
     public MonotonicTime PauseEnd { get; private set; }
 
-    /// <summary>Why the timer is stuck, once that is worth an alarm; otherwise null.</summary>
-    public string? Problem => failures >= FailuresBeforeAlarm ? problem : null;
+    /// <summary>Why the timer has failed; null if it has not.</summary>
+    public string? Problem { get; private set; }
 
     /// <summary>Takes the next timer, which is due.</summary>
     public void OnDue(long due, ReadOnlyMemory<byte> command, MonotonicTime now)
@@ -51,11 +47,11 @@ internal sealed class TimerBackoff
     public void OnFailure(string cause, MonotonicTime now)
     {
         // The first text stays, because each new one would be logged as an alarm.
-        problem ??= cause;
+        Problem ??= cause;
         PauseEnd = now + TimeSpan.FromTicks(Math.Min(MaxPause.Ticks, FirstPause.Ticks << Math.Min(failures, 20)));
         failures++;
         hasCompared = false;
     }
 
-    public void Reset() => (timer, failures, problem, hasCompared, PauseEnd) = (null, 0, null, false, MonotonicTime.Zero);
+    public void Reset() => (timer, failures, Problem, hasCompared, PauseEnd) = (null, 0, null, false, MonotonicTime.Zero);
 }

@@ -22,18 +22,16 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     /// <summary>The node drops entries for timers during a leadership transfer, or when its disks are full.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest wait with an alarm or a timer at a date: nothing signals that a clock or the role has changed.</summary>
+    /// <summary>The longest wait with a late timer or one at a date: nothing signals that a clock or the role has changed.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(1);
 
     private Action<MonotonicTime> wakeAt = _ => { };
     private MonotonicTime nextWake = MonotonicTime.Never;
     private (LogPosition EntryBefore, MonotonicTime RetryAt) submitted;
-    private (Term Term, MonotonicTime At) lastComparison;
-    private MonotonicTime unconfirmedSince = MonotonicTime.Never;
-    private (string? Stuck, string? WallClock) alarms;
+    private TimerLateness lateness;
+    private string? alarm;
 
     /// <summary>Adds a work item whenever <see cref="Check"/> must run although nothing was applied. Subscribe only once.</summary>
     public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) =>
@@ -60,7 +58,8 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         }
 
         dueTimers.Reset();
-        SetAlarms(stuck: null, wallClock: null);
+        lateness = default;
+        SetAlarm(null);
     }
 
     private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState, TResult> applied)
@@ -85,7 +84,8 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, TResult> applied, MonotonicTime now)
     {
         var next = dueTimers.GetNext(applied.State, now);
-        var allowsDates = ConfirmWallClock(node, isNeeded: next.AtDate.IsSome, now);
+        var allowsDates = WallClocks.IsConfirmed(node);
+        var overdue = dueTimers.IsNextUnknown ? TimeSpan.MaxValue : TimeSpan.Zero;
         if (next.AtElapsedTime.IsSome || next.AtDate.IsSome)
         {
             // Entries that are not applied yet add to the elapsed time, so a command that is appended now gets at least this one.
@@ -95,6 +95,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
                 Term = node.CurrentTerm,
                 WallClock = new(node.Clock.GetWallClock(now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
             };
+            overdue = TimerLateness.GetOverdueTime(next, context);
             var commands = dueTimers.Collect(next, applied.State, context, allowsDates, now);
             var tickTime = GetTickTime(next, context, node, hasTimeOfTerm: applied.ClockTerm == node.CurrentTerm);
             if (!commands.IsEmpty || tickTime <= now) Submit(node, new(node.CurrentTerm, applied.LastApplied, commands), now);
@@ -102,10 +103,9 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         }
 
         WakeBy(dueTimers.GetPauseEnd(now));
-        SetAlarms(
-            dueTimers.Problem is { } problem ? $"A timer blocks the later ones: {problem}. Correct Apply or GetNextTimer" : null,
-            now - MonotonicTime.Min(now, unconfirmedSince) >= PollInterval ? WallClocks.DescribeDisagreement(node).Case as string : null);
-        if (alarms != default) WakeBy(now + PollInterval);
+        lateness = node.IsServicePaused ? default : lateness.Observe(overdue, now);     // a pause counts as an outage
+        SetAlarm(lateness.IsAlarming ? DescribeLateness(waitsForClocks: next.AtDate.IsSome && !allowsDates) : null);
+        if (overdue > TimeSpan.Zero) WakeBy(now + PollInterval);
     }
 
     private void Submit(NodeState node, Input.TimersDue due, MonotonicTime now)
@@ -145,26 +145,16 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
             TimeSpan.FromMilliseconds(Math.Ceiling(Min(duration, PollInterval).TotalMilliseconds));
     }
 
-    /// <summary>Returns whether a majority agrees with the leader's wall clock, and asks the others again from time to time.</summary>
-    private bool ConfirmWallClock(NodeState node, bool isNeeded, MonotonicTime now)
-    {
-        var isConfirmed = isNeeded && WallClocks.IsConfirmed(node);
-        unconfirmedSince = isConfirmed || !isNeeded ? MonotonicTime.Never : MonotonicTime.Min(unconfirmedSince, now);
-        var interval = isConfirmed ? ComparisonInterval : PollInterval;
-        if (isNeeded && (lastComparison.Term != node.CurrentTerm || now - lastComparison.At >= interval))
-        {
-            lastComparison = (node.CurrentTerm, now);
-            report(new Input.CompareWallClocks());
-        }
+    private string DescribeLateness(bool waitsForClocks) =>
+        dueTimers.Problem is { } problem ? $"A timer blocks the later ones: {problem}. Correct Apply or GetNextTimer"
+        : waitsForClocks ? "Timers at a date are late, because no majority of the wall clocks agrees. Correct the clocks"
+        : "Timers are late: they fall due faster than they are applied, or the leader cannot append. Look for other alarms, and check "
+            + "that the command of a timer removes it";
 
-        return isConfirmed;
-    }
-
-    private void SetAlarms(string? stuck, string? wallClock)
+    private void SetAlarm(string? message)
     {
-        if (stuck != alarms.Stuck) report(new Input.AlarmChanged(AlarmKind.TimerStuck, Optional(stuck)));
-        if (wallClock != alarms.WallClock) report(new Input.AlarmChanged(AlarmKind.WallClockDisagrees, Optional(wallClock)));
-        alarms = (stuck, wallClock);
+        if (message != alarm) report(new Input.AlarmChanged(AlarmKind.TimerStuck, Optional(message)));
+        alarm = message;
     }
 
     /// <summary>An earlier wait is kept: a needless check costs less than changing the wait after each batch of commands.</summary>

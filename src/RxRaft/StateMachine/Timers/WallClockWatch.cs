@@ -9,6 +9,9 @@ internal sealed class WallClockWatch(Func<DateTimeOffset> getWallClock, Func<Mon
     /// <summary>NTP corrects smaller errors by changing the speed of both clocks.</summary>
     private static readonly TimeSpan MinChange = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The current <see cref="ClockState.WallClockStart"/>.</summary>
+    public TimeSpan Start => start;
+
     /// <summary>Reads both clocks.</summary>
     /// <returns>The input for a change; null if there is none.</returns>
     public Input? FindChange()

@@ -217,5 +217,5 @@ public class TermsTests
 
     private static TheoryData<string> Without(params string[] kinds) =>
         [.. Samples.GetCases<RaftMessage>().Select(kind => kind.Name)
-            .Except([.. kinds, nameof(Discover), nameof(DiscoverReply), nameof(SenderRejected)])];
+            .Except([.. kinds, nameof(Discover), nameof(DiscoverReply), nameof(SenderRejected), nameof(ReadClock), nameof(ReadClockReply)])];
 }

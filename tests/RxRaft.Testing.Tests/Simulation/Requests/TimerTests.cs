@@ -117,7 +117,7 @@ public sealed class TimerTests : IDisposable
         Propose(new(Add: 2, On: Noon + 5 * Second));
 
         RestartAll(outage: TimeSpan.FromHours(1));
-        cluster.RunFor(Second);
+        Assert.False(cluster.RunUntil(_ => Alarms.Any(), Second));
 
         Assert.Equal(2, Assert.Single(State.Fired).Id);
         Assert.InRange(State.LastWallClock, Noon.AddHours(1), Noon.AddHours(1) + 3 * Second);
@@ -134,35 +134,67 @@ public sealed class TimerTests : IDisposable
         Assert.Equal(0, State.IdleCommands);
     }
 
-    [Fact]
-    public void Leader_whose_clock_jumps_holds_back_only_dates_until_it_is_corrected()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(7_200)]
+    [InlineData(-7_200)]
+    public void Leader_whose_clock_jumps_fires_a_date_at_the_true_time(int seconds)
     {
         Propose(new(Add: 1, On: Noon + 8 * Second));
-        Propose(new(Add: 2, After: 2 * Second));
 
-        cluster.SetWallClockOffset(Leader, TimeSpan.FromHours(1));
-        cluster.RunFor(10 * Second);
-        Assert.Equal(2, Assert.Single(State.Fired).Id);
-        Assert.Equal([AlarmKind.WallClockDisagrees], Alarms);
-        Assert.True(State.LastWallClock > Noon.AddHours(1));
+        cluster.SetWallClockOffset(Leader, seconds * Second);
+        cluster.RunFor(7.99 * Second - cluster.Now);
+        Assert.Empty(State.Fired);
+        cluster.RunFor(0.1 * Second);
 
-        cluster.SetWallClockOffset(Leader, TimeSpan.Zero);
-        cluster.RunFor(Second);
-        Assert.Equal(2, State.Fired.Count);
-        Assert.Empty(Alarms);
-        Assert.True(State.LastWallClock < Noon.AddMinutes(1));
+        Assert.Single(State.Fired);
     }
 
     [Fact]
-    public void Wrong_clock_of_one_follower_holds_back_nothing()
+    public void Date_waits_with_an_alarm_while_no_majority_of_clocks_has_agreed()
     {
-        cluster.SetWallClockOffset(cluster.Nodes.First(node => node != Leader), TimeSpan.FromHours(-1));
-        Propose(new(Add: 1, On: Noon + 4 * Second));
+        Propose(new(Add: 1, On: Noon + 3 * Second));
+        foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.FromHours(node.Value));
+        RestartAll(outage: TimeSpan.Zero);
 
-        cluster.RunFor(3.1 * Second);
+        cluster.RunFor(8 * Second);
+        Assert.Empty(State.Fired);
+        Assert.Contains(AlarmKind.TimerStuck, Alarms);
 
+        foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.Zero);
+        cluster.RunFor(3 * Second);
         Assert.Single(State.Fired);
         Assert.Empty(Alarms);
+    }
+
+    [Fact]
+    public void Timers_that_all_succeed_but_are_late_have_an_alarm_until_they_have_caught_up()
+    {
+        Propose(new(Add: 1, After: Second, Count: 25_000));
+        cluster.Network.Faults = NetworkFaults.None with { MinLatency = 0.04 * Second, MaxLatency = 0.04 * Second };
+
+        cluster.RunFor(5.9 * Second);
+        Assert.DoesNotContain(AlarmKind.TimerStuck, Alarms);
+        cluster.RunFor(0.5 * Second);
+        Assert.Contains(AlarmKind.TimerStuck, Alarms);
+        cluster.RunFor(4 * Second);
+
+        Assert.Equal(25_000, State.Fired.Count);
+        Assert.DoesNotContain(AlarmKind.TimerStuck, Alarms);
+    }
+
+    [Fact]
+    public void Stuck_timer_has_its_alarm_under_steady_traffic()
+    {
+        stateMachine.Fault = Fault.Throws;
+
+        for (var id = 1; id <= 65; id++)
+        {
+            Propose(new(Add: id, After: Second));
+            cluster.RunFor(0.1 * Second);
+        }
+
+        Assert.Equal([AlarmKind.TimerStuck], Alarms);
     }
 
     [Fact]
@@ -207,7 +239,7 @@ public sealed class TimerTests : IDisposable
         stateMachine.Fault = Fault.CopiesState;
         Propose(new(Add: 1, After: Second));
 
-        cluster.RunFor(2 * Second);
+        cluster.RunFor(8 * Second);
         Assert.Contains("changes nothing", Assert.Single(cluster[Leader].Status.Alarms).Message, StringComparison.Ordinal);
         var before = cluster.GetState(Leader).LastLog.Index;
 
@@ -221,7 +253,7 @@ public sealed class TimerTests : IDisposable
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Jobs()) with { ChecksDeterminism = false };
         using var jobs = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
 
-        jobs.RunFor(3 * Second);
+        jobs.RunFor(8 * Second);
 
         var leader = jobs.Leader.Single();
         Assert.InRange(jobs.GetState(leader).LastLog.Index.Value, 0UL, 20UL);
@@ -233,7 +265,8 @@ public sealed class TimerTests : IDisposable
     {
         stateMachine.Fault = Fault.Throws;
         Propose(new(Add: 1, After: Second));
-        cluster.RunFor(3 * Second);
+        cluster.RunFor(8 * Second);
+        Assert.NotEmpty(Alarms);
         var former = Leader;
 
         foreach (var node in cluster.Nodes.Where(node => node != former)) cluster.Crash(node);

@@ -1,0 +1,142 @@
+using System.Linq;
+using System.Reactive.Concurrency;
+
+namespace RxRaft.Tests;
+
+/// <summary>Two right clocks of three give every command the true date. In virtual time.</summary>
+public sealed class WallClockTests : IDisposable
+{
+    private static readonly DateTimeOffset Noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly SimulatedCluster cluster = new(
+        SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Calendar()), new HistoricalScheduler(Noon));
+
+    private NodeId Leader => cluster.Leader.Single();
+
+    private NodeId Follower => cluster.RunningNodes.First(node => node != Leader);
+
+    public void Dispose() => cluster.Dispose();
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(7_200)]
+    [InlineData(-7_200)]
+    public void Every_command_has_the_true_date_when_the_clock_of_the_leader_jumps(int seconds)
+    {
+        cluster.Start().RunFor(Second);
+
+        cluster.SetWallClockOffset(Leader, seconds * Second);
+
+        while (cluster.Now < 8 * Second) AssertTrueDate(Leader);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void First_command_after_a_start_has_the_true_date_whichever_clock_is_wrong(ulong wrong)
+    {
+        cluster.SetWallClockOffset(new(wrong), TimeSpan.FromHours(-2));
+        cluster.Start();
+
+        AssertTrueDate(new(wrong));
+    }
+
+    [Fact]
+    public void First_command_waits_for_the_clock_that_decides()
+    {
+        cluster.Start().RunFor(Second);
+        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        cluster.SetWallClockOffset(new(1), TimeSpan.FromHours(-2));
+        cluster.Restart(new(1));
+        cluster.Restart(new(2));
+        cluster.RunUntil(_ => cluster.Leader.IsSome, 5 * Second);
+
+        cluster.Schedule(0.1 * Second, () => cluster.Restart(new(3)));
+
+        AssertTrueDate(Leader);
+    }
+
+    [Fact]
+    public void Wrong_clock_stays_outvoted_after_the_failure_of_a_right_one()
+    {
+        cluster.Start().RunFor(Second);
+        var wrong = Follower;
+        cluster.SetWallClockOffset(wrong, TimeSpan.FromHours(-2));
+        cluster.RunFor(6 * Second);
+
+        cluster.Crash(Leader);
+        AssertTrueDate(wrong);
+        cluster.RunFor(60 * Second);
+        _ = cluster[Leader].TransferLeadershipAsync(wrong);
+        cluster.RunFor(Second);
+
+        Assert.Equal(wrong, Leader);
+        AssertTrueDate(wrong);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_the_node_with_the_wrong_clock_has_the_alarm_until_it_is_corrected(bool isLeader)
+    {
+        cluster.Start().RunFor(Second);
+        var wrong = isLeader ? Leader : Follower;
+
+        cluster.SetWallClockOffset(wrong, 5 * Second);
+        cluster.RunFor(12 * Second);
+        Assert.Equal([wrong], cluster.Nodes.Where(HasAlarm));
+        Assert.Contains($"of {wrong} is more than 2 s ahead", Assert.Single(cluster[wrong].Status.Alarms).Message);
+
+        cluster.SetWallClockOffset(wrong, TimeSpan.Zero);
+        cluster.RunFor(2 * Second);
+        Assert.DoesNotContain(cluster.Nodes, HasAlarm);
+    }
+
+    [Fact]
+    public void Date_follows_when_all_clocks_are_corrected()
+    {
+        foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.FromHours(2));
+        cluster.Start().RunFor(Second);
+
+        foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.Zero);
+        cluster.RunFor(2 * Second);
+
+        AssertTrueDate(Leader);
+    }
+
+    [Fact]
+    public void Two_clocks_that_have_never_agreed_give_the_earlier_date_and_alarms()
+    {
+        cluster.Start().RunFor(Second);
+        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        cluster.SetWallClockOffset(new(1), TimeSpan.FromHours(2));
+
+        cluster.Restart(new(1));
+        cluster.Restart(new(2));
+
+        AssertTrueDate(new(1));
+        Assert.Equal(2, cluster.RunningNodes.Count(HasAlarm));
+    }
+
+    private bool HasAlarm(NodeId node) => cluster[node].Status.Alarms.Any(alarm => alarm.Kind == AlarmKind.WallClockDisagrees);
+
+    private void AssertTrueDate(NodeId node)
+    {
+        var before = Noon + cluster.Now;
+        var date = cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0);
+        Assert.True(cluster.RunUntil(_ => date.IsCompleted, 5 * Second));
+
+        // Simulated monotonic clocks drift by some percent between two readings.
+        Assert.InRange(date.Result, before - 0.2 * Second, Noon + cluster.Now + 0.2 * Second);
+    }
+
+    private sealed class Calendar : JsonStateMachine<int, int, DateTimeOffset>
+    {
+        public override int InitialState => 0;
+
+        public override (int State, DateTimeOffset Result) Apply(int state, int command, ApplyContext context) =>
+            (state, context.WallClock);
+    }
+}
