@@ -42,6 +42,21 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
         return caller.Task;
     }
 
+    public Task<RequestOutcome<long>> ClaimStream(
+        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken)
+    {
+        var caller = new AwaitedRequest<long>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
+        var message = new Claim
+        {
+            Name = claim.Name,
+            Session = new() { ClusterIdentity = clusterIdentity, Id = claim.Session.Value },
+            Previous = claim.Previous.Value,
+            Forgets = claim.Forgets,
+        };
+        sender.Send(new() { ClaimStream = message }, static reply => reply.AppliedCount, caller, isInline);
+        return caller.Task;
+    }
+
     public void Send(ClientCommand<TResult> command)
     {
         var session = command.Session!;

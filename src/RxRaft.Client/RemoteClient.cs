@@ -43,6 +43,44 @@ public static class RemoteClient
         ArgumentNullException.ThrowIfNull(client);
         return client.Streams.Propose(commands);
     }
+
+    /// <inheritdoc cref="CommandStreamExtensions.ProposeStream{TState, TCommand, TResult}(
+    ///     RaftNode{TState, TCommand, TResult}, string, Func{long, IObservable{TCommand}}, int)"/>
+    /// <param name="client">Proposes the commands. Results arrive on the thread pool, or within the source's <c>OnNext</c>.</param>
+    /// <param name="name">Identifies one sequence of commands in the whole cluster. 1 to 256 bytes in UTF-8.</param>
+    /// <param name="getRemaining">Gets the number of commands that earlier runs have applied, and returns those after them.</param>
+    /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
+    public static IObservable<TResult> ProposeStream<TState, TCommand, TResult>(
+        this RemoteClient<TState, TCommand, TResult> client, string name, Func<long, IObservable<TCommand>> getRemaining,
+        int bufferSize = CommandStreamExtensions.DefaultBufferSize)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.Streams.Resume(
+            name, getRemaining, bufferSize, canBlock: true, failure => ObserverGuard.WriteToStandardError(nameof(ProposeStream), failure));
+    }
+
+    /// <inheritdoc cref="CommandStreamExtensions.ProposeStream{TState, TCommand, TResult}(
+    ///     RaftNode{TState, TCommand, TResult}, string, Func{long, IAsyncEnumerable{TCommand}})"/>
+    /// <param name="client">Proposes the commands.</param>
+    /// <param name="name">Identifies one sequence of commands in the whole cluster. 1 to 256 bytes in UTF-8.</param>
+    /// <param name="getRemaining">Gets the number of commands that earlier runs have applied, and returns those after them.</param>
+    public static IAsyncEnumerable<TResult> ProposeStream<TState, TCommand, TResult>(
+        this RemoteClient<TState, TCommand, TResult> client, string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.Streams.Resume(name, getRemaining);
+    }
+
+    /// <inheritdoc cref="CommandStreamExtensions.ForgetStreamAsync"/>
+    /// <param name="client">Any client of the cluster.</param>
+    /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
+    /// <param name="cancellationToken">Ends the wait. The stream may still be forgotten, unless it runs again before.</param>
+    public static Task ForgetStreamAsync<TState, TCommand, TResult>(
+        this RemoteClient<TState, TCommand, TResult> client, string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.Streams.Forget(name, cancellationToken);
+    }
 }
 
 /// <summary>A client of a replicated state machine in other processes. It is thread-safe: use one for the whole process.</summary>

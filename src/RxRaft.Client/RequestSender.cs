@@ -145,8 +145,9 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckClusterIdentity?.Invoke(identity);
         return reply.KindCase switch
         {
-            Reply.KindOneofCase.Value when request.OpenSession is null => Decode(request, reply, decode),
+            Reply.KindOneofCase.Value when request is { OpenSession: null, ClaimStream: null } => Decode(request, reply, decode),
             Reply.KindOneofCase.Session when request.OpenSession is not null => new RequestOutcome<T>.Applied(decode(reply)),
+            Reply.KindOneofCase.AppliedCount when request.ClaimStream is not null => new RequestOutcome<T>.Applied(decode(reply)),
             Reply.KindOneofCase.Failed => new RequestOutcome<T>.Failed(reply.Failed.ExceptionType, reply.Failed.Message),
             Reply.KindOneofCase.Rejected => RequestOutcome<T>.From(reply.Rejected.ToOutcome()),
             Reply.KindOneofCase.Retry => new RequestOutcome<T>.Busy(reply.Retry),

@@ -1,4 +1,6 @@
 using System.Collections.Generic;
+using System.Threading;
+using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -9,7 +11,8 @@ public static class CommandStreamExtensions
 
     /// <summary>
     /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload and
-    /// changes of the leader. Commands of other callers may be applied between them.
+    /// changes of the leader. Commands of other callers may be applied between them. To continue after a failure, a cancellation or a
+    /// restart, use <c>ProposeStream</c> instead.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="node">Any node. Results arrive where code after <c>await node.ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
@@ -39,16 +42,14 @@ public static class CommandStreamExtensions
         this IObservable<TCommand> commands, RaftNode<TState, TCommand, TResult> node, int bufferSize = DefaultBufferSize)
     {
         ArgumentNullException.ThrowIfNull(node);
-
-        // With synchronous continuations the source may run on the thread that applies commands, which would wait for itself.
-        var canBlock = node.Runtime.Threads is ThreadPolicy { AllowSynchronousContinuations: false };
         return node.Streams.Propose(
-            commands, bufferSize, canBlock, failure => node.Runtime.Observers.ReportFailure(nameof(ProposeTo), failure));
+            commands, bufferSize, CanBlock(node), failure => node.Runtime.Observers.ReportFailure(nameof(ProposeTo), failure));
     }
 
     /// <summary>
     /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload and
-    /// changes of the leader. Commands of other callers may be applied between them.
+    /// changes of the leader. Commands of other callers may be applied between them. To continue after a failure, a cancellation or a
+    /// restart, use <c>ProposeStream</c> instead.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
     /// <param name="node">Any node.</param>
@@ -69,4 +70,75 @@ public static class CommandStreamExtensions
         ArgumentNullException.ThrowIfNull(node);
         return node.Streams.Propose(commands);
     }
+
+    /// <summary>
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
+    /// once, however often it runs, in whichever process, and however its earlier runs have ended.
+    /// </summary>
+    /// <param name="node">Any node.</param>
+    /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
+    /// <param name="getRemaining">
+    /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run. The
+    /// commands are subscribed to on a new thread, or at once where a source cannot wait for room, as in virtual time.
+    /// </param>
+    /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
+    /// <returns>
+    /// One result for each command of this run. Each subscription is a new run, so <c>Retry</c> is safe. Results that an earlier run has
+    /// not delivered are not repeated. It fails as <c>ProposeTo</c> does, and also if a later run has taken over, or the name is new and
+    /// <see cref="Limits.MaxNamedStreams"/> are in use.
+    /// </returns>
+    /// <exception cref="ArgumentException">An argument is null, the name is invalid, or the buffer size is not above 0.</exception>
+    /// <remarks>
+    /// A run first ends the previous one, so that none of its commands is applied later, like a producer with a transactional id in Kafka.
+    /// A command for which the state machine throws is not counted: the next run begins with it. The count is part of snapshots and
+    /// backups, and is kept until <c>ForgetStreamAsync</c>.
+    /// </remarks>
+    public static IObservable<TResult> ProposeStream<TState, TCommand, TResult>(
+        this RaftNode<TState, TCommand, TResult> node, string name, Func<long, IObservable<TCommand>> getRemaining,
+        int bufferSize = DefaultBufferSize)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node.Streams.Resume(name, getRemaining, bufferSize, CanBlock(node), Report);
+
+        void Report(Exception failure) => node.Runtime.Observers.ReportFailure(nameof(ProposeStream), failure);
+    }
+
+    /// <summary>
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
+    /// once, however often it runs, in whichever process, and however its earlier runs have ended.
+    /// </summary>
+    /// <param name="node">Any node.</param>
+    /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
+    /// <param name="getRemaining">
+    /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run, where
+    /// code after <c>await ProposeAsync</c> runs.
+    /// </param>
+    /// <returns>
+    /// One result for each command of this run. Each enumeration is a new run, with the rules of the overload for observables. It throws
+    /// an <see cref="OperationCanceledException"/> if it is cancelled.
+    /// </returns>
+    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
+    public static IAsyncEnumerable<TResult> ProposeStream<TState, TCommand, TResult>(
+        this RaftNode<TState, TCommand, TResult> node, string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node.Streams.Resume(name, getRemaining);
+    }
+
+    /// <summary>Removes the name and the count of a stream, and ends its current run. A later run with this name begins at 0.</summary>
+    /// <param name="node">Any node.</param>
+    /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
+    /// <param name="cancellationToken">Ends the wait. The stream may still be forgotten, unless it runs again before.</param>
+    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
+    /// <exception cref="RaftRequestException">The request has timed out, or was rejected, as when a run has begun meanwhile.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
+    public static Task ForgetStreamAsync<TState, TCommand, TResult>(
+        this RaftNode<TState, TCommand, TResult> node, string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node.Streams.Forget(name, cancellationToken);
+    }
+
+    // With synchronous continuations the source may run on the thread that applies commands, which would wait for itself.
+    private static bool CanBlock(RaftNode node) => node.Runtime.Threads is ThreadPolicy { AllowSynchronousContinuations: false };
 }

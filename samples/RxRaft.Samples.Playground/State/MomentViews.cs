@@ -108,6 +108,7 @@ internal static class MomentViews
         Payload.Configure configure => $"Configuration: {configure.Configuration}",
         Payload.Noop => "No-op: the first entry of a leader",
         Payload.OpenSession => "A client opens a session",
+        Payload.ClaimStream => "A client opens or forgets a named stream",
         _ => "The nodes compare their states",
     };
 }

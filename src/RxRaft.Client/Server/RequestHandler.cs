@@ -79,6 +79,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             {
                 Request.KindOneofCase.Ping => Task.FromResult(GetStatus),
                 Request.KindOneofCase.OpenSession => OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
+                Request.KindOneofCase.ClaimStream => ClaimStreamAsync(request.ClaimStream, cancellationToken),
                 Request.KindOneofCase.Observe => ObserveAsync(Bind(request.Observe, client), cancellationToken),
                 Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale, client)),
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
@@ -182,6 +183,25 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
             : CreateFailure(outcome);
+    }
+
+    private async Task<Func<Reply>> ClaimStreamAsync(Claim request, CancellationToken cancellationToken)
+    {
+        if (request.Session is not { Id: > 0 } session || !StreamName.IsValid(request.Name))
+            return () => Rejections.CreateReply(RejectionCause.InvalidRequest, $"a claim needs a session, and a name: {StreamName.Rule}");
+
+        // This node may not know the cluster's identity yet. In a restored cluster, the id may belong to another session.
+        if (session.ClusterIdentity != ClusterIdentity)
+        {
+            var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+            if (read is not RequestOutcome<bool>.Applied) return () => CreateFailure(read);
+            if (session.ClusterIdentity != ClusterIdentity)
+                return () => Rejections.CreateReply(RejectionCause.SessionExpired, "the cluster was restored: run the stream again");
+        }
+
+        var claim = new Payload.ClaimStream(request.Name, new(session.Id)) { Previous = new(request.Previous), Forgets = request.Forgets };
+        var outcome = await Requests.ClaimStream(claim, Requests.CreateDeadline(), cancellationToken).ConfigureAwait(false);
+        return () => outcome is RequestOutcome<long>.Applied(var count) ? new() { AppliedCount = count } : CreateFailure(outcome);
     }
 
     /// <exception cref="RaftRequestException">The command is rejected.</exception>

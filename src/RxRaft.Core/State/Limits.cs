@@ -61,6 +61,12 @@ public sealed record Limits
     public int MaxSessions { get; init; } = 1_024;
 
     /// <summary>
+    /// The maximum number of streams whose name and count the cluster remembers for <c>ProposeStream</c>. Further names are rejected until
+    /// others are forgotten. The setting of the proposing node counts. Default: 10,000.
+    /// </summary>
+    public int MaxNamedStreams { get; init; } = 10_000;
+
+    /// <summary>
     /// The maximum number of idempotency keys that the cluster remembers, each with its result. Commands with further keys are rejected
     /// until old ones expire. The setting of the proposing node counts. Default: 3,000,000.
     /// </summary>
@@ -102,7 +108,7 @@ public sealed record Limits
 
     /// <summary>One text for each limit that is not above 0, with its name and value.</summary>
     internal Seq<string> Problems => ProblemList.Of(
-        Check(MaxAppendBytes), Check(MaxInflightAppends), Check(MaxInflightBytes), Check(MaxCommandBytes),
+        Check(MaxAppendBytes), Check(MaxInflightAppends), Check(MaxInflightBytes), Check(MaxCommandBytes), Check(MaxNamedStreams),
         Check(MaxPendingProposals), Check(BacklogLimit, nameof(MaxBacklogBytes)), Check(MaxPendingReads), Check(SnapshotChunkBytes),
         Check(MaxInflightChunks), Check(MaxSessions), Check(MaxPromotionLag), Check(MaxIdempotencyKeys),
         Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)), Check(MaxFeedSubscribers));

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace RxRaft.Protocol;
 
 /// <summary>The content of a log entry.</summary>
@@ -12,6 +14,7 @@ public abstract record Payload
         Command command => command.Bytes.Length,
         Noop or CheckState or OpenSession => 0,
         ClockTick => sizeof(long),
+        ClaimStream claim => 2 * sizeof(long) + Encoding.UTF8.GetByteCount(claim.Name),
         Configure configure => GetSize(configure.Configuration),
         _ => throw Unreachable.Case(this),
     };
@@ -24,6 +27,7 @@ public abstract record Payload
     {
         Command command => command.Request,
         OpenSession openSession => openSession.Request,
+        ClaimStream claim => claim.Request,
         Noop or CheckState or ClockTick or Configure => None,
         _ => throw Unreachable.Case(this),
     };
@@ -95,6 +99,31 @@ public abstract record Payload
         /// <see cref="ProtocolSettings.SessionLifetime"/> of the proposing node. Above 0, at most one day.
         /// </summary>
         public TimeSpan Lifetime { get; init; } = ProtocolSettings.Default.SessionLifetime;
+    }
+
+    /// <summary>Gives a named stream to a session, and ends the session that had it. The answer is its number of applied commands.</summary>
+    /// <param name="Name">The name of the stream: 1 to 256 bytes in UTF-8.</param>
+    /// <param name="Session">An ordered session without commands. A claim never succeeds against a session with a higher id.</param>
+    /// <remarks>
+    /// Like the transactional id of Kafka, with the session id as the epoch. The session is opened before, by an entry of its own. So a
+    /// delayed copy of either entry cannot take the stream from a later run.
+    /// </remarks>
+    public sealed record ClaimStream(string Name, SessionId Session) : Payload
+    {
+        /// <summary>The <see cref="Limits.MaxNamedStreams"/> of the proposing node, so that all state machines use the same.</summary>
+        public int MaxStreams { get; init; } = Limits.Default.MaxNamedStreams;
+
+        /// <summary>The session that must still have the stream, if a run replaces it; otherwise <see cref="SessionId.None"/>.</summary>
+        public SessionId Previous { get; init; }
+
+        /// <summary>Whether the stream is removed with its count, together with both sessions.</summary>
+        public bool Forgets { get; init; }
+
+        /// <summary>The commands of a session are numbered from 1, so 0 is free.</summary>
+        internal RequestId Request => new(Session, 0);
+
+        /// <summary>Whether all values are within their ranges. Check it for each claim that is decoded.</summary>
+        internal bool IsValid => StreamName.IsValid(Name) && Session != SessionId.None && MaxStreams > 0;
     }
 
     /// <summary>A configuration. It is in force from the moment it is appended to the log.</summary>

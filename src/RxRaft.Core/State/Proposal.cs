@@ -1,7 +1,7 @@
 namespace RxRaft.Protocol;
 
 /// <summary>A client's request to append an entry to the log.</summary>
-/// <param name="Payload">A <see cref="Payload.Command"/> or a <see cref="Payload.OpenSession"/>.</param>
+/// <param name="Payload">A payload with a <see cref="Payload.RequestId"/>, such as a <see cref="Payload.Command"/>.</param>
 [Experimental("RXRAFT001")]
 public readonly record struct Proposal(Payload Payload)
 {
@@ -9,7 +9,7 @@ public readonly record struct Proposal(Payload Payload)
     /// <exception cref="InvariantViolationException">The payload is of another kind.</exception>
     public RequestId Request => Payload.RequestId.Case is RequestId request
         ? request
-        : throw new InvariantViolationException("a client proposes only commands and new sessions");
+        : throw new InvariantViolationException("a client proposes only commands, new sessions and claims of streams");
 
     /// <summary>More commands, proposed right after this one. Only in <see cref="Input.Propose"/>, never in a message or a state.</summary>
     internal PackedCommands? Packed { get; init; }

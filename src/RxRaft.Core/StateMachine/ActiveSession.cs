@@ -18,6 +18,7 @@ internal sealed class ActiveSession<TResult>
     private int featureLevel;
     private ulong lastSequence;
     private Option<ulong> nextSequence;
+    private StreamName? stream;
 
     /// <summary>The id of the session; <see cref="SessionId.None"/> if none is loaded.</summary>
     public SessionId Id { get; private set; }
@@ -26,8 +27,13 @@ internal sealed class ActiveSession<TResult>
     public ulong FirstUnanswered { get; private set; }
 
     /// <summary>The current session as an immutable value.</summary>
-    public Session<TResult> Session =>
-        new(lastUsedIndex, MergeNewResults()) { NextSequence = nextSequence, Lifetime = lifetime, LastUsedTime = lastUsedTime };
+    public Session<TResult> Session => new(lastUsedIndex, MergeNewResults())
+    {
+        NextSequence = nextSequence,
+        Lifetime = lifetime,
+        LastUsedTime = lastUsedTime,
+        Stream = stream,
+    };
 
     /// <param name="id">The id of the session.</param>
     /// <param name="session">A session whose lifetime has begun.</param>
@@ -40,6 +46,7 @@ internal sealed class ActiveSession<TResult>
         nextSequence = session.NextSequence;
         lastUsedTime = session.LastUsedTime.IfNone(TimeSpan.Zero);
         lifetime = session.Lifetime;
+        stream = session.Stream;
         featureLevel = level;
         newResults.Clear();
     }

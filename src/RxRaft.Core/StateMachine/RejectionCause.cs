@@ -85,4 +85,10 @@ public enum RejectionCause
     /// A feed has <see cref="Limits.MaxFeedSubscribers"/>, or its process is short of threads or file descriptors. Subscribe again later.
     /// </summary>
     TooManySubscribers = 40,
+
+    /// <summary>Another caller has opened or forgotten the named stream. This run applies no further command.</summary>
+    StreamFenced = 50,
+
+    /// <summary>All of <see cref="Limits.MaxNamedStreams"/> are in use. Forget the streams that will never run again.</summary>
+    TooManyStreams = 51,
 }

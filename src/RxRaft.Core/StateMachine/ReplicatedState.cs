@@ -98,6 +98,7 @@ public static class ReplicatedState
             Payload.Command command =>
                 ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
+            Payload.ClaimStream claim => ClaimStream(builder, claim),
             Payload.Configure configure => ApplyMetadata(stateMachine, builder, configure.Configuration.Metadata),
             Payload.Noop or Payload.CheckState or Payload.ClockTick => CommandOutcome<TResult>.None,
             _ => throw Unreachable.Case(entry.Payload),
@@ -148,6 +149,13 @@ public static class ReplicatedState
         ReplicatedStateBuilder<TState, TResult> builder, Payload.OpenSession openSession)
     {
         builder.OpenSession(openSession);
+        return CommandOutcome<TResult>.None;
+    }
+
+    private static CommandOutcome<TResult> ClaimStream<TState, TResult>(
+        ReplicatedStateBuilder<TState, TResult> builder, Payload.ClaimStream claim)
+    {
+        builder.ClaimStream(claim);
         return CommandOutcome<TResult>.None;
     }
 

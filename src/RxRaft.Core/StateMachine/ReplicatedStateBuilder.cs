@@ -48,6 +48,9 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>The last entry whose command the state machine has applied without an exception. It is not part of the state.</summary>
     internal LogIndex LastCommand { get; set; }
 
+    /// <summary>The answer to the last <see cref="Payload.ClaimStream"/>. It is not part of the state.</summary>
+    internal RequestOutcome<long> LastClaim { get; private set; } = new RequestOutcome<long>.Unknown();
+
     internal TimeSpan ElapsedTime { get; private set; }
 
     internal DateTimeOffset WallClock { get; set; }
@@ -82,6 +85,8 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         sessions = RemoveExpiredSessions().OpenSession(LastApplied, request);
         hasNewSessions = true;
     }
+
+    internal void ClaimStream(Payload.ClaimStream claim) => (sessions, LastClaim) = NamedStreams.Claim(RemoveExpiredSessions(), claim);
 
     /// <summary>Finds the session of a command, makes it the active one, and restarts its lifetime.</summary>
     /// <returns>Null if the session has expired.</returns>

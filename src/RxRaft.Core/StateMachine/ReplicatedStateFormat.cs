@@ -14,13 +14,15 @@ namespace RxRaft.Protocol;
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
 ///                    next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
 ///   for each of these: sequence number, outcome
+/// number of named streams
+/// for each stream:   a block with its name in UTF-8, id of its latest session, number of applied commands
 /// the state machine's state, and then its length (fixed), which is not known before
 /// </code>
 /// <see cref="KeyQueueFormat{TResult}"/> describes a queue, and <see cref="StoredOutcomeFormat{TResult}"/> an outcome.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
-    private const ulong Version = 8;
+    private const ulong Version = 9;
     private const ulong NoTime = ulong.MaxValue;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
@@ -48,6 +50,7 @@ internal static class ReplicatedStateFormat
             WriteSession(writer, outcomes, session);
         }
 
+        WriteStreams(writer, replica.Sessions);
         var state = new CountingWriter(writer);
         stateMachine.StateSerializer.Serialize(replica.State, state);
         WriteFixed(writer, (ulong)state.Count);
@@ -97,17 +100,43 @@ internal static class ReplicatedStateFormat
             sessions = sessions.Add(id, ReadSession(outcomes, ref bytes));
         }
 
+        var table = ReadStreams(new SessionTable<TResult>(sessions), ref bytes);
         var stateBytes = GetStateBytes(snapshot);
         Require(stateBytes.Length + sizeof(ulong) == bytes.Remaining, "a snapshot has its state directly after its sessions");
         var state = stateMachine.StateSerializer.DeserializeSequence(stateBytes);
         dropped = outcomes.Dropped;
-        return new(lastApplied, state, new(sessions))
+        return new(lastApplied, state, table)
         {
             FeatureLevel = level,
             ElapsedTime = elapsed,
             WallClock = new((long)wallClock, TimeSpan.Zero),
             KeyedResults = keyed,
         };
+    }
+
+    private static void WriteStreams<TResult>(IBufferWriter<byte> writer, SessionTable<TResult> table)
+    {
+        WriteNumber(writer, (ulong)table.Streams.Count);
+        foreach (var (name, stream) in table.Streams)
+        {
+            WriteText(writer, name.Text);
+            WriteNumber(writer, stream.Session.Value);
+            WriteNumber(writer, (ulong)stream.AppliedCount);
+        }
+    }
+
+    private static SessionTable<TResult> ReadStreams<TResult>(SessionTable<TResult> table, ref SequenceReader<byte> bytes)
+    {
+        var (sessions, streams) = (table.ById, table.Streams);
+        for (var count = ReadNumber(ref bytes); count > 0; count--)
+        {
+            var name = new StreamName(ReadText(ref bytes));
+            var id = new SessionId(ReadNumber(ref bytes));
+            streams = streams.AddOrUpdate(name, new NamedStream(id, (long)ReadNumber(ref bytes)));
+            if (sessions.ContainsKey(id)) sessions = sessions.SetItem(id, sessions[id] with { Stream = name });
+        }
+
+        return new(sessions) { Streams = streams };
     }
 
     private static void WriteSession<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, Session<TResult> session)

@@ -21,6 +21,9 @@ public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionRe
     /// </summary>
     public Option<TimeSpan> LastUsedTime { get; init; }
 
+    /// <summary>The stream for which its commands count; null if it has claimed none.</summary>
+    internal StreamName? Stream { get; init; }
+
     internal bool HasExpired(TimeSpan now) => LastUsedTime.IsSome && now - (TimeSpan)LastUsedTime > Lifetime;
 }
 
@@ -37,6 +40,9 @@ public sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, 
     /// <summary>No sessions.</summary>
     public static readonly SessionTable<TResult> Empty = new(Map<Ascending<SessionId>, SessionId, Session<TResult>>());
 
+    /// <summary>The streams with a name. They outlive their sessions.</summary>
+    internal Map<Ascending<StreamName>, StreamName, NamedStream> Streams { get; init; }
+
     /// <summary>Opens a session. If there are too many, the least recently used ones are removed.</summary>
     /// <param name="index">The index of the entry that opens the session. It becomes the session id.</param>
     /// <param name="request">That entry.</param>
@@ -49,18 +55,27 @@ public sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, 
         };
         var sessions = ById.Add(new SessionId(index.Value), session);
         while (sessions.Count > request.MaxSessions) sessions = sessions.Remove(FindLeastRecentlyUsed(sessions));
-        return new(sessions);
+        return With(sessions);
     }
 
     /// <summary>Begins the lifetime of the sessions that were opened since the last command.</summary>
-    internal SessionTable<TResult> BeginLifetimes(TimeSpan now) => new(ById.Fold(ById, (sessions, id, session) =>
+    internal SessionTable<TResult> BeginLifetimes(TimeSpan now) => With(ById.Fold(ById, (sessions, id, session) =>
         session.LastUsedTime.IsNone ? sessions.SetItem(id, session with { LastUsedTime = now }) : sessions));
 
     internal SessionTable<TResult> RemoveExpired(TimeSpan now) =>
-        new(ById.Fold(ById, (sessions, id, session) => session.HasExpired(now) ? sessions.Remove(id) : sessions));
+        With(ById.Fold(ById, (sessions, id, session) => session.HasExpired(now) ? sessions.Remove(id) : sessions));
 
-    /// <summary>Replaces a session.</summary>
-    internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session) => new(ById.SetItem(id, session));
+    /// <summary>Replaces a session, and adds the commands that it has applied meanwhile to its stream.</summary>
+    internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session)
+    {
+        var updated = With(ById.SetItem(id, session));
+        if (session.Stream is not { } name) return updated;
+
+        var added = (long)((ulong)session.NextSequence - (ulong)ById[id].NextSequence);
+        return updated with { Streams = Streams.SetItem(name, new NamedStream(id, Streams[name].AppliedCount + added)) };
+    }
+
+    private SessionTable<TResult> With(Map<Ascending<SessionId>, SessionId, Session<TResult>> sessions) => this with { ById = sessions };
 
     private static SessionId FindLeastRecentlyUsed(Map<Ascending<SessionId>, SessionId, Session<TResult>> sessions)
     {

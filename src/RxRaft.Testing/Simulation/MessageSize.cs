@@ -51,6 +51,7 @@ internal static class MessageSize
     {
         Payload.Noop or Payload.CheckState => 0,
         Payload.Command command => 3 * NumberBytes + 4 + command.Bytes.Length,
+        Payload.ClaimStream claim => claim.Size,
         Payload.ClockTick => NumberBytes,
         Payload.OpenSession => 3 * NumberBytes + 4,
         Payload.Configure configure => GetBytes(configure.Configuration),

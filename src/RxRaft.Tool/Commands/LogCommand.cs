@@ -60,6 +60,7 @@ internal static class LogCommand
         Payload.Configure(var members) => ("configuration", $"{members}, feature level {members.Metadata.FeatureLevel}"),
         Payload.Noop => ("noop", ""),
         Payload.OpenSession open => ("open-session", open.IsOrdered ? "ordered" : ""),
+        Payload.ClaimStream claim => (claim.Forgets ? "forget-stream" : "claim-stream", $"session {claim.Session}"),
         Payload.ClockTick => ("clock-tick", ""),
         Payload.CheckState => ("check-state", ""),
         _ => throw Unreachable.Case(entry.Payload),

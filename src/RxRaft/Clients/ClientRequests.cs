@@ -85,6 +85,10 @@ internal sealed class ClientRequests : IRequestChannel
         return Propose<SessionId>(payload, deadline, cancellationToken);
     }
 
+    /// <summary>Submits one attempt to claim a stream, with the limit of this node, and waits for its outcome.</summary>
+    public Task<RequestOutcome<long>> ClaimStream(Payload.ClaimStream claim, long deadline, CancellationToken cancellationToken) =>
+        Propose<long>(claim with { MaxStreams = node.State.Settings.Limits.MaxNamedStreams }, deadline, cancellationToken);
+
     /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
     public Task<RequestOutcome<T>> Read<TState, T>(Func<TState, T> read, long deadline, CancellationToken cancellationToken)
     {

@@ -27,7 +27,7 @@ internal static class CommandOutcomes
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.SessionExpired,
             $"the cluster has dropped the session {session}, because it was not used for {nameof(ProtocolSettings.SessionLifetime)}, "
-            + $"{nameof(Limits.MaxSessions)} others were used later, or the cluster was restored")),
+            + $"{nameof(Limits.MaxSessions)} others were used later, another run has opened its stream, or the cluster was restored")),
         _ => throw Unreachable.Case(outcome),
     };
 

@@ -27,6 +27,14 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <param name="cancellationToken">Ends the wait.</param>
     Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken);
 
+    /// <summary>Makes one attempt to claim a stream. The result is the number of its applied commands.</summary>
+    /// <param name="claim">The claim.</param>
+    /// <param name="clusterIdentity">The <see cref="ClientSession.ClusterIdentity"/> of its session.</param>
+    /// <param name="deadline">The attempt ends then, with an unknown outcome.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    Task<RequestOutcome<long>> ClaimStream(
+        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken);
+
     /// <summary>Makes one attempt of a command that has a session. It ends at the command's deadline, with an unknown outcome.</summary>
     /// <remarks>Unless this throws, the command gets one call of <c>OnOutcome</c> or <c>OnFailure</c>: now, or on any thread.</remarks>
     void Send(ClientCommand<TResult> command);

@@ -29,6 +29,10 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
         return outcome.Map(id => new ClientSession(id, node.State.Settings.SessionLifetime, CoarseTime));
     }
 
+    public Task<RequestOutcome<long>> ClaimStream(
+        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken) =>
+        requests.ClaimStream(claim, deadline, cancellationToken);
+
     public void Send(ClientCommand<TResult> command)
     {
         if (command.Prepared.FindMissingLevel(node.State) is null) Submit(command);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
 using Kind = RxRaft.Proto.Kind;
-using PayloadKind = RxRaft.Proto.Payloads.Types.Kind;
 using Result = RxRaft.Proto.AppendEntriesReply.Types.Result;
 
 namespace RxRaft.Transport;
@@ -143,11 +142,10 @@ internal sealed class MessageReader
         for (var run = 0; run < columns.RunKind.Count; run++)
         {
             for (var left = columns.RunLength[run]; left > 0; left--)
-                proposals[read++] = reader.ReadNext(columns.RunKind[run]) is var payload and (Payload.Command or Payload.OpenSession)
+                proposals[read++] = reader.ReadNext(columns.RunKind[run]) is { RequestId.IsSome: true } payload
                     ? new(payload)
                     : throw new InvalidFrameException(
-                        $"A proposal has payload kind {columns.RunKind[run]}: it must be {(int)PayloadKind.Command} "
-                        + $"({nameof(PayloadKind.Command)}) or {(int)PayloadKind.OpenSession} ({nameof(PayloadKind.OpenSession)})");
+                        $"A proposal has payload kind {columns.RunKind[run]}: it must be a command, open a session or claim a stream");
         }
 
         reader.RequireFullyRead();

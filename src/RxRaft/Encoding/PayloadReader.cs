@@ -8,7 +8,7 @@ internal ref struct PayloadReader
 {
     private const int MaxSharedBufferSize = 32 << 10;
 
-    private const Kind LastKind = Kind.ClockTick;
+    private const Kind LastKind = Kind.ClaimStream;
 
     private readonly Proto.Payloads columns;
     private DeltaReader sessions;
@@ -25,6 +25,7 @@ internal ref struct PayloadReader
     private int nextTime;
     private int nextWallClock;
     private int nextLifetime;
+    private int nextClaim;
 
     /// <summary>Checks and counts the runs of payloads.</summary>
     /// <param name="columns">The columns. Must not change while this reader is in use.</param>
@@ -72,6 +73,7 @@ internal ref struct PayloadReader
         Kind.ClockTick => new Payload.ClockTick(ReadTime()),
         Kind.OpenSession => ReadOpenSession(),
         Kind.OpenOrderedSession => ReadOpenSession() with { IsOrdered = true },
+        Kind.ClaimStream => ReadClaim(),
         Kind.Configure => new Payload.Configure(ReadConfiguration()),
         _ => throw new InvalidFrameException($"Payload kind {kind} is unknown: the last known kind is {(uint)LastKind}"),
     };
@@ -119,6 +121,7 @@ internal ref struct PayloadReader
         RequireColumnFullyRead("time_since_previous", nextTime, columns.TimeSincePrevious.Count);
         RequireColumnFullyRead("wall_clock", nextWallClock, columns.WallClock.Count);
         RequireColumnFullyRead("session_lifetime", nextLifetime, columns.SessionLifetime.Count);
+        RequireColumnFullyRead("stream_claims", nextClaim, columns.StreamClaims.Count);
         keys.RequireFullyRead();
     }
 
@@ -259,6 +262,10 @@ internal ref struct PayloadReader
         nextLifetime < columns.SessionLifetime.Count && columns.SessionLifetime[nextLifetime] is > 0 and <= TimeSpan.TicksPerDay
             ? new(columns.SessionLifetime[nextLifetime++])
             : throw new InvalidFrameException($"Value {nextLifetime} of column session_lifetime is missing, not above 0, or above one day");
+
+    private Payload.ClaimStream ReadClaim() => nextClaim < columns.StreamClaims.Count
+        ? StreamClaimEncoding.FromProto(columns.StreamClaims[nextClaim++])
+        : throw new InvalidFrameException($"Column stream_claims has only {nextClaim} values, but the payloads need more");
 
     private ClusterConfiguration ReadConfiguration() => nextConfiguration < columns.Configurations.Count
         ? ConfigurationEncoding.FromProto(columns.Configurations[nextConfiguration++])

@@ -82,6 +82,7 @@ internal ref struct PayloadWriter
         columns.TimeSincePrevious.Clear();
         columns.WallClock.Clear();
         columns.SessionLifetime.Clear();
+        columns.StreamClaims.Clear();
         KeyWriter.Clear(columns);
     }
 
@@ -116,6 +117,7 @@ internal ref struct PayloadWriter
         AddToRun(GetKind(payload), 1, payloadTerm, withTerm);
         if (payload is Payload.Command command) Add(command);
         else if (payload is Payload.OpenSession openSession) Add(openSession);
+        else if (payload is Payload.ClaimStream claim) columns.StreamClaims.Add(StreamClaimEncoding.ToProto(claim));
         else if (payload is Payload.Configure configure) columns.Configurations.Add(ConfigurationEncoding.ToProto(configure.Configuration));
         else if (payload is Payload.ClockTick tick) columns.TimeSincePrevious.Add(tick.TimeSincePrevious.Ticks);
         if (packed is null) return;
@@ -139,6 +141,7 @@ internal ref struct PayloadWriter
         Payload.ClockTick => Kind.ClockTick,
         Payload.OpenSession { IsOrdered: true } => Kind.OpenOrderedSession,
         Payload.OpenSession => Kind.OpenSession,
+        Payload.ClaimStream => Kind.ClaimStream,
         Payload.Configure => Kind.Configure,
         _ => throw Unreachable.Case(payload),
     };

@@ -137,6 +137,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
             case Payload.Command first when !outcome.IsNone:
                 requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), outcome);
                 break;
+            case Payload.ClaimStream claim:
+                requests.Answer<long>(claim.Request, replicatedState.LastClaim);
+                break;
             case Payload.OpenSession openSession:
                 requests.Answer(openSession.Request, new CommandOutcome<SessionId>(new(entry.Index.Value), Other: null));
                 break;

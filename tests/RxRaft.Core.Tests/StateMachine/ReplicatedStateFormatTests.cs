@@ -53,15 +53,15 @@ public class ReplicatedStateFormatTests
     }
 
     [Theory]
-    [InlineData(7)]
-    [InlineData(9)]
+    [InlineData(8)]
+    [InlineData(10)]
     public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
         bytes[0] = version;
 
         Assert.Equal(
-            $"a snapshot has format 8; this one has {version}, and needs another version of RxRaft",
+            $"a snapshot has format 9; this one has {version}, and needs another version of RxRaft",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 

@@ -102,6 +102,7 @@ internal static class Samples
     [
         Payload.Noop.Instance,
         Payload.CheckState.Instance,
+        new Payload.ClaimStream("import", new(1)),
         new Payload.ClockTick(TimeSpan.FromSeconds(1)),
         new Payload.Command(Request(1), FirstUnanswered: 0, new byte[3]),
         new Payload.OpenSession(Request(2), MaxSessions: 4),

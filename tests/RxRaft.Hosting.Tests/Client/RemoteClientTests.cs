@@ -73,6 +73,23 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
+    public async Task Named_stream_continues_exactly_at_another_client_until_it_is_forgotten()
+    {
+        await using var cluster = new ServingCluster(3).StartAll();
+        var (first, second) = (cluster.Connect(), cluster.Connect());
+        var commands = Enumerable.Range(0, 3_000).Select(KeyValueCommand (number) => new Append("x", $"{number % 7}"));
+
+        await first.ProposeStream("import", applied => commands.Skip((int)applied).ToAsyncEnumerable()).Take(10).CountAsync();
+        await first.DisposeAsync();
+        var import = second.ProposeStream("import", applied => commands.Skip((int)applied).ToObservable(), bufferSize: 16);
+        await import.Count();
+
+        Assert.Equal(string.Concat(Enumerable.Range(0, 3_000).Select(number => number % 7)), await second.ReadAsync(GetValue, "x"));
+        await second.ForgetStreamAsync("import");
+        Assert.Equal(3_000, await import.Count());
+    }
+
+    [Fact]
     public async Task Stream_of_commands_keeps_its_order_while_leaders_stop()
     {
         await using var cluster = new ServingCluster(3).StartAll();

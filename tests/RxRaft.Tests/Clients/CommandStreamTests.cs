@@ -108,7 +108,7 @@ public sealed class CommandStreamTests : IDisposable
         Run(Of("1", "2", "throws", "3").ProposeTo(Follower));
 
         Assert.IsType<CommandFailedException>(AssertFailed(applied: 2, uncertain: 0));
-        Assert.StartsWith("The first 2 commands of the stream were applied, and no later one.", error!.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The first 2 commands of this run were applied, and no later one.", error!.Message, StringComparison.Ordinal);
     }
 
     [Fact]

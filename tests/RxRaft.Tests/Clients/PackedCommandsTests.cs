@@ -167,6 +167,7 @@ public sealed class PackedCommandsTests
                 1 => command with { Request = Request(sequence += 5) },
                 2 => command with { Key = new(sequence, TimeSpan.FromHours(1), 10) },
                 3 => new Payload.OpenSession(command.Request, 10),
+                4 => new Payload.ClaimStream("import", new(3)) { Previous = new(2), Forgets = true },
                 _ => command,
             };
         })];

@@ -87,7 +87,7 @@ public sealed class MessageReaderTests
     public void Message_with_invalid_values_is_rejected_with_these_values()
     {
         AssertRejected("Forward has 0 proposals: it must have at least 1", Kind.Forward, new Forward { Term = 1 });
-        AssertRejected("A proposal has payload kind 0: it must be 1 (Command) or 2 (OpenSession)", Kind.Forward,
+        AssertRejected("A proposal has payload kind 0: it must be a command, open a session or claim a stream", Kind.Forward,
             new Forward { Proposals = new() { RunKind = { 0 }, RunLength = { 1 } } });
         AssertRejected("run_kind has 1 values, run_length 1 and run_term 1: run_length must have 1 and run_term 0", Kind.Forward,
             new Forward { Proposals = new() { RunKind = { 1 }, RunLength = { 1 }, RunTerm = { 1 } } });

@@ -8,23 +8,19 @@ namespace RxRaft;
 
 /// <summary>Reads the user's commands without waiting, so that a stream can wait for a command and a result at once.</summary>
 /// <remarks>One thread at a time.</remarks>
-internal sealed class CommandSource<TCommand> : IAsyncDisposable
+/// <param name="getCommands">Returns the user's commands after a number of applied ones.</param>
+/// <param name="changed">Raised when <see cref="TryRead"/> found no command, and should now be called again.</param>
+/// <param name="cancellationToken">Passed on to the commands.</param>
+internal sealed class CommandSource<TCommand>(
+    Func<long, IAsyncEnumerable<TCommand>> getCommands, Signal changed, CancellationToken cancellationToken) : IAsyncDisposable
 {
-    private readonly CancellationTokenSource stop;
-    private readonly IAsyncEnumerator<TCommand> commands;
-    private readonly Signal changed;
+    private readonly CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+    private IAsyncEnumerator<TCommand>? commands;       // from the first read on
     private Task<bool>? pendingRead;
     private ExceptionDispatchInfo? failure;
 
-    /// <param name="commands">The user's commands.</param>
-    /// <param name="changed">Raised when <see cref="TryRead"/> found no command, and should now be called again.</param>
-    /// <param name="cancellationToken">Passed on to the commands.</param>
-    public CommandSource(IAsyncEnumerable<TCommand> commands, Signal changed, CancellationToken cancellationToken)
-    {
-        stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        this.commands = commands.GetAsyncEnumerator(stop.Token);
-        this.changed = changed;
-    }
+    /// <summary>The number of commands that earlier runs have applied. Set it before the first read.</summary>
+    public long Start { get; set; }
 
     /// <summary>Whether the source has completed or failed.</summary>
     public bool HasEnded { get; private set; }
@@ -37,6 +33,7 @@ internal sealed class CommandSource<TCommand> : IAsyncDisposable
 
         try
         {
+            commands ??= getCommands(Start).GetAsyncEnumerator(stop.Token);
             var read = pendingRead is null ? commands.MoveNextAsync() : new(pendingRead);
             pendingRead = read.IsCompleted ? null : read.AsTask();
             if (pendingRead is not null)
@@ -64,6 +61,7 @@ internal sealed class CommandSource<TCommand> : IAsyncDisposable
     {
         stop.Cancel();
         stop.Dispose();
+        if (commands is null) return default;
         if (pendingRead is null or { IsCompleted: true }) return commands.DisposeAsync();
 
         // An async iterator must not be disposed while it runs.

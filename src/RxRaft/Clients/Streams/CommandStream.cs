@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>One run of <c>ProposeTo</c>: proposes the commands of a source without waiting for each, and enumerates the results.</summary>
+/// <summary>One run of a stream: proposes the commands of a source without waiting for each, and enumerates the results.</summary>
 /// <remarks>
 /// The stream has an ordered session to itself (<see cref="Payload.OpenSession.IsOrdered"/>). So the order is kept where commands are
 /// applied, whatever happens here or in the network, and no other caller waits for a gap of this stream.
@@ -13,6 +13,7 @@ namespace RxRaft;
 internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResult>
 {
     private readonly CommandStreams<TCommand, TResult> streams;
+    private readonly Option<StreamName> name;
     private readonly IRequestChannel requests;
     private readonly CancellationToken cancellationToken;
     private readonly Signal changed = new();
@@ -21,7 +22,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private readonly CommandWindow<TCommand, TResult> window;
     private readonly CancellationTokenRegistration onCancelled, onClosed;
     private ClientSession? session;
-    private ClientSession? earlierSession;  // the last one that the stream has left after some results
+    private ClientSession? earlierSession;  // the last one that the stream has left after a claim or some results
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
     private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
     private long appliedCount;
@@ -29,15 +30,17 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private bool isDisposed;
 
     /// <param name="streams">What the streams of a node or remote client share.</param>
-    /// <param name="commands">The user's commands.</param>
+    /// <param name="name">None for a stream that no later run can continue.</param>
+    /// <param name="getCommands">Returns the user's commands after those that earlier runs have applied.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public CommandStream(
-        CommandStreams<TCommand, TResult> streams, IAsyncEnumerable<TCommand> commands, CancellationToken cancellationToken)
+        CommandStreams<TCommand, TResult> streams, Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands,
+        CancellationToken cancellationToken)
     {
-        (this.streams, this.cancellationToken) = (streams, cancellationToken);
+        (this.streams, this.name, this.cancellationToken) = (streams, name, cancellationToken);
         requests = streams.Channel.Requests;
         answers = new(changed);
-        source = new(commands, changed, cancellationToken);
+        source = new(getCommands, changed, cancellationToken);
         window = new(streams.Channel, streams.Measure);
         onCancelled = cancellationToken.UnsafeRegister(_ => changed.Raise(), state: null);
         onClosed = requests.Closed.UnsafeRegister(_ => requests.RunContinuation(changed), state: null);
@@ -55,6 +58,8 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
+            if (name.IsSome && session is null && earlierSession is null) session = await GetSession().ContinueInline();
+
             deadline = requests.CreateDeadline();
             var failures = 0;
             while (HasMoreCommands || !window.IsEmpty)
@@ -99,7 +104,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         window.Dispose();
 
         // A session for every short stream would cost a round trip, and push the sessions of other clients out of the cluster's table.
-        if (window.IsEmpty && session is not null) streams.IdleSessions.Push(session);
+        if (name.IsNone && window.IsEmpty && session is not null) streams.IdleSessions.Push(session);
         return source.DisposeAsync();
     }
 
@@ -148,14 +153,25 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
 
     private async Task<ClientSession> GetSession()
     {
-        var next = FindIdleSession() ?? await requests
-            .Repeat(end => streams.Channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken).ContinueInline();
+        // A claim needs a session that is newer than those of all earlier runs.
+        var idle = name.IsNone ? FindIdleSession() : null;
+        var next = idle ?? await streams.OpenSession(cancellationToken).ContinueInline();
 
         // A restored cluster may have lost the first commands, and the next one would leave a gap.
-        if (earlierSession is null || earlierSession.ClusterIdentity == next.ClusterIdentity) return next;
+        if (earlierSession is not null && earlierSession.ClusterIdentity != next.ClusterIdentity) throw CreateExpired(earlierSession);
+        if (name.Case is not StreamName(var text)) return next;
 
-        CommandOutcome<TResult> expired = new RequestOutcome<TResult>.SessionExpired(earlierSession.Id);
-        throw expired.ToException();
+        var claim = new Payload.ClaimStream(text, next.Id) { Previous = earlierSession?.Id ?? SessionId.None };
+        var count = await streams.Claim(claim, next, cancellationToken).ContinueInline();
+        if (earlierSession is null) source.Start = count;
+        else if (count != source.Start + appliedCount) throw CreateExpired(earlierSession);
+        return next;
+    }
+
+    private static Exception CreateExpired(ClientSession session)
+    {
+        CommandOutcome<TResult> expired = new RequestOutcome<TResult>.SessionExpired(session.Id);
+        return expired.ToException();
     }
 
     private ClientSession? FindIdleSession()
@@ -169,7 +185,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private void LeaveSession()
     {
         window.LeaveSession();
-        if (appliedCount > 0) earlierSession = session;
+        if (appliedCount > 0 || name.IsSome) earlierSession = session;
         session = null;
     }
 

@@ -3,7 +3,8 @@ namespace RxRaft;
 /// <summary>A stream of commands has ended before all were applied. The inner exception says why.</summary>
 /// <remarks>
 /// The applied commands are always the first ones of the stream, without a gap: at least <see cref="AppliedCount"/>, and at most
-/// <see cref="UncertainCount"/> more. No later command was applied, and none ever will be.
+/// <see cref="UncertainCount"/> more. No later command was applied, and none ever will be. For a named stream, both numbers
+/// count only this run.
 /// </remarks>
 public sealed class CommandStreamException : Exception
 {
@@ -21,7 +22,8 @@ public sealed class CommandStreamException : Exception
 
     /// <summary>
     /// The number of commands after those that may have been applied, or may still be. If it is 0, a new stream can safely begin with
-    /// the command after the applied ones.
+    /// the command after the applied ones. Otherwise no read of the state can tell where to begin, because they may be applied after it:
+    /// only a stream of <c>ProposeStream</c> can be continued.
     /// </summary>
     public int UncertainCount { get; }
 
@@ -29,6 +31,6 @@ public sealed class CommandStreamException : Exception
     {
         ArgumentNullException.ThrowIfNull(cause);
         var rest = uncertainCount == 0 ? "no later one" : TextFormat.Invariant($"perhaps up to {uncertainCount} more");
-        return TextFormat.Invariant($"The first {appliedCount} commands of the stream were applied, and {rest}. {cause.Message}");
+        return TextFormat.Invariant($"The first {appliedCount} commands of this run were applied, and {rest}. {cause.Message}");
     }
 }

@@ -82,10 +82,11 @@ internal static class LogDecoding
         LogEncoding.Command => bytes.ReadCommand(TimeSpan.Zero, wallClock: 0, key: null),
         LogEncoding.TimedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), key: null),
         LogEncoding.KeyedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), bytes.ReadKey()),
+        LogEncoding.ClaimStream => bytes.ReadMessage(Proto.StreamClaim.Parser, StreamClaimEncoding.FromProto),
         LogEncoding.OpenSession => bytes.ReadOpenSession(),
         LogEncoding.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         LogEncoding.Configure => new Payload.Configure(bytes.ReadConfiguration()),
-        _ => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.PackedKeyedCommand}"),
+        _ => throw bytes.CreateException($"an entry of kind {kind}, not {LogEncoding.Noop} to {LogEncoding.ClaimStream}"),
     };
 
     private static Payload.Command ReadCommand(this StorageByteReader bytes, TimeSpan time, long wallClock, IdempotencyKey? key) =>

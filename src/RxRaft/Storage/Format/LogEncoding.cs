@@ -10,7 +10,7 @@ internal static class LogEncoding
 
     /// <summary>The first byte of an entry: its kind.</summary>
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6,
-        OpenOrderedSession = 7, ClockTick = 8, PackedCommand = 9, PackedKeyedCommand = 10;
+        OpenOrderedSession = 7, ClockTick = 8, PackedCommand = 9, PackedKeyedCommand = 10, ClaimStream = 11;
 
     private const int MaxStackBytes = 256;
 
@@ -89,6 +89,7 @@ internal static class LogEncoding
             Payload.OpenSession(var request, var maxSessions) open =>
                 buffer.WriteKind(open.IsOrdered ? OpenOrderedSession : OpenSession).Write(request)
                     .WriteNumber((ulong)maxSessions).WriteNumber((ulong)open.Lifetime.Ticks),
+            Payload.ClaimStream claim => buffer.WriteKind(ClaimStream).WriteMessage(StreamClaimEncoding.ToProto(claim)),
             Payload.Configure(var configuration) => buffer.WriteKind(Configure).Write(configuration),
             _ => throw Unreachable.Case(entry.Payload),
         };

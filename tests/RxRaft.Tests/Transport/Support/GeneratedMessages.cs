@@ -80,6 +80,8 @@ internal static class GeneratedMessages
     private static readonly Gen<Payload> AnyPayload = Gen.Frequency(
         (6, Command), (1, Register), (1, Gen.OneOfConst<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),
         (1, Gen.Long[0, long.MaxValue].Select(ticks => (Payload)new Payload.ClockTick(new(ticks)))),
+        (1, Gen.Int[1, int.MaxValue].Select(Payload (n) =>
+            new Payload.ClaimStream($"süß-{n}", new((ulong)n)) { Previous = new((ulong)n / 3), Forgets = n % 2 == 0, MaxStreams = n })),
         (1, Configuration.Select(configuration => (Payload)new Payload.Configure(configuration))));
 
     private static readonly Gen<AppendResult> Result = Gen.OneOf(

@@ -1,0 +1,55 @@
+namespace RxRaft.Protocol;
+
+/// <summary>What the cluster remembers of a stream with a name.</summary>
+/// <param name="Session">The session of its latest run. It may have expired.</param>
+/// <param name="AppliedCount">The commands that were applied in all its sessions. One that has thrown does not count.</param>
+internal readonly record struct NamedStream(SessionId Session, long AppliedCount);
+
+/// <summary>Applies <see cref="Payload.ClaimStream"/>.</summary>
+/// <remarks>A name never expires and is never evicted: its next run would begin at 0, and apply every command again.</remarks>
+internal static class NamedStreams
+{
+    /// <summary>Returns the sessions after a claim, and the number of applied commands or a rejection.</summary>
+    public static (SessionTable<TResult> Table, RequestOutcome<long> Outcome) Claim<TResult>(
+        SessionTable<TResult> table, Payload.ClaimStream claim)
+    {
+        var name = new StreamName(claim.Name);
+        var stream = table.Streams.Find(name).IfNone(new NamedStream(SessionId.None, AppliedCount: 0));
+        var success = new RequestOutcome<long>.Applied(stream.AppliedCount);
+        if (stream.Session == claim.Session && !claim.Forgets) return (table, success);       // a repetition
+
+        var hasOtherRun = claim.Previous != SessionId.None && claim.Previous != stream.Session;
+        if (hasOtherRun || stream.Session.Value > claim.Session.Value)
+            return Reject(RejectionCause.StreamFenced, $"another caller has opened or forgotten the stream '{claim.Name}' meanwhile");
+
+        var fenced = table.ById.Remove(stream.Session);
+        if (claim.Forgets) return (table with { ById = fenced.Remove(claim.Session), Streams = table.Streams.Remove(name) }, success);
+
+        if (fenced.Find(claim.Session).Case is not Session<TResult> session)
+            return Reject(RejectionCause.SessionExpired, $"the cluster has dropped the new session of '{claim.Name}': run it again");
+        if (session is not { Stream: null, NextSequence.Case: 1UL })
+            return Reject(RejectionCause.InvalidRequest, $"the stream '{claim.Name}' needs an ordered session that is still unused");
+        if (stream.Session == SessionId.None && table.Streams.Count >= claim.MaxStreams)
+            return Reject(RejectionCause.TooManyStreams, DescribeLimit(table, claim.MaxStreams));
+
+        var claimed = table with
+        {
+            ById = fenced.SetItem(claim.Session, session with { Stream = name }),
+            Streams = table.Streams.AddOrUpdate(name, stream with { Session = claim.Session }),
+        };
+        return (claimed, success);
+
+        (SessionTable<TResult>, RequestOutcome<long>) Reject(RejectionCause cause, string reason) =>
+            (table, new RequestOutcome<long>.Rejected(cause, reason));
+    }
+
+    private static string DescribeLimit<TResult>(SessionTable<TResult> table, int limit)
+    {
+        var oldest = (Name: "", Session: ulong.MaxValue);
+        foreach (var (name, stream) in table.Streams)
+            if (stream.Session.Value < oldest.Session) oldest = (name.Text, stream.Session.Value);
+
+        return TextFormat.Invariant($"{nameof(Limits.MaxNamedStreams)} is {limit}, and all are in use: raise it, or call ")
+            + $"ForgetStreamAsync for streams that will never run again. The oldest one is '{oldest.Name}'";
+    }
+}
