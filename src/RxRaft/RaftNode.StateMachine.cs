@@ -19,7 +19,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     {
         StateMachine = stateMachine;
         var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
-        var channel = new LocalChannel<TState, TCommand, TResult>(runtime.View, runtime.Clients, proposing, () => ElapsedTime);
+        var channel = new LocalChannel<TState, TCommand, TResult>(
+            runtime.View, runtime.Clients, proposing, () => ElapsedTime, () => KeyCapacity);
         client = new(channel);
         Streams = new(channel, MeasureAttempt);
         Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
@@ -69,6 +70,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 
     /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
     internal TimeSpan ElapsedTime => progress.ElapsedTime;
+
+    /// <inheritdoc cref="StateMachineProgress.KeyCapacity"/>
+    internal int KeyCapacity => progress.KeyCapacity;
 
     /// <summary>Every later state, on the thread that applies commands, for tests: an observer that throws halts the node.</summary>
     internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();

@@ -247,7 +247,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
         var request = new RequestId(new(command.Session.Id), command.Sequence);
         IdempotencyKey? key = command.Key is { } sent
-            ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, new(sent.KnownTime), new(sent.CallAge))
+            ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
             : null;
         var attempt = new RemoteCommand<TResult>(request, target, createCommandReply)
         {

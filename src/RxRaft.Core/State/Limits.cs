@@ -72,6 +72,12 @@ public sealed record Limits
     /// </summary>
     public int MaxIdempotencyKeys { get; init; } = 3_000_000;
 
+    /// <summary>
+    /// The maximum memory of these keys and their results, in bytes, as the proposing node measures it. Above it, new keys are rejected
+    /// too. Commands in flight may exceed it. Default: null, which means 1/4 of the memory of the process, and at most 1 GiB.
+    /// </summary>
+    public long? MaxIdempotencyBytes { get; init; }
+
     /// <summary>The maximum number of committed entries that a learner may lack to become a voter. Default: 128.</summary>
     public int MaxPromotionLag { get; init; } = 128;
 
@@ -99,10 +105,14 @@ public sealed record Limits
     /// <summary>The <see cref="MaxFeedBytes"/> in force.</summary>
     internal int FeedLimit => MaxFeedBytes ?? 32 << 20;
 
+    /// <summary>The <see cref="MaxIdempotencyBytes"/> in force.</summary>
+    internal long IdempotencyLimit => MaxIdempotencyBytes ?? 1 << 30;
+
     /// <summary>Returns these limits with defaults that fit a process with little memory.</summary>
     internal Limits FitInto(long memoryBytes) => this with
     {
         MaxBacklogBytes = MaxBacklogBytes ?? (memoryBytes / 16 < BacklogLimit ? memoryBytes / 16 : null),
+        MaxIdempotencyBytes = MaxIdempotencyBytes ?? (memoryBytes / 4 < IdempotencyLimit ? memoryBytes / 4 : null),
         MaxFeedBytes = MaxFeedBytes ?? (memoryBytes / 64 < FeedLimit ? (int)(memoryBytes / 64) : null),
     };
 
@@ -111,6 +121,7 @@ public sealed record Limits
         Check(MaxAppendBytes), Check(MaxInflightAppends), Check(MaxInflightBytes), Check(MaxCommandBytes), Check(MaxNamedStreams),
         Check(MaxPendingProposals), Check(BacklogLimit, nameof(MaxBacklogBytes)), Check(MaxPendingReads), Check(SnapshotChunkBytes),
         Check(MaxInflightChunks), Check(MaxSessions), Check(MaxPromotionLag), Check(MaxIdempotencyKeys),
+        Check(IdempotencyLimit, nameof(MaxIdempotencyBytes)),
         Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)), Check(MaxFeedSubscribers));
 
     private static (bool, string) Check(long limit, [CallerArgumentExpression(nameof(limit))] string name = "") =>

@@ -40,7 +40,7 @@ public enum RejectionCause
     /// <summary>The leader, or a follower that its quorum needs, is short of disk space.</summary>
     LowDiskSpace = 11,
 
-    /// <summary>All of <see cref="Limits.MaxIdempotencyKeys"/> are in use. Repeat the request when some have expired.</summary>
+    /// <summary>The idempotency keys have reached their limit in number or in bytes. Repeat the request when some have expired.</summary>
     TooManyIdempotencyKeys = 12,
 
     /// <summary>The node's state machine has stopped applying, or is stalled. Use another node.</summary>

@@ -198,8 +198,9 @@ public static class ReplicatedState
 
         // To make room, an old key would have to be removed early, and its command could then be applied twice.
         if (builder.Keys.Count >= key.MaxKeys)
-            return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys, TextFormat.Invariant(
-                $"MaxIdempotencyKeys is {key.MaxKeys}, and all are in use: retry later, raise it, or shorten IdempotencyKeyLifetime"));
+            return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys,
+                TextFormat.Invariant($"MaxIdempotencyKeys and MaxIdempotencyBytes allow {key.MaxKeys} keys, and all are in use: ")
+                + "retry later, raise the limit, return smaller results, or shorten IdempotencyKeyLifetime");
 
         var outcome = ApplyCommand(stateMachine, builder, command);
         builder.Keys.Add(key, builder.ElapsedTime, builder.FeatureLevel, outcome.WithoutException());

@@ -5,8 +5,10 @@ namespace RxRaft;
 
 /// <summary>Carries the attempts of callers in this process to their node.</summary>
 /// <param name="getElapsedTime">Returns the <see cref="ApplyContext.ElapsedTime"/> of the last entry that the node has applied.</param>
+/// <param name="getKeyCapacity">Returns how many idempotency keys fit into the memory.</param>
 internal sealed class LocalChannel<TState, TCommand, TResult>(
-    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime)
+    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime,
+    Func<int> getKeyCapacity)
     : ICommandChannel<TCommand, TResult>
 {
     public IRequestChannel Requests => requests;
@@ -40,7 +42,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     }
 
     private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
-        ? PreparedCommand.CreateKey(text, node.State.Settings, getElapsedTime(), callAge: node.Now - callStart)
+        ? PreparedCommand.CreateKey(text, node.State.Settings, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
         : null);
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>

@@ -10,10 +10,11 @@ namespace RxRaft;
 /// <param name="progress">Tells other threads what the state machine is doing.</param>
 /// <param name="clock">Limits how often failed commands are reported.</param>
 /// <param name="feed">Gets the applied commands, if there is one.</param>
+/// <param name="keyMemory">Measures the idempotency keys.</param>
 internal sealed class EntryApplier<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, PendingRequests requests,
     IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
-    NodeFeed<TState, TCommand, TResult>? feed)
+    NodeFeed<TState, TCommand, TResult>? feed, KeyMemory<TResult> keyMemory)
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
@@ -81,6 +82,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
         progress.ElapsedTime = replicatedState.ElapsedTime;
+        keyMemory.OnRestored(replicatedState.Keys);
+        progress.KeyCapacity = keyMemory.GetCapacity(replicatedState.Keys);
         feed?.OnRestored(snapshot.LastIncluded, State);
         states.OnNext((replicatedState.LastApplied, State));
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
@@ -93,7 +96,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         var index = run.First.Index + offset;
         feed?.OnApplying();
         progress.OnStarted(StateMachineActivity.Applying, index);
-        var outcome = ApplyEntry(run, offset);
+        var hasKey = offset == 0 ? run.First.Payload is Payload.Command { Key: not null } : run.Packed!.HasKeys;
+        var outcome = hasKey ? ApplyAndMeasureKey(run, offset) : ApplyEntry(run, offset);
         if (stopped is not null) return;
 
         if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
@@ -103,6 +107,15 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
+    }
+
+    private CommandOutcome<TResult> ApplyAndMeasureKey(EntryRun run, int offset)
+    {
+        keyMemory.OnApplying();
+        var outcome = ApplyEntry(run, offset);
+        keyMemory.OnApplied(replicatedState.Keys, outcome, run.GetCommandBytes(offset).Length);
+        progress.KeyCapacity = keyMemory.GetCapacity(replicatedState.Keys);
+        return outcome;
     }
 
     private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)

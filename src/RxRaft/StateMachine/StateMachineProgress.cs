@@ -12,6 +12,7 @@ internal sealed class StateMachineProgress
     private long completedCount;
     private long elapsedTicks;
     private ulong index;
+    private volatile int keyCapacity = int.MaxValue;
     private volatile StateMachineActivity activity;
 
     /// <summary>The number of work items so far, including the completed ones.</summary>
@@ -29,6 +30,13 @@ internal sealed class StateMachineProgress
     {
         get => new(Volatile.Read(ref elapsedTicks));
         set => Volatile.Write(ref elapsedTicks, value.Ticks);
+    }
+
+    /// <summary>How many idempotency keys fit into <see cref="Limits.MaxIdempotencyBytes"/> at the moment.</summary>
+    public int KeyCapacity
+    {
+        get => keyCapacity;
+        set => keyCapacity = value;
     }
 
     public void OnQueued(StateMachineWorkItem workItem)

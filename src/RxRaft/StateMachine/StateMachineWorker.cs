@@ -72,7 +72,9 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         this.states = states;
         this.scheduler = scheduler;
         this.progress = progress ?? new();
-        applier = new(stateMachine, requests, states, this.progress, scheduler, feed);
+        var maxKeyBytes = (settings ?? ProtocolSettings.Default).Limits.IdempotencyLimit;
+        var keyMemory = new KeyMemory<TResult>(maxKeyBytes, usesAllocations: feed is { Observers.IsConcurrent: true });
+        applier = new(stateMachine, requests, states, this.progress, scheduler, feed, keyMemory);
         snapshots = new(new(stateMachine, settings?.Snapshots.MaxVerifiedBytes), storage, snapshotScheduler);
         digests = new(stateMachine, snapshotScheduler);
         maxQueuedReads = (settings ?? ProtocolSettings.Default).Limits.MaxPendingReads;

@@ -14,6 +14,9 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
 
     public int Count { get; private set; } = start.Queues.Sum(queue => queue.Count);
 
+    /// <summary>The number of calls of <see cref="Add"/>. It is not part of the state.</summary>
+    public long AddedCount { get; private set; }
+
     public KeyedResults<TResult> ToImmutable() => new(toSeq(queues.ConvertAll(queue => queue.ToImmutable()).ToArray()), forgottenUntil);
 
     /// <summary>Returns the outcome of the command with a key; null if the key is unknown.</summary>
@@ -33,6 +36,7 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     {
         GetQueue(key.Lifetime, featureLevel).Add(new((ulong)(key.Hash >> 64), unchecked((ulong)key.Hash), now, outcome));
         Count++;
+        AddedCount++;
     }
 
     public void RemoveExpired(TimeSpan now)

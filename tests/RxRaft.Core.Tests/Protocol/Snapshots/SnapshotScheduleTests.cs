@@ -45,7 +45,8 @@ public class SnapshotScheduleTests
     [Fact]
     public void Little_memory_also_lowers_the_backlog_and_the_window_of_the_feed()
     {
-        var (fitted, own) = (new Limits().FitInto(256 * MiB), new Limits { MaxBacklogBytes = 99 * MiB, MaxFeedBytes = 9 << 20 });
+        var fitted = new Limits().FitInto(256 * MiB);
+        var own = new Limits { MaxBacklogBytes = 99 * MiB, MaxFeedBytes = 9 << 20, MaxIdempotencyBytes = 99 * MiB };
 
         Assert.Equal((16 * MiB, 4 << 20), (fitted.BacklogLimit, fitted.FeedLimit));
         Assert.Equal(own, own.FitInto(256 * MiB));

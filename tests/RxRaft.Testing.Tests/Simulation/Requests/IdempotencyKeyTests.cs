@@ -106,7 +106,7 @@ public sealed class IdempotencyKeyTests
         using var cluster = Accounts.Start(new OldAccount(), ShortLived with { Limits = new() { MaxIdempotencyKeys = 1 } });
         cluster.Await(Deposit(cluster, S1, "old"));
 
-        Assert.Matches("MaxIdempotencyKeys is 1", cluster.AwaitRejection(Deposit(cluster, S1, "new")));
+        Assert.Matches("MaxIdempotencyKeys .* allow 1 keys", cluster.AwaitRejection(Deposit(cluster, S1, "new")));
         Assert.Equal(1, cluster.Await(Deposit(cluster, S2, "old")));
         cluster.Deploy(new OldAccount(), S3);
         cluster.RunFor(TimeSpan.FromSeconds(11));
