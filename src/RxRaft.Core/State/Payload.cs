@@ -101,7 +101,7 @@ public abstract record Payload
         public TimeSpan Lifetime { get; init; } = ProtocolSettings.Default.SessionLifetime;
     }
 
-    /// <summary>Gives a named stream to a session, and ends the session that had it. The answer is its number of applied commands.</summary>
+    /// <summary>Gives a named stream to a session, and ends the session that had it. The answer counts its applied commands.</summary>
     /// <param name="Name">The name of the stream: 1 to 256 bytes in UTF-8.</param>
     /// <param name="Session">An ordered session without commands. A claim never succeeds against a session with a higher id.</param>
     /// <remarks>

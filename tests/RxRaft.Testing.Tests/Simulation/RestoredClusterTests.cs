@@ -1,6 +1,8 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -137,6 +139,23 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.RunFor(Long);
 
         Assert.Equal(["", "a timer restored"], resets);
+    }
+
+    [Fact]
+    public void Named_stream_continues_after_the_commands_in_the_backup()
+    {
+        Import("x");
+        backup = cluster.BackUpStorage(S1);
+        Import("x", "y");
+        Restore(nodes: 1, S1);
+        cluster.Restart(S1);
+
+        Import("x", "y", "z");
+
+        Assert.Equal("a timer x restored y z", GetNode(S1).ReadStale().State);
+
+        void Import(params string[] rows) =>
+            cluster.Await(GetNode(S1).ProposeStream("rows", applied => rows[(int)applied..].ToObservable()).ToTask());
     }
 
     private static SimulatedCluster Create(int nodes, ClusterOrigin origin = ClusterOrigin.Bootstrapped, params NodeId[] joining) => new(

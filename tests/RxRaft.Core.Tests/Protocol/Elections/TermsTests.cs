@@ -217,5 +217,6 @@ public class TermsTests
 
     private static TheoryData<string> Without(params string[] kinds) =>
         [.. Samples.GetCases<RaftMessage>().Select(kind => kind.Name)
-            .Except([.. kinds, nameof(Discover), nameof(DiscoverReply), nameof(SenderRejected), nameof(ReadClock), nameof(ReadClockReply)])];
+            .Except([.. kinds, nameof(Discover), nameof(DiscoverReply), nameof(SenderRejected)])
+            .Except([nameof(ReadClock), nameof(ReadClockReply)])];
 }
