@@ -312,7 +312,7 @@ public sealed class TimerTests : IDisposable
         ImmutableList<(int Id, TimeSpan Delay)> Fired, int IdleCommands, DateTimeOffset LastWallClock);
 
     /// <summary>Arrays are compared by reference, so a job from the log is equal to none in the state.</summary>
-    private sealed record Job(string[] Tags);
+    private sealed record Job(ImmutableArray<string> Tags);
 
     private sealed class Jobs : JsonStateMachine<ImmutableList<Job>, Job, int>
     {
