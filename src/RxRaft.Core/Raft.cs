@@ -111,6 +111,7 @@ public static class Raft
         Input.BeginShutdown(var request) => LeadershipTransfer.OnBeginShutdown(state, request),
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
+        Input.LeaderWorkChanged(var drainTimeout) => LeaderDrain.OnLeaderWorkChanged(state, drainTimeout),
         Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
         Input.StateMachineMeasured(var status) => StateMachineStalls.OnMeasured(state, status),
         Input.StorageMeasured(var status) => SlowStorage.OnMeasured(state, status),

@@ -46,7 +46,7 @@ public enum AlarmKind
     /// <summary>This node's wall clock differs from that of the majority, which is used instead, or no majority agrees.</summary>
     WallClockDisagrees = 13,
 
-    /// <summary>An item of the leader's outbox keeps failing, or its handler hangs. The later items of its group wait.</summary>
+    /// <summary>An item of the leader's outbox has waited for longer than the option <c>OutboxAlarmAge</c>.</summary>
     OutboxStuck = 14,
 
     /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>

@@ -24,6 +24,12 @@ public sealed record LeaderRequests(
 
     /// <summary>The conditions that the members must meet before a level rises; null if none can rise.</summary>
     public LevelCheck? LevelCheck { get; init; }
+
+    /// <summary>How long a planned hand-over waits for the leader's work; zero if there is none to wait for.</summary>
+    public TimeSpan DrainTimeout { get; init; }
+
+    /// <summary>Whether the log must not grow, so that the target of a transfer can catch up.</summary>
+    internal bool HoldsProposals => Transfer.Case is PendingTransfer { IsDraining: false };
 }
 
 /// <summary>Reads that share a round.</summary>
@@ -78,6 +84,9 @@ public sealed record PendingMembershipChange(RequestId Request, NodeSet Voters, 
     /// <summary>The pause that the change ends, if any.</summary>
     public ClusterPauses EndedPause { get; init; }
 
+    /// <summary>Until when a leader that the change removes waits for its work; none unless it has begun to wait.</summary>
+    public Option<MonotonicTime> DrainDeadline { get; init; }
+
     /// <summary>The configuration after the change.</summary>
     public ClusterConfiguration TargetConfiguration => new ClusterConfiguration.Simple(Voters, Learners);
 }
@@ -85,7 +94,7 @@ public sealed record PendingMembershipChange(RequestId Request, NodeSet Voters, 
 /// <summary>A leadership transfer in progress.</summary>
 /// <param name="Request">The operator's request.</param>
 /// <param name="Target">The node that is to become leader.</param>
-/// <param name="Deadline">When the transfer is aborted.</param>
+/// <param name="Deadline">When the drain ends; after the drain, when the transfer is aborted.</param>
 /// <param name="IsTargetNotified">
 /// Whether the target has caught up and was sent <see cref="RaftMessage.TimeoutNow"/>.
 /// </param>
@@ -95,7 +104,11 @@ public sealed record PendingMembershipChange(RequestId Request, NodeSet Voters, 
 [Experimental("RXRAFT001")]
 public sealed record PendingTransfer(
     RequestId Request, NodeId Target, MonotonicTime Deadline, bool IsTargetNotified,
-    Seq<(Option<NodeId> From, Proposal Proposal)> HeldProposals, long HeldSize);
+    Seq<(Option<NodeId> From, Proposal Proposal)> HeldProposals, long HeldSize)
+{
+    /// <summary>Whether the leader still waits for its work to end. Meanwhile it appends proposals as usual.</summary>
+    public bool IsDraining { get; init; }
+}
 
 /// <summary>The conditions that all members must meet before a leader raises the library level or the feature level.</summary>
 /// <param name="Round">Each member must answer this round or a later one.</param>

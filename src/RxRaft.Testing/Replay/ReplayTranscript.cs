@@ -39,6 +39,7 @@ internal static class ReplayTranscript
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
         Input.EndPause(var request, var pause) => $"{self}  {request} requests the end of the pause {pause}",
         Input.TakeSnapshot(var request) => $"{self}  {request} requests a snapshot",
+        Input.LeaderWorkChanged(var timeout) => $"{self}  the leader's work {(timeout > TimeSpan.Zero ? "begins" : "has ended")}",
         Input.BeginShutdown(var request) => $"{self}  {request} begins the shutdown",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),

@@ -39,7 +39,8 @@ internal static class DelayCauses
         if (state.DurableIndex < state.Log.LastIndex) return $"the storage of {self} has not written {state.DurableIndex.Next} yet";
         if (state.Role is not Role.Leader role)
             return $"{self} is waiting for the leader {leader}" + (state.Settings.ForwardProposals ? "" : ", and ForwardProposals is off");
-        if (role.Requests.Transfer.Case is PendingTransfer transfer) return $"{self} is transferring leadership to {transfer.Target}";
+        if (role.Requests.Transfer.Case is PendingTransfer { IsDraining: false } transfer)
+            return $"{self} is transferring leadership to {transfer.Target}";
 
         var behind = toSeq(role.Followers.Filter(follower => follower.MatchIndex < state.Log.LastIndex).Keys);
         return $"the leader {self} is waiting for a quorum" + (behind.IsEmpty ? "" : $"; {FormatSubject(behind)} behind");

@@ -46,6 +46,7 @@ internal sealed class StepWriter
             CreateRequestStep(Kind.ChangeMembership, Seq1(request)), TreeCodec.Write(change)),
         Input.TransferLeadership(var request, var target) => SetNode(
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
+        Input.LeaderWorkChanged(var timeout) => SetValue(new() { Kind = Kind.LeaderWorkChanged }, TreeCodec.Write(timeout)),
         Input.DigestComputed(var digest) => SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write(digest)),
         Input.StateMachineMeasured(var status) => SetValue(new() { Kind = Kind.StateMachineMeasured }, TreeCodec.Write(status)),
         Input.ObserverFailed(var observable, var exception) =>

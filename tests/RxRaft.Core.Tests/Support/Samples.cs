@@ -54,6 +54,7 @@ internal static class Samples
         new Input.TrustStorage(Request(5)) { At = node.Now },
         new Input.EndPause(Request(5), ClusterPauses.Outbox) { At = node.Now },
         new Input.TakeSnapshot(Request(5)) { At = node.Now },
+        new Input.LeaderWorkChanged(TimeSpan.FromSeconds(5)) { At = node.Now },
         new Input.BeginShutdown(Request(5)) { At = node.Now },
         new Input.Read(Seq1(Request(2))) { At = node.Now },
         new Input.ChangeMembership(Request(3), new MembershipChange.Add(S4)) { At = node.Now },

@@ -48,6 +48,7 @@ internal static class GeneratedInputs
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
         Gen.ULong[1, 9].Array[0, 3].Select(ids => (Input)new Input.ReachabilityChanged(NodeSet.From(ids.Select(id => new NodeId(id))))),
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
+        Gen.Const((Input)new Input.LeaderWorkChanged(TimeSpan.FromSeconds(5))),
         Gen.Const((Input)new Input.ProbeStorage()),
         Gen.Const((Input)new Input.DamageChanged(new((LogPosition.Zero, "a problem"), None))),
         Gen.Long[0, TimeSpan.TicksPerMinute].Select(ticks => (Input)new Input.StorageMeasured(new(new(ticks), MonotonicTime.Never))),

@@ -36,11 +36,22 @@ internal static class LeadershipTransfer
             return state.Reject(
                 request, RejectionCause.ChangeInProgress, $"a leadership transfer to {pending.Target} is already in progress");
 
-        var deadline = state.Now + SlowStorage.GetWriteRoundTimeout(state, target);
+        var deadline = state.Now + leader.Requests.DrainTimeout;
         var transfer = new PendingTransfer(request, target, deadline, IsTargetNotified: false, HeldProposals: [], HeldSize: 0);
-        return WithRequests(state, leader, leader.Requests with { Transfer = transfer })
+        return WithRequests(state, leader, leader.Requests with { Transfer = transfer with { IsDraining = true } })
             .WithReason(new Reason.TransferStarted(state.Self, target))
-            .Then(Replication.SendPendingEntries)
+            .Then(EndDrainIfDue);
+    }
+
+    /// <summary>Begins to hold proposals when the leader's work has ended, or has had its time: see <see cref="LeaderDrain"/>.</summary>
+    public static Transition EndDrainIfDue(NodeState state)
+    {
+        if (state.Role is not Leader { Requests.Transfer.Case: PendingTransfer { IsDraining: true } transfer } leader
+            || (LeaderDrain.IsNeeded(state, leader) && state.Now < transfer.Deadline))
+            return state.ToTransition();
+
+        var drained = transfer with { IsDraining = false, Deadline = state.Now + SlowStorage.GetWriteRoundTimeout(state, transfer.Target) };
+        return Replication.SendPendingEntries(WithRequests(state, leader, leader.Requests with { Transfer = drained }))
             .Then(NotifyTargetIfCaughtUp);
     }
 
@@ -50,7 +61,8 @@ internal static class LeadershipTransfer
     public static Transition StartAutomaticTransfer(NodeState state, NodeId target)
     {
         var leader = (Leader)state.Role;
-        var retryAt = state.Now + 3 * SlowStorage.GetWriteRoundTimeout(state, target);
+        var drainTime = LeaderDrain.IsNeeded(state, leader) ? leader.Requests.DrainTimeout : TimeSpan.Zero;
+        var retryAt = state.Now + 3 * (drainTime + SlowStorage.GetWriteRoundTimeout(state, target));
         var retryTimes = leader.Requests.TransferRetryTimes.AddOrUpdate(target, retryAt);
         return OnTransferLeadership(WithRequests(state, leader, leader.Requests with { TransferRetryTimes = retryTimes }), default, target);
     }
@@ -61,7 +73,7 @@ internal static class LeadershipTransfer
 
     /// <summary>Sends TimeoutNow to the target as soon as it has the whole log.</summary>
     public static Transition NotifyTargetIfCaughtUp(NodeState state) =>
-        state.Role is Leader { Requests.Transfer.Case: PendingTransfer { IsTargetNotified: false } transfer } leader
+        state.Role is Leader { Requests.Transfer.Case: PendingTransfer { IsTargetNotified: false, IsDraining: false } transfer } leader
         && leader.Followers.Find(transfer.Target).Exists(target => target.MatchIndex == state.Log.LastIndex)
             ? SendTimeoutNow(state, leader, transfer)
             : state.ToTransition();
@@ -73,7 +85,8 @@ internal static class LeadershipTransfer
     {
         if (state.Role is not Leader { Requests.Transfer.Case: PendingTransfer transfer } leader) return state.ToTransition();
 
-        return state.Now >= transfer.Deadline ? AbortTransfer(state, leader, transfer)
+        return transfer.IsDraining ? EndDrainIfDue(state)
+             : state.Now >= transfer.Deadline ? AbortTransfer(state, leader, transfer)
              : transfer.IsTargetNotified ? SendTimeoutNow(state, leader, transfer)
              : NotifyTargetIfCaughtUp(state);
     }

@@ -26,8 +26,10 @@ internal static class StateMachineStalls
         new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load);
 
     /// <summary>Whether the node's own state machine may be a cause for a transfer.</summary>
-    public static bool HasProblem(NodeState state) =>
-        state.StateMachine is { IsSaturated: true } or { Stall.IsSome: true } || HasStopped(state) || SpaceShortage.IsLogFull(state);
+    public static bool HasProblem(NodeState state) => state.StateMachine.IsSaturated || IsBlocked(state);
+
+    /// <summary>Whether the node applies no new commands at the moment.</summary>
+    public static bool IsBlocked(NodeState state) => state.StateMachine.Stall.IsSome || HasStopped(state) || SpaceShortage.IsLogFull(state);
 
     /// <summary>Starts a transfer to the sender of a reply, if its state machine does not have the leader's problem.</summary>
     public static Transition TransferIfAhead(NodeState state, NodeId follower, AppendEntriesReply reply)

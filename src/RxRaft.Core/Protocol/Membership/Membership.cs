@@ -111,11 +111,26 @@ internal static class Membership
         if (behind.IsEmpty)
             return current.Voters.Equals(change.Voters)                 // same quorums: no joint configuration needed
                 ? AppendConfiguration(state, new Simple(change.Voters, change.Learners))
-                : StartReachabilityCheck(state, leader, change);
+                : change.Voters.Contains(state.Self) ? StartReachabilityCheck(state, leader, change)
+                : DrainBeforeRemoval(state, leader, change);
 
         return state.Now < change.Deadline
             ? state.ToTransition()
             : EndChange(state, leader, change, RejectLearners(behind, "did not catch up in time and"));
+    }
+
+    /// <summary>Waits for the work of a leader that will be no voter: see <see cref="LeaderDrain"/>.</summary>
+    private static Transition DrainBeforeRemoval(NodeState state, Leader leader, PendingMembershipChange change)
+    {
+        if (change.DrainDeadline.Case is MonotonicTime deadline)
+            return LeaderDrain.IsNeeded(state, leader) && state.Now < deadline
+                ? state.ToTransition()
+                : StartReachabilityCheck(state, leader, change);
+        if (!LeaderDrain.IsNeeded(state, leader)) return StartReachabilityCheck(state, leader, change);
+
+        var timeout = leader.Requests.DrainTimeout;
+        var draining = change with { DrainDeadline = state.Now + timeout, Deadline = change.Deadline + timeout };
+        return WithChange(state, leader, draining).ToTransition();
     }
 
     /// <summary>Starts a round for the change. Earlier replies prove nothing: their senders may have failed since.</summary>

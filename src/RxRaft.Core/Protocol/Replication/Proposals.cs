@@ -139,7 +139,7 @@ internal static class Proposals
         state.IsServicePaused || WallClocks.MustCommandsWait(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
         : SpaceShortage.RejectsCommands(state, leader)
             ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
-        : leader.Requests.Transfer.Case is PendingTransfer transfer
+        : leader.Requests.Transfer.Case is PendingTransfer { IsDraining: false } transfer
             ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))
         : Compaction.MustEntriesWait(state)
             ? RejectAll(state, from, proposals,

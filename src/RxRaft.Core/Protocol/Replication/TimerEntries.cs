@@ -16,7 +16,7 @@ internal static class TimerEntries
     public static Transition OnTimersDue(NodeState state, Input.TimersDue due)
     {
         // The target of a leadership transfer must keep the whole log (§3.10).
-        if (state.Role is not Role.Leader { Requests.Transfer.IsNone: true } leader || due.Term != state.CurrentTerm
+        if (state.Role is not Role.Leader { Requests.HoldsProposals: false } leader || due.Term != state.CurrentTerm
             || ArePending(state, due.LastApplied) || SpaceShortage.RejectsCommands(state, leader) || state.IsServicePaused
             || WallClocks.MustCommandsWait(state))
             return state.ToTransition();
