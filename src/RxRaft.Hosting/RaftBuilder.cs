@@ -64,7 +64,7 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     /// <see cref="Outbox{T}.Remove"/>. The command may be applied twice.
     /// </param>
     /// <remarks>
-    /// An item that keeps failing raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
+    /// An item that is late raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
     /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
     /// </remarks>
     public RaftBuilder<TState, TCommand, TResult> AddOutbox<
@@ -75,9 +75,9 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
         ArgumentNullException.ThrowIfNull(done);
         Services.AddSingleton(new HandledOutbox(typeof(Outbox<TItem>), state => pending((TState)state!)));
         Services.TryAddScoped<THandler>();
-        Services.AddSingleton<OutboxFactory>((node, settings, alarms, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
+        Services.AddSingleton<OutboxFactory>((node, settings, reports, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
             (RaftNode<TState, TCommand, TResult>)node, pending, done, host.HandleAsync<TItem, THandler>,
-            settings, alarms, host.LogFailure));
+            settings, reports, host.LogFailure));
         return AddLeaderService<OutboxService>();
     }
 

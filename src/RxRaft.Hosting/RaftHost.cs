@@ -18,7 +18,8 @@ namespace RxRaft.Hosting;
 /// <param name="serveClients">Null unless the application has called <see cref="RaftBuilder.ServeClients"/>.</param>
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
-    ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, ClientServingStarter? serveClients = null)
+    ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, HostedOutboxes outboxes,
+    ClientServingStarter? serveClients = null)
     : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Exit code of the process if the node has halted.</summary>
@@ -66,6 +67,9 @@ internal sealed class RaftHost(
 
     /// <inheritdoc cref="INodeEnvironment.Time"/>
     public TimeProvider Time => environment.Time;
+
+    /// <summary>How long a planned hand-over waits for the outboxes.</summary>
+    public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
         "The Raft node has not started. It starts with its host, before hosted services that were added after it. Code that "
@@ -150,9 +154,13 @@ internal sealed class RaftHost(
     /// <exception cref="ObjectDisposedException">The node has already ended, so there is no leadership to transfer.</exception>
     private async Task GiveUpLeadershipAsync(RaftNode node, CancellationToken cancellationToken)
     {
-        if (!options.Value.TransferLeadershipOnShutdown) return;
+        var transfers = options.Value.TransferLeadershipOnShutdown;
+        if (transfers) await node.BeginShutdownAsync(cancellationToken).ConfigureAwait(false);
 
-        await node.BeginShutdownAsync(cancellationToken).ConfigureAwait(false);
+        // Also without a transfer: this node would repeat the interrupted work after its restart.
+        await outboxes.DrainAsync().WaitAsync(DrainTimeout, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!transfers) return;
+
         await Task.WhenAll(leaderServiceStops.Select(stop => stop(cancellationToken))).ConfigureAwait(false);
 
         var transfer = new ShutdownTransfer(node.Id, () => node.State, node.TransferLeadershipAsync, logger, Time);

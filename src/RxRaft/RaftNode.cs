@@ -223,7 +223,8 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>
     /// §3.10. The target stays the leader although other voters have a higher <see cref="ProtocolSettings.LeaderPriority"/>, unless the
-    /// call follows <see cref="BeginShutdownAsync"/>.
+    /// call follows <see cref="BeginShutdownAsync"/>. A host's node first waits for the running handlers of its outboxes, for at most
+    /// the option <c>LeadershipTransferTimeout</c>.
     /// </remarks>
     public Task<RequestOutcome> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
         Runtime.Operators.Submit(request => new Input.TransferLeadership(request, target), cancellationToken);

@@ -20,7 +20,12 @@ public sealed class Club : JsonStateMachine<Members, ClubCommand, int>
 
     public override (Members State, int Result) Apply(Members club, ClubCommand command, ApplyContext context)
     {
-        if (command.Join is { } address) club = new(club.Count + 1, club.Unsent.Add(new(address, "Welcome"), context, group: address));
+        if (command.Join is { } address)
+        {
+            var domain = address.Split('@')[^1];
+            club = new(club.Count + 1, club.Unsent.Add(new(address, "Welcome"), context, group: address, receiver: domain));
+        }
+
         if (command.SentKey is { } key) club = club with { Unsent = club.Unsent.Remove(key) };
         return (club, club.Count);
     }

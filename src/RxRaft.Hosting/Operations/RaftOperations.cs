@@ -162,9 +162,10 @@ public sealed class RaftOperations
     private async Task<OperatorReply> ForwardAsync(
         NodeState state, NodeId leader, OperatorRequest request, CancellationToken cancellationToken)
     {
-        // A leader ends each change within 21 election timeouts, and at once when it steps down. So a dead one costs only a short wait.
+        // A leader ends each change within 21 election timeouts and a drain, and at once when it steps down.
+        // So a dead one costs only a short wait.
         var electionTimeout = state.WriteRoundTimeout;
-        using var timeout = new LinkedTimeout(25 * electionTimeout, host.Time, cancellationToken);
+        using var timeout = new LinkedTimeout(25 * electionTimeout + host.DrainTimeout, host.Time, cancellationToken);
         var reply = request.SendAsync(host.Resources.Peers, leader, timeout.Token);
         while (!reply.IsCompleted && host.Node.State.LeaderId.Is(leader) && !host.Node.Completion.IsCompleted)
             await Task.WhenAny(reply, Task.Delay(PollInterval, host.Time, CancellationToken.None)).ConfigureAwait(false);

@@ -15,11 +15,14 @@ internal static class HostingOptionsValidation
                 $"{nameof(options.RequestTimeout)} is {options.RequestTimeout}: it must be between 0 (no limit) and one day"),
             (options.OutboxConcurrency < 1,
                 TextFormat.Invariant($"{nameof(options.OutboxConcurrency)} is {options.OutboxConcurrency}: it must be at least 1")),
+            (options.OutboxReceiverConcurrency < 1, TextFormat.Invariant(
+                $"{nameof(options.OutboxReceiverConcurrency)} is {options.OutboxReceiverConcurrency}: it must be at least 1")),
             (options.DataDirectory is { Length: 0 },
                 $"{nameof(options.DataDirectory)} is '': name a directory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
         .Concat(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
             (nameof(options.LeaderServiceRestartDelay), options.LeaderServiceRestartDelay),
+            (nameof(options.OutboxAlarmAge), options.OutboxAlarmAge),
             (nameof(options.OutboxTimeout), options.OutboxTimeout),
             (nameof(options.OutboxRetryDelay), options.OutboxRetryDelay),
             (nameof(options.OutboxMaxRetryDelay), options.OutboxMaxRetryDelay),

@@ -103,16 +103,26 @@ public class RaftOptions
     public bool TransferLeadershipOnShutdown { get; set; } = true;
 
     /// <summary>
-    /// Maximum time for the leader services to return when the host stops, and then for the transfer of leadership. By default 5 s.
-    /// The shutdown timeout of the host, 30 s by default, limits both.
+    /// Maximum time for the running handlers of outboxes to finish before a planned hand-over. When the host stops, the leader services
+    /// then get the same time to return, and so does the transfer of leadership. By default 5 s.
+    /// The shutdown timeout of the host, 30 s by default, limits all three.
     /// </summary>
     public TimeSpan LeadershipTransferTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Time before a failed leader service runs again. By default 5 s.</summary>
     public TimeSpan LeaderServiceRestartDelay { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How many items of each outbox are done at the same time; at least 1. Retries get half of that. By default 16.</summary>
+    /// <summary>
+    /// The most items of each outbox that are done at the same time; at least 1. One receiver gets at most about half. By default 256.
+    /// </summary>
     public int OutboxConcurrency { get; set; } = OutboxSettings.Default.Concurrency;
+
+    /// <summary>The most of these that are for one <see cref="OutboxItem{T}.Receiver"/>; at least 1. By default 16.</summary>
+    /// <remarks>Items without a receiver get this many first attempts and this many retries, not counting those older than 1 s.</remarks>
+    public int OutboxReceiverConcurrency { get; set; } = OutboxSettings.Default.ReceiverConcurrency;
+
+    /// <summary>The age at which an outbox item raises <see cref="AlarmKind.OutboxStuck"/>. It is not dropped. By default 1 min.</summary>
+    public TimeSpan OutboxAlarmAge { get; set; } = OutboxSettings.Default.AlarmAge;
 
     /// <summary>Time after which the handler of an outbox item is cancelled, which counts as a failure. By default 1 min.</summary>
     public TimeSpan OutboxTimeout { get; set; } = OutboxSettings.Default.Timeout;

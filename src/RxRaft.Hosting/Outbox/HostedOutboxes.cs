@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Hosting;
 
 /// <summary>Creates the runner of one call of <c>AddOutbox</c>.</summary>
-internal delegate IOutboxRunner OutboxFactory(RaftNode node, OutboxSettings settings, OutboxAlarms alarms, HostedOutboxes host);
+internal delegate IOutboxRunner OutboxFactory(RaftNode node, OutboxSettings settings, OutboxReports reports, HostedOutboxes host);
 
 /// <summary>The outboxes of a host's node, with their scopes and their log.</summary>
 internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServiceScopeFactory scopes, ILoggerFactory loggerFactory)
@@ -21,11 +21,18 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
     /// <exception cref="InvalidOperationException">Two outboxes have the same name.</exception>
     public void Start(RaftNode node, RaftOptions options, TimeProvider nodeTime)
     {
-        var settings = new OutboxSettings(
-            options.OutboxConcurrency, options.OutboxTimeout, options.OutboxRetryDelay, options.OutboxMaxRetryDelay);
-        var alarms = new OutboxAlarms(node.Runtime.Report);
+        var settings = new OutboxSettings
+        {
+            Concurrency = options.OutboxConcurrency,
+            ReceiverConcurrency = options.OutboxReceiverConcurrency,
+            Timeout = options.OutboxTimeout,
+            RetryDelay = options.OutboxRetryDelay,
+            MaxRetryDelay = options.OutboxMaxRetryDelay,
+            AlarmAge = options.OutboxAlarmAge,
+        };
+        var reports = new OutboxReports(node.Runtime.Report, options.LeadershipTransferTimeout);
         time = nodeTime;
-        runners = [.. factories.Select(create => create(node, settings, alarms, this))];
+        runners = [.. factories.Select(create => create(node, settings, reports, this))];
         if (Measure().GroupBy(outbox => outbox.Name).FirstOrDefault(named => named.Count() > 1) is { Key: var name })
             throw new InvalidOperationException(
                 $"Two outboxes are named '{name}', so their keys would collide: give each its own name, and call AddOutbox once for each");
@@ -33,6 +40,9 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
 
     public Task RunAsync(Term term, CancellationToken leaseLost) =>
         Task.WhenAll(runners.Select(runner => runner.RunAsync(term, leaseLost)));
+
+    /// <inheritdoc cref="IOutboxRunner.DrainAsync"/>
+    public Task DrainAsync() => Task.WhenAll(runners.Select(runner => runner.DrainAsync()));
 
     public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
 

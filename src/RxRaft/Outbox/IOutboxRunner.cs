@@ -6,8 +6,11 @@ namespace RxRaft;
 /// <summary>Does the work of one outbox at one node.</summary>
 internal interface IOutboxRunner
 {
-    /// <summary>Runs for one lease: see <see cref="RaftNode.RunWhileLeaderAsync"/>. Completes when all handlers have returned.</summary>
+    /// <summary>Runs for one lease: see <see cref="RaftNode.RunWhileLeaderAsync"/>.</summary>
     Task RunAsync(Term term, CancellationToken leaseLost);
+
+    /// <summary>Starts no attempt any more, because the node will stop. Completes when none runs.</summary>
+    Task DrainAsync();
 
     /// <summary>Describes the outbox in the node's latest state; null if that has none. For any thread.</summary>
     OutboxMeasurement? Measure();

@@ -63,12 +63,16 @@ public sealed class Outbox<T> : IOutbox
     /// <param name="value">Describes the work.</param>
     /// <param name="context">That of the current call of <c>Apply</c>.</param>
     /// <param name="group">The item waits until the earlier ones of this group are removed. Null if it need not wait.</param>
-    public Outbox<T> Add(T value, ApplyContext context, string? group = null)
+    /// <param name="receiver">
+    /// Names the system that gets the item and can fail on its own, such as the host of a webhook. Each receiver has its own queue and
+    /// its own limit of calls, so one that is slow or down delays only its own items. Items with null share their queues.
+    /// </param>
+    public Outbox<T> Add(T value, ApplyContext context, string? group = null, string? receiver = null)
     {
         var key = new OutboxKey(context.Term.Value, context.Index.Value, Number: 0);
         if (!Items.IsEmpty && OutboxKey.Parse(Items[^1].Key) is { } last && last.CompareTo(key) >= 0)
             key = last with { Number = last.Number + 1 };
-        return new(this, Items.Add(new(key.Format(Name), value, group, context.WallClock)));
+        return new(this, Items.Add(new(key.Format(Name), value, group, context.WallClock, receiver)));
     }
 
     /// <summary>Returns the outbox without the item of this key; the same outbox if it has none, as when a command is repeated.</summary>
@@ -81,8 +85,33 @@ public sealed class Outbox<T> : IOutbox
 
     internal bool Contains(string key) => IndexOf(key) >= 0;
 
-    /// <summary>Returns the position of the first item that was added after the one with this key, which may be gone.</summary>
-    internal int FindFirstAfter(string key) => Search(key) is var index && index >= 0 ? index + 1 : ~index;
+    /// <param name="earlier">An outbox from which this one was made by <see cref="Add"/> and <see cref="Remove"/>.</param>
+    internal IEnumerable<OutboxItem<T>> FindAddedSince(Outbox<T> earlier)
+    {
+        for (var i = CountKeptFrom(earlier); i < Items.Count; i++) yield return Items[i];
+    }
+
+    /// <inheritdoc cref="FindAddedSince"/>
+    /// <remarks>Each is found by a binary search for the next position at which the lists differ, because a backlog may be large.</remarks>
+    internal IEnumerable<OutboxItem<T>> FindRemovedSince(Outbox<T> earlier)
+    {
+        var keptCount = CountKeptFrom(earlier);
+        var low = 0;
+        for (var found = 0; found < earlier.Items.Count - keptCount; found++)
+        {
+            for (var high = keptCount; low < high;)
+            {
+                var middle = low + (high - low) / 2;
+                if (Items[middle].Key == earlier.Items[middle + found].Key) low = middle + 1;
+                else high = middle;
+            }
+
+            yield return earlier.Items[low + found];
+        }
+    }
+
+    private int CountKeptFrom(Outbox<T> earlier) =>
+        earlier.Items.IsEmpty ? 0 : Search(earlier.Items[^1].Key) is var index && index >= 0 ? index + 1 : ~index;
 
     private int IndexOf(string key) => Search(key) is >= 0 and var index && Items[index].Key == key ? index : -1;
 

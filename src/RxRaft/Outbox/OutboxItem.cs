@@ -10,4 +10,5 @@ namespace RxRaft;
 /// <param name="Value">What was passed to <see cref="Outbox{T}.Add"/>.</param>
 /// <param name="Group">The items of one group are done one at a time, in the order in which they were added. Null for no order.</param>
 /// <param name="AddedAt">The <see cref="ApplyContext.WallClock"/> of the command that added the item.</param>
-public sealed record OutboxItem<T>(string Key, T Value, string? Group, DateTimeOffset AddedAt);
+/// <param name="Receiver">Names the system that gets the item: see <see cref="Outbox{T}.Add"/>. Null if none was named.</param>
+public sealed record OutboxItem<T>(string Key, T Value, string? Group, DateTimeOffset AddedAt, string? Receiver = null);

@@ -1,3 +1,4 @@
+using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
@@ -5,22 +6,26 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Connects an outbox in a node's state with its handler. Each lease has an <see cref="OutboxRun{T}"/> of its own.</summary>
+/// <summary>Connects an outbox in a node's state with its handler.</summary>
 /// <param name="node">The node.</param>
 /// <param name="pending">Selects the outbox; null while the state has none.</param>
 /// <param name="done">Creates the command that removes the item with a key.</param>
 /// <param name="handle">Does the work of an item.</param>
 /// <param name="settings">The limits.</param>
-/// <param name="alarms">Shared by the node's outboxes.</param>
+/// <param name="reports">Shared by the node's outboxes.</param>
 /// <param name="logFailure">Gets the key, the number of the attempt, and its failure.</param>
 internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
     RaftNode<TState, TCommand, TResult> node, Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done,
-    Func<OutboxItem<TItem>, Term, CancellationToken, Task> handle, OutboxSettings settings, OutboxAlarms alarms,
+    Func<OutboxItem<TItem>, Term, CancellationToken, Task> handle, OutboxSettings settings, OutboxReports reports,
     Action<string, int, Exception> logFailure) : IOutboxRunner
 {
     private const string PausedText = "The outbox is paused, because this cluster was restored under another name. "
         + "To let it do the work that waits there, run 'rxraft start-outbox'";
 
+    /// <summary>A stop waits this long for cancelled handlers. So does the next lease, which one that hangs must not block.</summary>
+    private static readonly TimeSpan ReturnTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly OutboxDispatcher<TItem> dispatcher = new(node.Runtime, () => pending(node.LatestState.State), settings, reports);
     private long failureCount;
 
     public async Task RunAsync(Term term, CancellationToken leaseLost)
@@ -28,30 +33,31 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
         await WaitUntil(() => HasAppliedEntryOf(term), leaseLost).ContinueInline();
         if (IsPaused() && !leaseLost.IsCancellationRequested)
         {
-            alarms.Set(this, AlarmKind.OutboxPaused, PausedText);
+            reports.SetAlarm(this, AlarmKind.OutboxPaused, PausedText);
             await WaitUntil(() => !IsPaused(), leaseLost).ContinueInline();
-            alarms.Set(this, AlarmKind.OutboxPaused, null);
+            reports.SetAlarm(this, AlarmKind.OutboxPaused, null);
         }
 
         if (leaseLost.IsCancellationRequested) return;
 
-        var run = new OutboxRun<TItem>(node.Runtime, term, settings, leaseLost)
-        {
-            GetOutbox = () => pending(node.LatestState.State),
-            Handle = handle,
-            ProposeDone = key => node.ProposeAsync(done(key), CancellationToken.None),
-            OnFailure = OnFailure,
-            SetProblem = problem => alarms.Set(this, AlarmKind.OutboxStuck, problem),
-        };
-        using var states = node.AppliedStates.Subscribe(_ => run.OnStateChanged(), _ => { });
-        await run.RunAsync().ContinueInline();
+        dispatcher.SetHandingOver(LeaderDrain.IsHandingOver(node.State));
+        dispatcher.BeginLease(
+            new(node.Runtime, term, settings.Timeout, leaseLost) { Handle = handle, Remove = RemoveAsync, OnFailure = OnFailure });
+        var ended = new TaskCompletionSource();
+        using (leaseLost.Register(ended.SetResult))
+        using (node.AppliedStates.Subscribe(_ => dispatcher.Refresh(), _ => { }))
+        using (node.Runtime.Observers.ObserveSteps(LeaderDrain.IsHandingOver).Subscribe(dispatcher.SetHandingOver, _ => { }))
+            await ended.Task.ContinueInline();
+        await WaitForHandlersAsync(dispatcher.EndLeaseAsync()).ContinueInline();
     }
+
+    public Task DrainAsync() => dispatcher.CloseAsync();
 
     public OutboxMeasurement? Measure()
     {
         if (pending(node.LatestState.State) is not { } outbox) return null;
 
-        var now = node.State.Clock.GetWallClock(node.Runtime.View.Now) * TimeSpan.TicksPerMillisecond;
+        var now = dispatcher.WallClock.UtcTicks;
         var age = outbox.Items.IsEmpty ? 0 : Math.Max(0, now - outbox.Items[0].AddedAt.UtcTicks);
         return new(outbox.Name, outbox.Items.Count, new(age), Interlocked.Read(ref failureCount));
     }
@@ -73,6 +79,20 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
             node.AppliedStates.Select(_ => Unit.Default).Merge(node.StatusChanges.Select(_ => Unit.Default))
                 .Where(_ => condition()).Subscribe(_ => reached.TrySetResult(), _ => { }));
         await reached.Task.ContinueInline();
+    }
+
+    private async Task WaitForHandlersAsync(Task returned)
+    {
+        var timeout = new TaskCompletionSource();
+        using var timer = node.Runtime.Threads.LeaderWork.Schedule(ReturnTimeout, timeout.SetResult);
+        await Task.WhenAny(returned, timeout.Task).ContinueInline();
+    }
+
+    private async Task RemoveAsync(string key)
+    {
+        await node.ProposeAsync(done(key), CancellationToken.None).ContinueInline();
+        if (pending(node.LatestState.State)?.Contains(key) == true)
+            throw new InvalidOperationException("The outbox still has the item: Apply must call Remove for the 'done' command");
     }
 
     private void OnFailure(string key, int attempt, Exception failure)

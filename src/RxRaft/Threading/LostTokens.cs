@@ -40,7 +40,8 @@ internal static class LostTokens
         foreach (var source in sources) _ = source.CancelAsync();
     }
 
-    private static void CancelAndIgnoreFailures(CancellationTokenSource source)
+    /// <summary>Runs the callbacks on the calling thread.</summary>
+    public static void CancelAndIgnoreFailures(CancellationTokenSource source)
     {
         try
         {

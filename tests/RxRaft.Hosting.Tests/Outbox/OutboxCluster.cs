@@ -8,7 +8,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
-/// <param name="Add">The texts of new letters. The part before a colon is the group.</param>
+/// <param name="Add">The texts of new letters. The part before a colon is the group, and that after an @ the receiver.</param>
 /// <param name="Remove">A key.</param>
 public sealed record PostCommand(string[]? Add = null, string? Remove = null, bool Throws = false);
 
@@ -19,7 +19,8 @@ internal sealed class PostStateMachine : JsonStateMachine<Outbox<string>, PostCo
     public override (Outbox<string> State, int Result) Apply(Outbox<string> outbox, PostCommand command, ApplyContext context)
     {
         if (command.Throws) throw new InvalidOperationException("no");
-        foreach (var text in command.Add ?? []) outbox = outbox.Add(text, context, text.Split(':') is [var group, _] ? group : null);
+        foreach (var text in command.Add ?? [])
+            outbox = outbox.Add(text, context, text.Split(':') is [var group, _] ? group : null, text.Split('@').ElementAtOrDefault(1));
         return (command.Remove is { } key ? outbox.Remove(key) : outbox, 0);
     }
 }
@@ -46,7 +47,8 @@ internal sealed class TestHandler(Func<OutboxItem<string>, Term, CancellationTok
 internal sealed class OutboxCluster : IDisposable
 {
     public OutboxCluster(
-        Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null)
+        Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null,
+        Func<NodeId, int>? getPriority = null)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
         Cluster = new(options.WithServices(Register), new TestScheduler());
@@ -63,6 +65,8 @@ internal sealed class OutboxCluster : IDisposable
                     return deliver?.Invoke(Deliveries[^1]) ?? Task.CompletedTask;
                 },
                 () => DisposedCount++));
+            if (getPriority is not null)
+                services.Configure<RaftOptions>(raft => raft.Settings = raft.Settings with { LeaderPriority = getPriority(node) });
             services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
                 .AddOutbox<string, TestHandler>(outbox => outbox, done ?? (key => new(Remove: key)));
         }
@@ -80,6 +84,8 @@ internal sealed class OutboxCluster : IDisposable
     public IEnumerable<string> Texts => Deliveries.Select(delivery => delivery.Item.Value);
 
     public RaftNode<Outbox<string>, PostCommand, int> Leader => Cluster.GetNode<Outbox<string>, PostCommand, int>(Cluster.Leader.Single());
+
+    public NodeId Follower => Cluster.RunningNodes.First(node => node != Leader.Id);
 
     public IEnumerable<string> Waiting => Leader.ReadStale().State.Items.Select(item => item.Value);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.IO;
 using System.Linq;
+using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -87,16 +88,17 @@ public sealed class OutboxTests
     [Fact]
     public void Item_that_keeps_failing_is_visible_until_a_command_removes_it()
     {
-        using var post = new OutboxCluster(FailIfBad).Add("x:bad", "x:2").Run(14);
+        using var post = new OutboxCluster(FailIfBad).Add("x:bad", "x:2").Run(59);
         Assert.Empty(post.Leader.Status.Alarms);
 
         var (key, alarm) = (post.Deliveries[0].Item.Key, Assert.Single(post.Run(2).Leader.Status.Alarms));
-        Assert.Equal(new(AlarmKind.OutboxStuck, $"The outbox item {key} keeps failing: its handler throws IOException: secret"), alarm);
+        Assert.Equal(AlarmKind.OutboxStuck, alarm.Kind);
+        Assert.Equal($"The outbox item {key} has waited for more than 00:01:00: its handler throws IOException: secret", alarm.Message);
         var health = post.Cluster.Invoke(post.Leader.Id, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync());
         post.Cluster.RunUntil(_ => health.IsCompleted, TimeSpan.FromSeconds(1));
         Assert.Equal((HealthStatus.Degraded, "Alarm OutboxStuck: the node's log names the cause"), Describe(health));
-        Assert.Equal((2, 5), (Measure<long>(post, "backlog"), Measure<long>(post, "failures")));
-        Assert.Equal(16, Measure<double>(post, "age"), tolerance: 0.5);
+        Assert.Equal((2, 6), (Measure<long>(post, "backlog"), Measure<long>(post, "failures")));
+        Assert.Equal(61, Measure<double>(post, "age"), tolerance: 0.5);
 
         post.Propose(new(Remove: key)).Run(0.5);
         Assert.Empty(post.Leader.Status.Alarms);
@@ -126,10 +128,10 @@ public sealed class OutboxTests
             commandCount++;
             return new(Throws: throws);
         });
-        post.Add("a").Run(20);
+        post.Add("a").Run(61);
 
         Assert.Equal(["a"], post.Texts);
-        Assert.Equal(5, commandCount);
+        Assert.Equal(6, commandCount);
         Assert.Contains("its work is done, but its removal fails with", Assert.Single(post.Leader.Status.Alarms).Message);
     }
 
@@ -138,13 +140,62 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(
             delivery => delivery.Item.Value == "slow" ? delivery.Sleep(100) : delivery.Sleep(15, obeysToken: false),
-            configure: options => options.OutboxTimeout = TimeSpan.FromSeconds(3));
-        post.Add("slow", "deaf").Run(14);
+            configure: options => (options.OutboxTimeout, options.OutboxAlarmAge) = (TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(13.5)));
+        post.Add("deaf", "slow").Run(14);
 
         Assert.Equal([4, 5], post.GetPauses("slow"));
         Assert.Contains("hangs", Assert.Single(post.Leader.Status.Alarms).Message);
-        Assert.Equal(["slow"], post.Run(2).Waiting);
-        Assert.Empty(post.Leader.Status.Alarms);
+    }
+
+    [Fact]
+    public void Return_after_the_timeout_is_a_failure()
+    {
+        using var post = new OutboxCluster(
+            delivery => Task.WhenAny(delivery.Sleep(100)), configure: options => options.OutboxTimeout = TimeSpan.FromSeconds(3));
+
+        Assert.Equal(["a"], post.Add("a").Run(5).Waiting);
+        Assert.Equal((2, 1), (post.Deliveries.Count, Measure<long>(post, "failures")));
+    }
+
+    [Fact]
+    public void Handlers_that_never_return_keep_only_the_places_of_their_receiver_also_in_the_next_lease()
+    {
+        using var post = new OutboxCluster(
+            delivery => delivery.Sleep(delivery.Item.Receiver == "dead" ? 1000 : 0, obeysToken: false),
+            configure: options => options.OutboxReceiverConcurrency = 2);
+        var first = post.Add("1@dead", "2@dead", "3@dead").Run(1).Leader.Id;
+        _ = post.Leader.TransferLeadershipAsync(post.Follower);
+        _ = post.Run(6).Leader.TransferLeadershipAsync(first);
+        post.Run(6).Add("4@healthy").Run(0.2);
+
+        Assert.Equal(["1@dead", "2@dead", "4@healthy"], post.Deliveries.Where(call => call.Node == first).Select(call => call.Item.Value));
+    }
+
+    [Fact]
+    public async Task Handlers_that_block_take_no_thread_of_the_pool_and_delay_no_other_item()
+    {
+        var (allBlocked, release, sent) = (new TaskCompletionSource(), new TaskCompletionSource(), new TaskCompletionSource());
+        var (blockedCount, usedPool) = (0, false);
+        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services
+            .AddScoped(_ => new TestHandler((item, _, _) => item.Receiver is null ? Task.FromResult(sent.TrySetResult()) : Block(item)))
+            .AddRaft(raft, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key)));
+        var node = hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>();
+
+        await node.ProposeAsync(new([.. Enumerable.Repeat("@at once", 16), .. Enumerable.Repeat("@after await", 16)]));
+        await allBlocked.Task.WaitAsync(TestHosts.MaxWait);
+        await node.ProposeAsync(new(["healthy"]));
+        await sent.Task.WaitAsync(TestHosts.MaxWait);
+        release.SetResult();
+
+        Assert.False(usedPool);
+
+        async Task Block(OutboxItem<string> item)
+        {
+            if (item.Receiver == "after await") await Task.Yield();
+            if (Thread.CurrentThread.IsThreadPoolThread) usedPool = true;
+            if (Interlocked.Increment(ref blockedCount) == 32) allBlocked.SetResult();
+            release.Task.Wait(2 * TestHosts.MaxWait);
+        }
     }
 
     [Fact]

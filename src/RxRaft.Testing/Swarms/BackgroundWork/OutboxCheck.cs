@@ -14,9 +14,14 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
 {
     public const string Property = "Outbox";
 
-    private readonly OutboxSettings settings = new(
-        Concurrency: 1 + random.NextInt(4), Timeout: TimeSpan.FromMilliseconds(100), RetryDelay: TimeSpan.FromMilliseconds(10),
-        MaxRetryDelay: TimeSpan.FromMilliseconds(200));
+    private readonly OutboxSettings settings = new()
+    {
+        Concurrency = 1 + random.NextInt(6),
+        ReceiverConcurrency = 3,
+        Timeout = TimeSpan.FromMilliseconds(100),
+        RetryDelay = TimeSpan.FromMilliseconds(10),
+        MaxRetryDelay = TimeSpan.FromMilliseconds(200),
+    };
 
     // Like a real receiver, these two remember everything across a restore.
     private readonly Dictionary<string, (int Value, string? Predecessor)> added = [];
@@ -50,7 +55,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
             var runner = new OutboxRunner<JobState, JobCommand, bool, int>(
                 node, state => state.Jobs, key => new(JobAction.RemoveJob, Text: key),
                 (item, term, cancelled) => Handle(cluster, node, item, term, cancelled), settings,
-                new(node.Runtime.Report), (_, _, _) => { });
+                new(node.Runtime.Report, drainTimeout: settings.Timeout), (_, _, _) => { });
             _ = node.RunWhileLeaderAsync(runner.RunAsync);
         });
     }
@@ -65,7 +70,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
 
         var call = new TaskCompletionSource();
         var isFailure = random.NextBool(0.2);
-        if (random.NextBool(0.7)) cancelled.Register(() => call.TrySetCanceled(cancelled));
+        if (random.NextBool(0.7)) cancelled.Register(() => _ = isFailure ? call.TrySetCanceled(cancelled) : call.TrySetResult());
         node.Runtime.Threads.LeaderWork.Schedule(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(110)), () =>
         {
             if (isFailure) call.TrySetException(new TimeoutException("The receiver is busy"));

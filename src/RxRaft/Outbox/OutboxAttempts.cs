@@ -1,0 +1,99 @@
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Makes the attempts of an outbox during one lease. Thread-safe.</summary>
+/// <remarks>
+/// Handlers and the callbacks of their tokens run on the observer threads, where one that blocks delays no other. On the thread pool, a
+/// few such handlers would delay the whole process.
+/// </remarks>
+internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan timeout, CancellationToken leaseLost)
+{
+    public required Func<OutboxItem<T>, Term, CancellationToken, Task> Handle { get; init; }
+
+    /// <summary>Proposes the command that removes the item with a key. Fails if the state still has the item afterwards.</summary>
+    public required Func<string, Task> Remove { get; init; }
+
+    /// <summary>Gets the key, the number of the attempt, and its failure.</summary>
+    public required Action<string, int, Exception> OnFailure { get; init; }
+
+    public void Start(OutboxAttempt<T> attempt, Action<OutboxAttemptEnd> onEnded)
+    {
+        if (node.Threads.Observers.IsConcurrent) new HandlerContext(node.Threads.Observers).Post(_ => Run(), null);
+        else node.Threads.LeaderWork.Schedule(Run);
+
+        void Run() => _ = RunAsync(attempt, onEnded);
+    }
+
+    private async Task RunAsync(OutboxAttempt<T> attempt, Action<OutboxAttemptEnd> onEnded)
+    {
+        var end = new OutboxAttemptEnd(attempt.Item.Key, attempt.IsHandled, Failure: None);
+        try
+        {
+            // The attempt has waited for a thread, and the timer that ends the lease may be late.
+            if (node.Observers.Leases.IsHeld(term) && !leaseLost.IsCancellationRequested)
+            {
+                if (!attempt.IsHandled) await HandleAsync(attempt.Item).ContinueInline();
+                end = end with { IsHandled = true };
+                await RemoveAsync(end.Key).ContinueInline();
+            }
+        }
+        catch (Exception) when (leaseLost.IsCancellationRequested)
+        {
+            // The item remains for the next holder of the lease.
+        }
+        catch (Exception failure)
+        {
+            end = end with { Failure = ApplyReports.Describe(failure) };
+            OnFailure(end.Key, attempt.Number, failure);
+        }
+        finally
+        {
+            onEnded(end);
+        }
+    }
+
+    private async Task HandleAsync(OutboxItem<T> item)
+    {
+        var cancellation = new CancellationTokenSource();       // never disposed, because the timer may be running at that moment
+        using var registration = leaseLost.Register(Cancel);
+        using var timer = node.Threads.Timers.Schedule(timeout, Cancel);
+        try
+        {
+            await Handle(item, term, cancellation.Token).ContinueInline();
+
+            // Many handlers catch their cancellation and return, so such a return does not show that the work is done.
+            cancellation.Token.ThrowIfCancellationRequested();
+        }
+        catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)
+        {
+            throw new TimeoutException($"The handler did not finish within {timeout}", cancelled);
+        }
+
+        void Cancel() => node.Threads.Observers.Run(() => LostTokens.CancelAndIgnoreFailures(cancellation));
+    }
+
+    /// <summary>The proposal continues after the lease: if it reaches the next leader in time, that one need not repeat the work.</summary>
+    private Task RemoveAsync(string key)
+    {
+        var removal = Remove(key);
+        _ = removal.ContinueWith(
+            static failed => failed.Exception, CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return removal.WaitAsync(leaseLost);
+    }
+
+    /// <summary>Brings the code after an <c>await</c> of a handler back to the observer threads, because it may block, too.</summary>
+    private sealed class HandlerContext(ObserverScheduler threads) : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) => threads.Run(() =>
+        {
+            SetSynchronizationContext(this);        // the thread removes it after each action
+            d(state);
+        });
+
+        public override SynchronizationContext CreateCopy() => this;
+    }
+}

@@ -1,0 +1,229 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+
+namespace RxRaft;
+
+/// <summary>Decides when the items of an outbox are attempted, and when they are late. <see cref="Step"/> is a pure reducer.</summary>
+/// <remarks>
+/// An item waits for its group, then for its due time, and then for a place. It keeps the place until its removal is applied. So a
+/// fail-over repeats few items, and never one whose successor in its group has begun. Attempts outlast a lease, because a handler may
+/// ignore its cancellation. Only the first step of a lease looks at the whole backlog.
+/// </remarks>
+internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
+{
+    /// <summary>After this time, an item without a receiver lets the next one start, which may be for another receiver.</summary>
+    private static readonly TimeSpan SlowAttemptTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>A failed retry keeps its place this long. In a large backlog some retry is always due, and they would spin.</summary>
+    private static readonly TimeSpan Cooldown = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The time in which a handler must return after its timeout.</summary>
+    private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(10);
+
+    /// <summary>Each new text of an alarm is logged, and the oldest item changes quickly while a backlog is worked off.</summary>
+    private static readonly TimeSpan AlarmTextDuration = TimeSpan.FromSeconds(10);
+
+    /// <summary>The attempts that the last step has started. The end of each must become an input.</summary>
+    public ImmutableList<OutboxAttempt<T>> Started { get; private init; } = [];
+
+    /// <summary>Names the oldest item and what it waits for, if it is late.</summary>
+    public Option<string> Alarm { get; private init; }
+
+    public Option<Outbox<T>> Outbox { get; private init; }
+
+    public bool IsIdle => Running.IsEmpty;
+
+    /// <summary>When the next step is needed although nothing has happened.</summary>
+    public MonotonicTime Deadline => MonotonicTime.Min(AlarmDeadline, MonotonicTime.Min(GetFirstTime(Pauses), GetFirstTime(PlaceTimers)));
+
+    private MonotonicTime Now { get; init; }
+
+    private MonotonicTime AlarmDeadline { get; init; } = MonotonicTime.Never;
+
+    private long NextNumber { get; init; }
+
+    /// <summary>By key. Values are compared by reference, so that replacing one does not call <c>Equals</c> of the user's type.</summary>
+    private ImmutableDictionary<string, Entry> Entries { get; init; } =
+        ImmutableDictionary.Create<string, Entry>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance);
+
+    private ImmutableDictionary<string, ImmutableSortedSet<OutboxTicket>> Groups { get; init; } =
+        ImmutableDictionary<string, ImmutableSortedSet<OutboxTicket>>.Empty;
+
+    private ImmutableSortedSet<OutboxTicket> Pauses { get; init; } = [];
+
+    private OutboxPlaces Places { get; init; } = new(Settings.Concurrency, Settings.ReceiverConcurrency);
+
+    private ImmutableDictionary<string, Place> Running { get; init; } = ImmutableDictionary<string, Place>.Empty;
+
+    private ImmutableHashSet<string> RunningGroups { get; init; } = [];
+
+    private ImmutableSortedSet<OutboxTicket> PlaceTimers { get; init; } = [];
+
+    public OutboxSchedule<T> Step(OutboxInput<T> input)
+    {
+        var next = (this with { Now = input.Now, Started = [] }).Follow(input.Outbox);
+        if (input.Ended.Case is OutboxAttemptEnd end) next = next.OnAttemptEnded(end);
+        while (GetFirstTime(next.PlaceTimers) <= input.Now) next = next.OnPlaceTimer(next.Running[next.PlaceTimers.Min.Key]);
+        while (GetFirstTime(next.Pauses) <= input.Now) next = next.OnPauseEnded(next.Pauses.Min);
+        while (input.MayStart && next.Places.FindNext().Case is string key) next = next.Start(next.Entries[key]);
+        return next.UpdateAlarm(input.WallClock);
+    }
+
+    private static MonotonicTime GetFirstTime(ImmutableSortedSet<OutboxTicket> tickets) =>
+        tickets.IsEmpty ? MonotonicTime.Never : tickets.Min.Time;
+
+    private OutboxSchedule<T> Follow(Option<Outbox<T>> outbox)
+    {
+        if (ReferenceEquals(outbox.Case, Outbox.Case)) return this;
+
+        var next = this with { Outbox = outbox };
+        if (outbox.Case is not Outbox<T> latest) return next.Reset([]);
+        if (Outbox.Case is not Outbox<T> previous) return next.Reset(latest.Items);
+
+        next = latest.FindRemovedSince(previous).Aggregate(next, (schedule, item) => schedule.Forget(item.Key));
+        next = latest.FindAddedSince(previous).Aggregate(next, (schedule, item) => schedule.Track(item));
+
+        // That difference is wrong if Apply has replaced the outbox with an older one.
+        var isComplete = next.Entries.Count == latest.Items.Count
+            && (latest.Items.IsEmpty || next.Entries.ContainsKey(latest.Items[0].Key));
+        return isComplete ? next : next.Reset(latest.Items);
+    }
+
+    private OutboxSchedule<T> Reset(ImmutableList<OutboxItem<T>> items) => items.Aggregate(
+        this with { Entries = Entries.Clear(), Groups = Groups.Clear(), Pauses = [], Places = Places.ClearQueues() },
+        (schedule, item) => schedule.Track(item));
+
+    private OutboxSchedule<T> Track(OutboxItem<T> item)
+    {
+        if (Entries.ContainsKey(item.Key)) return this;
+
+        var ticket = new OutboxTicket(Now, NextNumber, item.Key);
+        var groups = item.Group is { } group ? Groups.SetItem(group, Groups.GetValueOrDefault(group, []).Add(ticket)) : Groups;
+        var entries = Entries.Add(item.Key, new(item, Arrival: ticket, Due: ticket));
+        return (this with { Entries = entries, Groups = groups, NextNumber = NextNumber + 1 }).EnqueueFirstOfGroup(item);
+    }
+
+    private OutboxSchedule<T> Forget(string key)
+    {
+        if (!Entries.TryGetValue(key, out var entry)) return this;
+
+        var next = this with
+        {
+            Entries = Entries.Remove(key),
+            Pauses = Pauses.Remove(entry.Due),
+            Places = Places.Remove(entry.Lane, entry.Due),
+        };
+        if (entry.Item.Group is not { } group) return next;
+
+        var rest = Groups[group].Remove(entry.Arrival);
+        return (next with { Groups = rest.IsEmpty ? Groups.Remove(group) : Groups.SetItem(group, rest) }).EnqueueFirstOfGroup(entry.Item);
+    }
+
+    /// <summary>Does nothing if that item is queued already, or the group has an attempt. An item without a group is its own.</summary>
+    private OutboxSchedule<T> EnqueueFirstOfGroup(OutboxItem<T> item)
+    {
+        var key = item.Group is not { } group ? item.Key
+            : !RunningGroups.Contains(group) && Groups.TryGetValue(group, out var members) ? members.Min.Key
+            : null;
+        if (key is null || Running.ContainsKey(key) || !Entries.TryGetValue(key, out var entry)) return this;
+
+        return entry.Due.Time > Now
+            ? this with { Pauses = Pauses.Add(entry.Due) }
+            : this with { Places = Places.Enqueue(entry.Lane, entry.Due) };
+    }
+
+    private OutboxSchedule<T> OnPauseEnded(OutboxTicket due) =>
+        this with { Pauses = Pauses.Remove(due), Places = Places.Enqueue(Entries[due.Key].Lane, due) };
+
+    private OutboxSchedule<T> Start(Entry entry)
+    {
+        var item = entry.Item;
+        if (Outbox.Case is Outbox<T> outbox && !outbox.Contains(item.Key)) return Reset(outbox.Items);       // replaced, as in Follow
+
+        var started = this with
+        {
+            Started = Started.Add(new(item, entry.Failures + 1, entry.IsHandled)),
+            Places = Places.Take(entry.Lane),
+            RunningGroups = item.Group is { } group ? RunningGroups.Add(group) : RunningGroups,
+        };
+        return started.SetPlace(new(entry, Now, entry.Due), item.Receiver is null ? Now + SlowAttemptTime : MonotonicTime.Never);
+    }
+
+    private OutboxSchedule<T> OnAttemptEnded(OutboxAttemptEnd end)
+    {
+        var place = Running[end.Key];
+        if (!Entries.TryGetValue(end.Key, out var entry)) return Release(place);
+
+        var due = entry.Due with { Time = Now + Settings.GetRetryDelay(entry.Failures + 1) };
+        var failed = entry with { Due = due, Failures = entry.Failures + 1, IsHandled = end.IsHandled, Failure = end.Failure };
+        var next = this with { Entries = Entries.SetItem(end.Key, failed) };
+        return entry.Failures == 0
+            ? next.Release(place)
+            : next.SetPlace(place with { HasEnded = true }, MonotonicTime.Min(due.Time, Now + Cooldown));
+    }
+
+    private OutboxSchedule<T> OnPlaceTimer(Place place) => place.HasEnded
+        ? Release(place)
+        : (this with { Places = Places.Exempt(place.Entry.Lane) }).SetPlace(place with { IsExempt = true }, MonotonicTime.Never);
+
+    private OutboxSchedule<T> SetPlace(Place place, MonotonicTime deadline)
+    {
+        var timer = place.Timer with { Time = deadline };
+        return this with
+        {
+            Running = Running.SetItem(timer.Key, place with { Timer = timer }),
+            PlaceTimers = PlaceTimers.Remove(place.Timer).Add(timer),
+        };
+    }
+
+    private OutboxSchedule<T> Release(Place place)
+    {
+        var item = place.Entry.Item;
+        var released = this with
+        {
+            Running = Running.Remove(item.Key),
+            RunningGroups = item.Group is { } group ? RunningGroups.Remove(group) : RunningGroups,
+            PlaceTimers = PlaceTimers.Remove(place.Timer),
+            Places = Places.Release(place.Entry.Lane, place.IsExempt),
+        };
+        return released.EnqueueFirstOfGroup(item);
+    }
+
+    private OutboxSchedule<T> UpdateAlarm(DateTimeOffset wallClock)
+    {
+        if (Outbox.Case is not Outbox<T> { Items: [var oldest, ..] })
+            return this with { Alarm = None, AlarmDeadline = MonotonicTime.Never };
+
+        // The date also counts the time under earlier leaders. The node's own clock counts even if the date is wrong.
+        var entry = Entries[oldest.Key];
+        var age = new TimeSpan(Math.Max((wallClock - oldest.AddedAt).Ticks, (Now - entry.Arrival.Time).Ticks));
+        if (age < Settings.AlarmAge) return this with { Alarm = None, AlarmDeadline = Now + (Settings.AlarmAge - age) };
+        if (Alarm.IsSome && Now < AlarmDeadline) return this;
+
+        var receiver = oldest.Receiver is { } name ? $" for '{name}'" : "";
+        var text = $"The outbox item {oldest.Key}{receiver} has waited for more than {Settings.AlarmAge}: {DescribeWait(entry)}";
+        return this with { Alarm = text, AlarmDeadline = Now + AlarmTextDuration };
+    }
+
+    private string DescribeWait(Entry entry) => (Running.GetValueOrDefault(entry.Item.Key), entry.Failure.Case) switch
+    {
+        ({ } place, _) when Now - place.Since >= Settings.Timeout + CancellationGrace =>
+            "its handler hangs, and ignores the cancellation. Restart the node",
+        (_, string failure) when entry.IsHandled => $"its work is done, but its removal fails with {failure}",
+        (_, string failure) => $"its handler throws {failure}",
+        (not null, _) => "its handler is running. The receiver is slow, or has a backlog",
+        _ => "it waits for the handlers of other items to return",
+    };
+
+    /// <summary>An item, and what this node knows about its attempts in this lease.</summary>
+    private sealed record Entry(
+        OutboxItem<T> Item, OutboxTicket Arrival, OutboxTicket Due, int Failures = 0, bool IsHandled = false,
+        Option<string> Failure = default)
+    {
+        public OutboxLane Lane => OutboxLane.For(Item.Receiver, Failures);
+    }
+
+    /// <summary>The place of an attempt, with the entry as it was at the start.</summary>
+    private sealed record Place(Entry Entry, MonotonicTime Since, OutboxTicket Timer, bool IsExempt = false, bool HasEnded = false);
+}

@@ -1,0 +1,264 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft;
+
+/// <summary>The reducer with the default settings, and receivers that the values of the items describe.</summary>
+public sealed class OutboxScheduleTests
+{
+    private static readonly Work Healthy = new(0.1), Down = new(5, int.MaxValue), Hanging = new(60, int.MaxValue);
+    private static readonly Work Refusing = new(0, int.MaxValue);
+
+    private readonly PriorityQueue<OutboxAttempt<Work>, TimeSpan> running = new();
+    private readonly List<(OutboxItem<Work> Item, double At)> starts = [];
+    private OutboxSchedule<Work> schedule = new(OutboxSettings.Default);
+    private Outbox<Work> outbox = new("test");
+    private DateTimeOffset startDate = DateTimeOffset.UnixEpoch;
+    private TimeSpan now;
+    private ulong index;
+    private int maxRunning;
+
+    [Theory]
+    [InlineData(5, int.MaxValue)]
+    [InlineData(1000, 0)]
+    public void Alarm_comes_when_the_oldest_item_is_a_minute_old_with_or_without_failures(double seconds, int failures)
+    {
+        EachSecond(59, () => Add(new(seconds, failures), "a"));
+        Assert.True(schedule.Alarm.IsNone);
+
+        Run(1);
+        Assert.StartsWith($"The outbox item {outbox.Items[0].Key} for 'a' has waited for more than 00:01:00", schedule.Alarm.IfNone(""));
+    }
+
+    [Fact]
+    public void Receiver_that_works_but_cannot_keep_up_has_the_alarm_until_it_has_caught_up()
+    {
+        EachSecond(130, () => Add(new(8), "a", count: 4));
+        Assert.True(schedule.Alarm.IsSome);
+
+        Run(140);
+        Assert.True(schedule.Alarm.IsNone);
+    }
+
+    [Fact]
+    public void Outbox_that_is_never_empty_but_on_time_has_no_alarm() => EachSecond(200, () =>
+    {
+        Add(new(1, Failures: 5), "a");
+        Assert.True(schedule.Alarm.IsNone);
+    });
+
+    [Theory]
+    [InlineData(0, 10)]
+    [InlineData(-2, 60)]
+    public void Next_leader_counts_the_earlier_wait_and_a_date_that_is_behind_cannot_prevent_its_alarm(int hours, int seconds)
+    {
+        Add(Refusing);
+        Run(50);
+        (schedule, startDate) = (new(OutboxSettings.Default), startDate.AddHours(hours));
+        Step();
+
+        Run(seconds - 1);
+        Assert.True(schedule.Alarm.IsNone);
+        Run(1);
+        Assert.True(schedule.Alarm.IsSome);
+    }
+
+    [Theory]
+    [InlineData("down", "restarting")]
+    [InlineData(null, null)]
+    public void Retries_come_when_they_are_due_while_another_receiver_is_down(string? down, string? restarting)
+    {
+        EachSecond(100, () => Add(Down, down));
+        var key = Add(new(0, Failures: 3), restarting);
+        EachSecond(10, () => Add(Down, down));
+
+        Assert.Equal([100, 101, 103, 107], GetStartTimes(key));
+    }
+
+    [Fact]
+    public void Retries_are_not_overtaken_for_ever_by_new_items_of_their_receiver()
+    {
+        var key = Add(new(0, Failures: 3), "a");
+        EachSecond(120, () => Add(Down, "a", count: 4));
+
+        Assert.False(outbox.Contains(key));
+    }
+
+    [Theory]
+    [InlineData("dead", "healthy")]
+    [InlineData(null, null)]
+    public void Item_that_hangs_each_second_delays_no_other(string? dead, string? healthy) => EachSecond(600, () =>
+    {
+        Add(Hanging, dead, group: $"{index}");
+        for (var i = 0; i < 4; i++) Assert.Equal(Add(Healthy, healthy, group: $"{index}"), starts[^1].Item.Key);
+    });
+
+    [Fact]
+    public void Fifteen_named_receivers_that_hang_with_backlogs_do_not_delay_another()
+    {
+        for (var dead = 0; dead < 15; dead++) Add(Hanging, $"{dead}", count: 50);
+
+        EachSecond(200, () => Assert.Equal(Add(Healthy, "healthy"), starts[^1].Item.Key));
+    }
+
+    [Fact]
+    public void Hundred_named_receivers_that_hang_delay_another_only_until_their_first_timeout()
+    {
+        for (var dead = 0; dead < 100; dead++) Add(Hanging, $"{dead}", count: 20);
+        Run(60);
+
+        EachSecond(200, () => Assert.Equal(Add(Healthy, "healthy"), starts[^1].Item.Key));
+    }
+
+    [Fact]
+    public void Without_names_an_item_waits_a_second_for_each_16_that_hang_before_it()
+    {
+        Add(Hanging, count: 100);
+        var key = Add(Healthy);
+        Run(10);
+
+        Assert.Equal([6], GetStartTimes(key));
+    }
+
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(1000, 256)]
+    public void Calls_reach_their_limit_and_never_exceed_it(ulong receivers, int limit)
+    {
+        EachSecond(130, () => Enumerable.Range(0, 10).Iter(_ => Add(Hanging, $"{index % receivers}")));
+
+        Assert.Equal(limit, maxRunning);
+    }
+
+    [Fact]
+    public void Backlog_without_names_reaches_a_quick_receiver_16_at_a_time()
+    {
+        Add(Healthy, count: 500);
+        Run(4);
+
+        Assert.Equal((16, 0), (maxRunning, outbox.Items.Count));
+    }
+
+    [Fact]
+    public void Receiver_that_refuses_at_once_gets_160_retries_per_second()
+    {
+        Add(Refusing, "a", count: 1000);
+        Run(5);
+
+        Assert.Equal(160, starts.Count(start => start.At is >= 3 and < 4));
+    }
+
+    [Fact]
+    public void Items_that_other_commands_remove_are_skipped_and_their_group_keeps_its_order()
+    {
+        Add(new(1), group: "group", count: 100);
+        var keys = outbox.Items.Select(item => item.Key).ToList();
+        string[] kept = [keys[7], keys[8], keys[60]];
+        outbox = keys.Except(kept).Aggregate(outbox, (rest, key) => rest.Remove(key));
+        Step();
+        Run(10);
+
+        Assert.Equal([keys[0], .. kept], starts.Select(start => start.Item.Key));
+        Assert.Equal(1, maxRunning);
+    }
+
+    [Fact]
+    public void Removal_of_other_items_does_not_end_a_pause()
+    {
+        Add(Refusing, count: 20);
+        Run(0.5);
+        outbox = outbox.Items.Where((_, i) => i is 0 or 5 or 6 or 19).Aggregate(outbox, (rest, item) => rest.Remove(item.Key));
+        Step();
+        Run(1);
+
+        Assert.All(outbox.Items, item => Assert.Equal([0, 1], GetStartTimes(item.Key)));
+        Assert.Equal(36, starts.Count);
+    }
+
+    [Fact]
+    public void Items_of_an_older_outbox_that_replaces_the_current_one_are_found()
+    {
+        var key = Add(Healthy);
+        var older = outbox;
+        Add(Refusing);
+        Run(2);
+        outbox = older;
+        Step();
+
+        Assert.Equal([0, 2], GetStartTimes(key));
+    }
+
+    /// <remarks>Looking at each item after each command would be a billion steps, which takes minutes.</remarks>
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Backlog_costs_no_time_per_command()
+    {
+        Add(Hanging, "dead", count: 50_000);
+        Add(Hanging, group: "blocked", count: 50_000);
+
+        var start = Environment.TickCount64;
+        for (var i = 0; i < 10_000; i++)
+        {
+            Add(new(0));
+            Run(0);
+            Assert.InRange(Environment.TickCount64 - start, 0, 20_000);
+        }
+
+        Assert.Equal(100_000, outbox.Items.Count);
+    }
+
+    private IEnumerable<double> GetStartTimes(string key) => starts.Where(start => start.Item.Key == key).Select(start => start.At);
+
+    private string Add(Work work, string? receiver = null, string? group = null, int count = 1)
+    {
+        var context = OutboxTests.At(1, ++index) with { WallClock = startDate + now };
+        for (var i = 0; i < count; i++) outbox = outbox.Add(work, context, group, receiver);
+        Step();
+        return outbox.Items[^1].Key;
+    }
+
+    private void EachSecond(int seconds, Action action)
+    {
+        for (var i = 0; i < seconds; i++, Run(1)) action();
+    }
+
+    /// <summary>Takes a step only when an attempt ends, or the schedule has asked for one.</summary>
+    private void Run(double seconds)
+    {
+        var end = now + TimeSpan.FromSeconds(seconds);
+        while (true)
+        {
+            var endsAttempt = running.TryPeek(out _, out var time) && time <= schedule.Deadline.SinceStart;
+            now = endsAttempt ? time : schedule.Deadline.SinceStart;
+            if (now > end) break;
+
+            Step(endsAttempt ? End(running.Dequeue()) : None);
+        }
+
+        now = end;
+    }
+
+    private OutboxAttemptEnd End(OutboxAttempt<Work> attempt)
+    {
+        if (attempt.Number <= attempt.Item.Value.Failures) return new(attempt.Item.Key, IsHandled: false, "IOException");
+
+        outbox = outbox.Remove(attempt.Item.Key);
+        return new(attempt.Item.Key, IsHandled: true, None);
+    }
+
+    private void Step(Option<OutboxAttemptEnd> ended = default)
+    {
+        schedule = schedule.Step(new(new(now), startDate + now, outbox, MayStart: true, ended));
+        foreach (var attempt in schedule.Started)
+        {
+            starts.Add((attempt.Item, now.TotalSeconds));
+            running.Enqueue(attempt, now + TimeSpan.FromSeconds(attempt.Item.Value.Seconds));
+        }
+
+        maxRunning = Math.Max(maxRunning, running.Count);
+    }
+
+    /// <param name="Seconds">The duration of each attempt.</param>
+    /// <param name="Failures">The number of attempts that fail.</param>
+    private sealed record Work(double Seconds, int Failures = 0);
+}
