@@ -18,6 +18,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends libfaketime
       - run: .ci/nightly artifacts/nightly
         timeout-minutes: 330    # ends before the job does, so that the results so far are kept
       - name: Keep the results, and the recordings of failed simulations

@@ -4,13 +4,22 @@ using RxRaft.Hosting;
 
 namespace Orders;
 
-/// <summary>Stands for a mail server: each mail becomes a file. Its name is the key, so a repeated mail replaces itself.</summary>
-internal sealed class MailSender(IConfiguration settings) : IOutboxHandler<Mail>
+/// <summary>Stands for the mail servers: each mail becomes a file. Its name is the key, so a repeated mail replaces itself.</summary>
+/// <remarks>The server of a domain does not answer while the directory of the mails has a file <c>DOMAIN.down</c>.</remarks>
+internal sealed partial class MailSender(IConfiguration settings, ILogger<MailSender> logger) : IOutboxHandler<Mail>
 {
-    public Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken)
+    private static readonly TimeSpan ResponseTime = TimeSpan.FromSeconds(0.4);
+
+    public async Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken)
     {
-        var directory = Directory.CreateDirectory(settings["MailDirectory"] ?? "mails");
-        var path = Path.Combine(directory.FullName, $"{item.Key}.json");
-        return File.WriteAllTextAsync(path, JsonSerializer.Serialize(item.Value), cancellationToken);
+        LogCall(logger, item.Key, item.Receiver);
+        var directory = Directory.CreateDirectory(settings["MailDirectory"] ?? "mails").FullName;
+        do await Task.Delay(ResponseTime, cancellationToken);
+        while (File.Exists(Path.Combine(directory, $"{item.Receiver}.down")));
+
+        await File.WriteAllTextAsync(Path.Combine(directory, $"{item.Key}.json"), JsonSerializer.Serialize(item.Value), cancellationToken);
     }
+
+    [LoggerMessage(LogLevel.Information, "Sending {Key} to {Domain}")]
+    private static partial void LogCall(ILogger logger, string key, string? domain);
 }

@@ -1,3 +1,4 @@
+using OpenTelemetry.Metrics;
 using RxRaft.Hosting;
 using ShopNode = RxRaft.RaftNode<Orders.Book, Orders.Command, Orders.Order?>;
 
@@ -20,10 +21,16 @@ internal static class OrderService
     {
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddShop<MailSender>(builder.Configuration.GetSection("Raft"));
+        builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
+
+        // Only for a trial on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.
+        var allowsOperators = builder.Configuration.GetValue<bool>("AllowOperators");
+        builder.Services.AddAuthorizationBuilder().AddPolicy("anyone", policy => policy.RequireAssertion(_ => true));
 
         var app = builder.Build();
         app.UseRaftProblems();
-        app.MapRaft();
+        app.MapPrometheusScrapingEndpoint();
+        app.MapRaft(new() { OperatorPolicy = allowsOperators ? "anyone" : null });
         app.MapRaftFeed<Book, Command, Order?>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => item.Result);
 
         app.MapGet("/", () => Results.Stream(typeof(Shop).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
@@ -33,12 +40,14 @@ internal static class OrderService
         return app;
     }
 
-    private static async Task<IResult> PlaceAsync(ShopNode node, Guid id, string item, int seconds)
+    private static async Task<IResult> PlaceAsync(ShopNode node, Guid id, string item, int seconds, string email = Place.DefaultEmail)
     {
         if (item.Length is 0 or > MaxItemLength || seconds is < 1 or > MaxSeconds)
             return Results.Problem($"Give an item of 1 to {MaxItemLength} characters, and 1 to {MaxSeconds} seconds", statusCode: 400);
+        if (email.Split('@') is not [{ Length: > 0 and <= 64 }, var domain] || Uri.CheckHostName(domain) != UriHostNameType.Dns)
+            return Results.Problem($"Give an email address such as {Place.DefaultEmail}", statusCode: 400);
 
-        await node.ProposeAsync(new Place(id, item, TimeSpan.FromSeconds(seconds)));
+        await node.ProposeAsync(new Place(id, item, TimeSpan.FromSeconds(seconds), email));
         return Results.NoContent();
     }
 

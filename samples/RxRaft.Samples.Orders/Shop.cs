@@ -8,9 +8,9 @@ namespace Orders;
 [JsonConverter(typeof(JsonStringEnumConverter<Status>))]
 internal enum Status { Unpaid, Paid, Expired }
 
-internal sealed record Order(Guid Id, string Item, Status Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt);
+internal sealed record Order(Guid Id, string Item, Status Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email);
 
-internal sealed record Mail(Guid OrderId, Status Status, string Text);
+internal sealed record Mail(string To, Guid OrderId, Status Status, string Text);
 
 /// <summary>The replicated state.</summary>
 /// <param name="Unpaid">The deadlines of the unpaid orders, earliest first.</param>
@@ -22,7 +22,10 @@ internal sealed record Book(
 internal abstract record Command;
 
 /// <summary>The client chooses the id, so it can repeat the command at any replica.</summary>
-internal sealed record Place(Guid Id, string Item, TimeSpan PayWithin) : Command;
+internal sealed record Place(Guid Id, string Item, TimeSpan PayWithin, string Email = Place.DefaultEmail) : Command
+{
+    public const string DefaultEmail = "customer@example.com";
+}
 
 internal sealed record Pay(Guid Id) : Command;
 
@@ -43,8 +46,8 @@ internal sealed class Shop : JsonStateMachine<Book, Command, Order?>
         var now = context.WallClock;
         return command switch
         {
-            Place(var id, var item, var payWithin) when !book.Orders.ContainsKey(id) =>
-                Change(book, new(id, item, Status.Unpaid, now + payWithin, now), context),
+            Place(var id, var item, var payWithin, var email) when !book.Orders.ContainsKey(id) =>
+                Change(book, new(id, item, Status.Unpaid, now + payWithin, now, email), context),
 
             // After an outage, a payment can come before the timer that is overdue.
             Pay(var id) when FindUnpaid(book, id) is { } order =>
@@ -63,11 +66,14 @@ internal sealed class Shop : JsonStateMachine<Book, Command, Order?>
     private static (Book, Order) Change(Book book, Order order, ApplyContext context)
     {
         var deadline = (order.PayBy, order.Id);
-        var mail = new Mail(order.Id, order.Status, $"Your order of {order.Item}: {order.Status}");
+        var mail = new Mail(order.Email, order.Id, order.Status, $"Your order of {order.Item}: {order.Status}");
+
+        // The group keeps the mails of an order in their order. The receiver keeps a dead mail server from delaying other domains.
+        var domain = order.Email.Split('@')[^1].ToLowerInvariant();
         var changed = new Book(
             book.Orders.SetItem(order.Id, order),
             order.Status == Status.Unpaid ? book.Unpaid.Add(deadline) : book.Unpaid.Remove(deadline),
-            book.Unsent.Add(mail, context, group: $"{order.Id}"));
+            book.Unsent.Add(mail, context, group: $"{order.Id}", receiver: domain));
         return (changed, order);
     }
 }

@@ -84,6 +84,18 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    public void Mail_server_that_hangs_delays_no_other_domain_and_is_named_by_the_alarm()
+    {
+        for (var i = 1; i <= 40; i++) Propose(new Place(new($"{i:D8}{0:D24}"), "tea", 100 * Second, "a@dead.example"));
+        Propose(new Place(Id, "tea", 100 * Second));
+
+        cluster.RunFor(0.1 * Second);
+        Assert.Equal(Id, Assert.Single(mailServer.Mails.Values).OrderId);
+        cluster.RunFor(62 * Second);
+        Assert.Contains("'dead.example'", Assert.Single(cluster[Leader].Status.Alarms).Message);
+    }
+
+    [Fact]
     public void Projection_continues_at_another_node_after_its_stored_position()
     {
         var file = Path.GetTempFileName();
@@ -120,6 +132,7 @@ public sealed class ShopTests : IDisposable
         public Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken)
         {
             if (IsDown) throw new IOException("The mail server is down");
+            if (item.Value.To == "a@dead.example") return new TaskCompletionSource().Task;
 
             Mails.TryAdd(item.Key, item.Value);
             return Task.CompletedTask;

@@ -15,10 +15,12 @@ internal sealed class OrdersAudit
     /// <param name="orders">The state of the cluster, after all deadlines.</param>
     /// <param name="acknowledged">What clients were told: each order as unpaid, and some as paid.</param>
     /// <param name="otherResets">The resets that had another cause than the restart of everything.</param>
+    /// <param name="earlierProblems">What was found during the run.</param>
     public OrdersAudit(
         IReadOnlyList<ShopOrder> orders, IEnumerable<(Guid, string)> acknowledged, ShopProcesses shop, IReadOnlyList<ShopBrowser> browsers,
-        int otherResets)
+        int otherResets, IEnumerable<string> earlierProblems)
     {
+        problems.AddRange(earlierProblems);
         var final = orders.Select(order => (order.Id, order.Status)).ToList();
         var changes = final.Union(orders.Select(order => (order.Id, "Unpaid"))).ToList();
 
@@ -35,6 +37,8 @@ internal sealed class OrdersAudit
         if (otherResets > 0) problems.Add($"{otherResets} resets were not caused by the restart of everything");
         if (orders.Count(order => order.Status == "Paid" && order.ChangedAt >= order.PayBy) is > 0 and var late)
             problems.Add($"{late} orders were paid after their deadline");
+        if (orders.Count(order => order.ChangedAt < shop.StartedAt || order.ChangedAt > DateTimeOffset.UtcNow) is > 0 and var misdated)
+            problems.Add($"{misdated} orders have a date from the wrong clock");
         if (!orders.Any(order => order.Status == "Paid") || !orders.Any(order => order.Status == "Expired"))
             problems.Add("The run proves nothing: it needs both paid and expired orders");
     }

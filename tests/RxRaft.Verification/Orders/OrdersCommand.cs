@@ -7,9 +7,13 @@ namespace RxRaft.Verification;
 internal static class OrdersCommand
 {
     private const string Description = """
-        Runs the sample RxRaft.Samples.Orders under load. Kills leaders, followers and the projection, and once everything. Then
-        compares the mails, the server-sent events and the rows of the projection with the state of the cluster. Fails if one is
-        lost, an event is missing or repeated, an order expires early, or a reset has another cause. Takes about a minute.
+        Runs the sample RxRaft.Samples.Orders under load; the clock of its preferred leader is two hours ahead. While one mail server
+        is dead, hands over the leadership by SIGTERM, preference and transfer: no call of another server may be repeated or late,
+        and the alarms must be raised.
+        Then kills leaders, followers and the projection, and once everything. At the end, compares the mails, the
+        server-sent events and the rows of the projection with the state of the cluster. Fails if one is lost, an event is missing
+        or repeated, an order expires early or has a wrong date, or a reset has another cause.
+        Takes a few minutes. Needs Linux and libfaketime.
         """;
 
     public static Cli.Command Create()

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Generic;
 using System.Diagnostics;
 using System.IO;
 using System.Linq;
@@ -12,10 +13,11 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>Places and pays orders all the time, while processes are killed.</summary>
+/// <summary>Places and pays orders all the time, while the leadership is handed over and processes are killed.</summary>
 internal sealed class OrdersScenario(ShopProcesses shop)
 {
     private const int Customers = 6;
+    private const int Domains = 16;
     private const int Rounds = 3;
 
     private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(1.5);
@@ -25,11 +27,13 @@ internal sealed class OrdersScenario(ShopProcesses shop)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<(Guid, string)> acknowledged = [];
+    private readonly List<string> problems = [];
     private readonly ShopBrowser[] browsers = [.. ShopProcesses.Replicas.Select(replica => new ShopBrowser(shop, replica))];
 
     public async Task<OrdersAudit> RunAsync()
     {
         int[] all = [ShopProcesses.Projection, .. ShopProcesses.Replicas];
+        shop.SetDeadServer(isDead: true);
         foreach (var process in all) shop.Start(process);
         await WaitForReplicasAsync();
 
@@ -39,7 +43,11 @@ internal sealed class OrdersScenario(ShopProcesses shop)
         var buying = Task.WhenAll(Enumerable.Range(0, Customers).Select(_ => BuyAsync(stopCustomers.Token)));
         try
         {
-            await Observable.Timer(Uptime);
+            await HandOverAsync();
+            var metrics = await RepeatAsync(_ => shop.Http.GetStringAsync(shop.GetUrl(ShopProcesses.Preferred, "metrics")));
+            problems.AddRange(OutboxAudit.FindProblems(await ReadOrdersAsync(), metrics, shop));
+            shop.SetDeadServer(isDead: false);
+
             for (var round = 0; round < Rounds - 1; round++) await KillOneOfEachAsync();
 
             var resetsBefore = OrdersAudit.CountResets(shop, browsers);
@@ -57,6 +65,34 @@ internal sealed class OrdersScenario(ShopProcesses shop)
             await browsing;
         }
     }
+
+    private async Task HandOverAsync()
+    {
+        await WaitForLeaderAsync(ShopProcesses.Preferred);
+        Console.WriteLine($"Stopping the leader S{ShopProcesses.Preferred} with SIGTERM, and letting it return as the preferred leader");
+        await shop.TerminateAsync(ShopProcesses.Preferred);
+        shop.Start(ShopProcesses.Preferred);
+        await WaitForLeaderAsync(ShopProcesses.Preferred);
+
+        foreach (var target in new[] { ShopProcesses.Preferred + 1, ShopProcesses.Preferred })
+        {
+            Console.WriteLine($"Transferring the leadership to S{target}");
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });       // a drain outlasts the customers' timeout
+            using var response = await http.PutAsJsonAsync(shop.GetUrl(target, "raft/leader"), new { id = target });
+            if (!response.IsSuccessStatusCode) throw new DeployException($"No transfer: {await response.Content.ReadAsStringAsync()}");
+            await WaitForLeaderAsync(target);
+        }
+    }
+
+    /// <summary>Waits until a replica is the leader, and has had time for the mails that the hand-over has held up.</summary>
+    private async Task WaitForLeaderAsync(int replica)
+    {
+        await RepeatAsync(async _ => await FindLeaderAsync() == replica ? replica : throw new IOException($"S{replica} is not the leader"));
+        await Observable.Timer(4 * Uptime);
+    }
+
+    private async Task<ShopOrder[]> ReadOrdersAsync() =>
+        (await RepeatAsync(replica => shop.Http.GetFromJsonAsync<ShopOrder[]>(shop.GetUrl(replica, "orders"))))!;
 
     private async Task KillOneOfEachAsync()
     {
@@ -82,8 +118,9 @@ internal sealed class OrdersScenario(ShopProcesses shop)
     {
         for (var watch = Stopwatch.StartNew(); ; await Observable.Timer(TimeSpan.FromSeconds(1)))
         {
-            var orders = (await RepeatAsync(replica => shop.Http.GetFromJsonAsync<ShopOrder[]>(shop.GetUrl(replica, "orders"))))!;
-            var audit = new OrdersAudit(orders, acknowledged, shop, browsers, OrdersAudit.CountResets(shop, browsers) - allowedResets);
+            var orders = await ReadOrdersAsync();
+            var otherResets = OrdersAudit.CountResets(shop, browsers) - allowedResets;
+            var audit = new OrdersAudit(orders, acknowledged, shop, browsers, otherResets, problems);
             if (!audit.IsClean && watch.Elapsed < Patience / 2) continue;
 
             Console.WriteLine(
@@ -98,7 +135,8 @@ internal sealed class OrdersScenario(ShopProcesses shop)
         while (!stop.IsCancellationRequested)
         {
             var id = Guid.NewGuid();
-            await SendAsync(HttpMethod.Put, $"orders/{id}?item=tea&seconds={Random.Shared.Next(1, 5)}");
+            var domain = Random.Shared.Next(Domains) is > 0 and var number ? $"server{number}.example" : ShopProcesses.DeadDomain;
+            await SendAsync(HttpMethod.Put, $"orders/{id}?item=tea&seconds={Random.Shared.Next(1, 5)}&email=a@{domain}");
             acknowledged.Enqueue((id, "Unpaid"));
             await Observable.Timer(TimeSpan.FromMilliseconds(Random.Shared.Next(60)));
             if (Random.Shared.Next(2) == 0 && await SendAsync(HttpMethod.Post, $"orders/{id}/payment")) acknowledged.Enqueue((id, "Paid"));

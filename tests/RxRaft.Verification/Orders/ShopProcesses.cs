@@ -4,12 +4,13 @@ using System.Linq;
 using System.Net.Http;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using System.Threading.Tasks;
 using Microsoft.Data.Sqlite;
 
 namespace RxRaft.Verification;
 
 /// <summary>An order, as the sample sends it.</summary>
-internal sealed record ShopOrder(Guid Id, string Item, string Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt);
+internal sealed record ShopOrder(Guid Id, string Item, string Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email);
 
 /// <summary>The three replicas and the projection of the sample, and the files that they write.</summary>
 internal sealed class ShopProcesses(string program, string directory) : IDisposable
@@ -17,10 +18,18 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
     /// <summary>The number of the projection among the processes. The replicas have their ids.</summary>
     public const int Projection = 0;
 
+    /// <summary>The preferred leader. Its wall clock is two hours ahead.</summary>
+    public const int Preferred = 1;
+
+    public const string DeadDomain = "dead.example";
+
+    private readonly string fakeTimeLibrary = FindFakeTimeLibrary();
     private readonly int port = FreePorts.GetConsecutivePorts(7).Head;
     private readonly List<TestProcess>[] runs = [[], [], [], []];
 
     public static int[] Replicas => [1, 2, 3];
+
+    public DateTimeOffset StartedAt { get; } = DateTimeOffset.UtcNow;
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
 
@@ -28,11 +37,43 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
     public int ProjectionResets =>
         runs[Projection].SelectMany(run => run.GetLines()).Count(line => Regex.IsMatch(line, @"^Projection: reset \((?!Start)"));
 
+    private DirectoryInfo MailDirectory => Directory.CreateDirectory(Path.Combine(directory, "mails"));
+
     public Uri GetUrl(int replica, string path) => new($"http://127.0.0.1:{port + replica}/{path}");
 
-    public void Start(int process) => runs[process].Add(new(Programs.Dotnet(
-        program, process == Projection ? "--Projection=true" : $"--Replica={process}", $"--Data={directory}", $"--Port={port}",
-        "--StopWithParent=true", "--Raft:Snapshots:Entries=2000")));        // so that replicas restart from snapshots
+    public void Start(int process)
+    {
+        var command = Programs.Dotnet(
+            program, process == Projection ? "--Projection=true" : $"--Replica={process}", $"--Data={directory}", $"--Port={port}",
+            "--StopWithParent=true", "--Raft:Snapshots:Entries=2000",       // so that replicas restart from snapshots
+            $"--Raft:LeaderPriority={(process == Preferred ? 2 : 1)}", "--Raft:PreferredLeaderDelay=00:00:02",
+            "--Raft:OutboxAlarmAge=00:00:15", "--Logging:LogLevel:Orders.MailSender=Information", "--AllowOperators=true");
+        runs[process].Add(new(process != Preferred ? command : command.WithEnvironmentVariables(variables => variables
+            .Set(command.EnvironmentVariables).Set("LD_PRELOAD", fakeTimeLibrary).Set("FAKETIME", "+2h")
+            .Set("FAKETIME_DONT_FAKE_MONOTONIC", "1").Set("FAKETIME_FORCE_MONOTONIC_FIX", "0"))));
+    }
+
+    /// <summary>Sends SIGTERM, and waits for the end of the process.</summary>
+    /// <exception cref="DeployException">The process has failed.</exception>
+    public async Task TerminateAsync(int process)
+    {
+        var run = runs[process][^1];
+        await CliWrap.Cli.Wrap("sh").WithArguments(["-c", $"kill -TERM {run.Id}"]).ExecuteAsync();
+        if (await run.WaitForExit() is not 0 and var code) throw new DeployException($"Process {process} has ended with the code {code}");
+    }
+
+    /// <summary>Lets the mail server of <see cref="DeadDomain"/> hang, or answer again.</summary>
+    public void SetDeadServer(bool isDead)
+    {
+        var marker = Path.Combine(MailDirectory.FullName, $"{DeadDomain}.down");
+        if (isDead) File.WriteAllText(marker, "");
+        else File.Delete(marker);
+    }
+
+    /// <summary>Returns each call of a mail server so far, from the logs.</summary>
+    public IEnumerable<(string Key, string Domain)> ReadMailCalls() => runs.SelectMany(all => all).SelectMany(run => run.GetLines())
+        .Select(line => Regex.Match(line, @"Sending (\S+) to (\S+)")).Where(call => call.Success)
+        .Select(call => (call.Groups[1].Value, call.Groups[2].Value));
 
     /// <exception cref="DeployException">The process had ended by itself.</exception>
     public void Kill(int process)
@@ -46,7 +87,7 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
     public List<(Guid Order, string Status)> ReadMails()
     {
         var mails = new List<(Guid, string)>();
-        foreach (var file in Directory.CreateDirectory(Path.Combine(directory, "mails")).EnumerateFiles().Where(file => file.Length > 0))
+        foreach (var file in MailDirectory.EnumerateFiles("*.json").Where(file => file.Length > 0))
         {
             var mail = JsonElement.Parse(File.ReadAllBytes(file.FullName));
             mails.Add((mail.GetProperty("OrderId").GetGuid(), mail.GetProperty("Status").GetString()!));
@@ -76,4 +117,9 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
             File.WriteAllLines(Path.Combine(directory, $"{process}.log"), runs[process].SelectMany(run => run.GetLines()));
         }
     }
+
+    private static string FindFakeTimeLibrary() =>
+        (OperatingSystem.IsLinux() ? Directory.EnumerateDirectories("/usr/lib").Append("/usr/lib").Append("/usr/lib64") : [])
+            .Select(folder => Path.Combine(folder, "faketime", "libfaketimeMT.so.1")).FirstOrDefault(File.Exists)
+        ?? throw new DeployException("The wrong clock needs Linux and libfaketime: run 'apt-get install libfaketime'");
 }
