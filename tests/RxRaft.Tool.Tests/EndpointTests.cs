@@ -95,6 +95,7 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         builder.WebHost.UseKestrelCore().UseUrls(otherUrl).ConfigureKestrel(server => server.Limits.MinResponseDataRate = null);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromHours(1));
         builder.Configuration.AddCommandLine(["Raft:Cluster=test", "Raft:Id=1", $"Raft:Listen={address}", $"Raft:Peers:1={address}"]);
+        builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), ListStateMachine.Instance);
         builder.Services.AddAuthorization().AddAuthorizationBuilder().AddPolicy("allow", policy => policy.RequireAssertion(_ => true));
         await using var app = builder.Build();
