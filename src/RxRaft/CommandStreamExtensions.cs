@@ -73,7 +73,7 @@ public static class CommandStreamExtensions
 
     /// <summary>
     /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
-    /// once, however often it runs, in whichever process, and however its earlier runs have ended.
+    /// once, even if the stream runs again after a failure or in another process.
     /// </summary>
     /// <param name="node">Any node.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
@@ -105,7 +105,7 @@ public static class CommandStreamExtensions
 
     /// <summary>
     /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
-    /// once, however often it runs, in whichever process, and however its earlier runs have ended.
+    /// once, even if the stream runs again after a failure or in another process.
     /// </summary>
     /// <param name="node">Any node.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>

@@ -87,7 +87,7 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         }
     }
 
-    /// <summary>Handles an item that would fail again after each reconnection. A reset passes it, and contains its effect.</summary>
+    /// <summary>Handles an item that would fail again after each reconnection. A reset skips it, and contains its effect.</summary>
     /// <returns>False if no reset can help, because the item was the first reset.</returns>
     private bool Recover(Exception failure, FeedPosition? after, EventWriter events)
     {

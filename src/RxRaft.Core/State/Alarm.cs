@@ -69,7 +69,9 @@ public enum AlarmKind
     /// <summary>A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 remains the leader, so no node runs leader work.</summary>
     NoLeaderWork = 25,
 
-    /// <summary>Leader work has failed for good, has kept failing for a minute, or still runs 10 s after its cancellation.</summary>
+    /// <summary>
+    /// Leader work has failed and was not started again, has kept failing for a minute, or still runs 10 s after its cancellation.
+    /// </summary>
     LeaderWorkStuck = 26,
 
     /// <summary>Writes, or the answers of other nodes, usually take too long for the election timeout. The message has the times.</summary>

@@ -21,6 +21,7 @@ public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTim
     /// <remarks>
     /// It comes from a wall clock with which a majority of the voters agrees within 2 s, so one wrong clock of three does no harm. It can
     /// go backwards, and it advances while the whole cluster is down. Measure durations with <see cref="ElapsedTime"/>.
+    /// If the leader has seen no agreement since its start, the date may be wrong: see <see cref="AlarmKind.WallClockDisagrees"/>.
     /// </remarks>
     public DateTimeOffset WallClock { get; init; }
 

@@ -17,7 +17,7 @@ public interface IOutboxHandler<T>
     /// <remarks>
     /// Called only while the node holds the leader's lease, outside the thread pool, so it may block. Each call has a new scope of
     /// services. Up to <see cref="RaftOptions.OutboxConcurrency"/> calls run at the same time. To give up an item that can never
-    /// succeed, return.
+    /// succeed, return before the token is cancelled.
     /// </remarks>
     Task HandleAsync(OutboxItem<T> item, Term term, CancellationToken cancellationToken);
 }

@@ -47,8 +47,8 @@ internal static class MissingMembers
 
     /// <summary>Adds the remedy to the exception of System.Text.Json, which names the type and the members.</summary>
     public static JsonException Explain(JsonException failure) => new(
-        $"{failure.Message} Another version wrote this data. Declare a new member as nullable, with the default null, "
-            + "and leave it null in InitialState. "
+        $"{failure.Message} Probably another version of the program wrote this data. "
+            + "Declare a new member as nullable, with the default null, and leave it null in InitialState. "
             + "Raise MaxFeatureLevel, use the member only from that level on, and set it in UpgradeState if it belongs to the state",
         failure);
 
