@@ -66,7 +66,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     public void OnApplied(in AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
         var isUpgrade = isConfiguration && !IsSame(Window.Latest.State, state);
-        var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length) : 0;
+        var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
         Window.Append(command, resultSize, entry, state, isUpgrade);
         Signal.Raise();
     }

@@ -16,6 +16,9 @@ internal sealed class ObjectSizes
 
     private const int MaxIdleCapacity = 1_024;
 
+    /// <summary>Enough for the collections of a state in nested records, and for the first levels of their trees.</summary>
+    private const int MaxMembers = 256;
+
     private static readonly ConditionalWeakTable<Type, Layout> Layouts = [];
 
     private readonly Stack<(object Value, Layout Layout)> unread = new();
@@ -36,6 +39,29 @@ internal sealed class ObjectSizes
         unread.Clear();
         if (unread.Capacity > MaxIdleCapacity) unread.TrimExcess();
         return Math.Min(total, limit);
+    }
+
+    /// <summary>Like <see cref="Measure"/>, but stops at an owner and at the objects that are nearest to it.</summary>
+    public long MeasureOutside(object? owner, object? value, bool isInline, long limit)
+    {
+        counted = new(FindMembers(owner).Take(MaxMembers), ReferenceEqualityComparer.Instance);
+        return Measure(value, isInline, limit);
+    }
+
+    /// <summary>Breadth first, from the owner itself. Endless if there is a cycle.</summary>
+    private static IEnumerable<object> FindMembers(object? owner)
+    {
+        var found = new Queue<object?>([owner]);
+        while (found.TryDequeue(out var member))
+        {
+            if (member is null or MemberInfo) continue;
+
+            yield return member;
+            var layout = GetLayout(member.GetType());
+            foreach (var (field, _) in layout.References) found.Enqueue(field.GetValue(member));
+            if (member is Array array && layout.CanRefer)
+                foreach (var element in array.Cast<object?>().Take(MaxMembers / 8)) found.Enqueue(element);
+        }
     }
 
     private static Layout GetLayout(Type type) => Layouts.GetValue(type, CreateLayout);

@@ -8,6 +8,7 @@ public sealed class ResultSizeTests
     private const int Window = 8 << 20;
 
     private readonly ResultSizes<object?> sizes = new(Window, usesAllocations: true);
+    private ImmutableList<string> names = [];
 
     [Fact]
     public void Size_is_what_the_runtime_has_allocated_for_the_objects()
@@ -56,10 +57,47 @@ public sealed class ResultSizeTests
     [Fact]
     public void Garbage_of_a_command_does_not_count() => Assert.InRange(Apply(() => new string('x', Window)[..10]), 20, 100);
 
+    [Fact]
+    public void Member_of_the_state_does_not_count_the_garbage_of_earlier_commands()
+    {
+        names = [.. Enumerable.Repeat("", 200_000)];
+        foreach (var count in new[] { 10_000, 2_000, 10_000 })
+        {
+            Rename(count);
+            Assert.InRange(Apply(() => Tuple(names)), 0, 50_000);
+        }
+    }
+
+    [Fact]
+    public void Commands_count_what_they_replace_until_the_result_with_the_old_version_has_left_the_window()
+    {
+        names = [.. Enumerable.Repeat("", 10_000)];
+        Rename(10_000);
+        Apply(() => names);
+
+        Assert.InRange(Rename(1_000), 1_000_000, 2_500_000);
+        Rename(10_000);
+        Assert.InRange(Rename(1_000), 0, 50_000);
+    }
+
+    [Fact]
+    public void Value_that_a_command_removes_from_the_state_counts_in_full()
+    {
+        names = [.. Enumerable.Repeat("", 1_000)];
+        Rename(1_000);
+        var removed = names;
+        names = [];
+
+        Assert.InRange(Apply(() => removed), 1_000_000, 1_100_000);
+        Assert.InRange(Apply(() => new string('x', 100_000).Length), 0, 100);
+    }
+
+    private int Rename(int count) => Enumerable.Range(0, count).Sum(i => Apply(() => (names = names.SetItem(i, new('x', 500))).Count));
+
     private int Apply(Func<object?> command)
     {
         sizes.Start();
-        return sizes.Measure(command(), commandBytes: 0);
+        return sizes.Measure(command(), commandBytes: 0, state: (Version: 1, Tuple(names)));
     }
 
     private abstract record Named(string Name);
