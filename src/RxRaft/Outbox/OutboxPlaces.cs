@@ -9,29 +9,49 @@ internal readonly record struct OutboxTicket(MonotonicTime Time, long Number, st
 }
 
 /// <summary>The items that wait behind each other: those of one receiver.</summary>
-/// <remarks>Of items without a receiver it is only known whether they have failed, so they form two lanes by that.</remarks>
-internal readonly record struct OutboxLane(string? Receiver, bool IsForRetries)
+/// <remarks>Of items without a receiver it is only known whether and how they have failed, so they form three lanes by that.</remarks>
+internal readonly record struct OutboxLane(string? Receiver, bool IsForRetries, bool IsForSlowFailures)
 {
-    public static OutboxLane For(string? receiver, int failures) => new(receiver, receiver is null && failures > 0);
+    public static OutboxLane For(string? receiver, int failures, bool hasFailedSlowly) =>
+        receiver is null ? new(null, failures > 0, hasFailedSlowly) : new(receiver, IsForRetries: false, IsForSlowFailures: false);
 }
 
 /// <summary>Shares the places for attempts between the lanes of an outbox. Immutable; each operation takes logarithmic time.</summary>
 /// <remarks>
 /// A free place goes to the lane that has the fewest, and not to one that has more places than are free. So lanes whose attempts hang
-/// leave room for others (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998).
+/// leave room for others (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). That room
+/// shrinks with their number, so lanes whose last attempt has failed slowly get no place while they have half of all places together.
 /// </remarks>
-internal sealed record OutboxPlaces(int FreeCount, int LaneLimit)
+internal sealed record OutboxPlaces(int Count, int LaneLimit)
 {
+    private int FreeCount { get; init; } = Count;
+
+    /// <summary>The number of places that hanging lanes have.</summary>
+    private int HangingCount { get; init; }
+
     private ImmutableDictionary<OutboxLane, LaneState> Lanes { get; init; } = ImmutableDictionary<OutboxLane, LaneState>.Empty;
 
-    /// <summary>The first ticket of each lane that is below its limit, with the number of the lane's places.</summary>
+    /// <summary>The first ticket of each lane that is below its limit and does not hang, with the number of the lane's places.</summary>
     private ImmutableSortedSet<(int Taken, OutboxTicket Ticket)> Candidates { get; init; } = [];
 
-    /// <summary>Returns the key of the item that gets a place now.</summary>
-    public Option<string> FindNext() =>
-        FreeCount > 0 && !Candidates.IsEmpty && Candidates.Min.Taken <= FreeCount ? Some(Candidates.Min.Ticket.Key) : None;
+    /// <summary>The same for the lanes that hang.</summary>
+    private ImmutableSortedSet<(int Taken, OutboxTicket Ticket)> HangingCandidates { get; init; } = [];
 
-    public OutboxPlaces Enqueue(OutboxLane lane, OutboxTicket ticket) => Change(lane, old => old with { Queue = old.Queue.Add(ticket) });
+    /// <summary>Returns the key of the item that gets a place now.</summary>
+    public Option<string> FindNext()
+    {
+        var admitsHanging = !HangingCandidates.IsEmpty && HangingCount < Math.Max(1, Count / 2);
+        var candidates = admitsHanging ? Candidates.Add(HangingCandidates.Min) : Candidates;
+        return FreeCount > 0 && !candidates.IsEmpty && candidates.Min.Taken <= FreeCount ? Some(candidates.Min.Ticket.Key) : None;
+    }
+
+    /// <remarks>An idle lane is forgotten, so the last attempt of its next item tells whether it hangs.</remarks>
+    public OutboxPlaces Enqueue(OutboxLane lane, OutboxTicket ticket, bool hasFailedSlowly) =>
+        Change(lane, old => old with { Queue = old.Queue.Add(ticket), Hangs = old.IsIdle ? hasFailedSlowly : old.Hangs });
+
+    /// <summary>Notes how an attempt has ended. Without a receiver, that says nothing about the other items of its lane.</summary>
+    public OutboxPlaces OnAttemptEnded(OutboxLane lane, bool hasFailedSlowly) =>
+        lane.Receiver is null || Lanes[lane].Hangs == hasFailedSlowly ? this : Change(lane, old => old with { Hangs = hasFailedSlowly });
 
     public OutboxPlaces Remove(OutboxLane lane, OutboxTicket ticket) => Change(lane, old => old with { Queue = old.Queue.Remove(ticket) });
 
@@ -52,19 +72,28 @@ internal sealed record OutboxPlaces(int FreeCount, int LaneLimit)
     {
         var before = Lanes.GetValueOrDefault(lane, LaneState.Empty);
         var after = change(before);
-        var others = IsCandidate(before) ? Candidates.Remove((before.Taken, before.Queue.Min)) : Candidates;
         return this with
         {
             FreeCount = FreeCount + before.Taken - after.Taken,
-            Lanes = after is { Taken: 0, Queue.IsEmpty: true } ? Lanes.Remove(lane) : Lanes.SetItem(lane, after),
-            Candidates = IsCandidate(after) ? others.Add((after.Taken, after.Queue.Min)) : others,
+            HangingCount = HangingCount - (before.Hangs ? before.Taken : 0) + (after.Hangs ? after.Taken : 0),
+            Lanes = after.IsIdle ? Lanes.Remove(lane) : Lanes.SetItem(lane, after),
+            Candidates = Update(Candidates, hangs: false),
+            HangingCandidates = Update(HangingCandidates, hangs: true),
         };
+
+        ImmutableSortedSet<(int, OutboxTicket)> Update(ImmutableSortedSet<(int, OutboxTicket)> candidates, bool hangs)
+        {
+            var others = before.Hangs == hangs && IsCandidate(before) ? candidates.Remove((before.Taken, before.Queue.Min)) : candidates;
+            return after.Hangs == hangs && IsCandidate(after) ? others.Add((after.Taken, after.Queue.Min)) : others;
+        }
     }
 
     private bool IsCandidate(LaneState lane) => !lane.Queue.IsEmpty && lane.Taken - lane.Exempt < LaneLimit;
 
-    private sealed record LaneState(ImmutableSortedSet<OutboxTicket> Queue, int Taken, int Exempt)
+    private sealed record LaneState(ImmutableSortedSet<OutboxTicket> Queue, int Taken, int Exempt, bool Hangs)
     {
-        public static readonly LaneState Empty = new([], 0, 0);
+        public static readonly LaneState Empty = new([], 0, 0, Hangs: false);
+
+        public bool IsIdle => Taken == 0 && Queue.IsEmpty;
     }
 }

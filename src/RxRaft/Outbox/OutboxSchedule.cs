@@ -13,6 +13,7 @@ namespace RxRaft;
 internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
 {
     /// <summary>After this time, an item without a receiver lets the next one start, which may be for another receiver.</summary>
+    /// <remarks>A later failure is slow. That includes the timeouts of the handler itself, which are often shorter than ours.</remarks>
     private static readonly TimeSpan SlowAttemptTime = TimeSpan.FromSeconds(1);
 
     /// <summary>A failed retry keeps its place this long. In a large backlog some retry is always due, and they would spin.</summary>
@@ -130,11 +131,11 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
 
         return entry.Due.Time > Now
             ? this with { Pauses = Pauses.Add(entry.Due) }
-            : this with { Places = Places.Enqueue(entry.Lane, entry.Due) };
+            : this with { Places = Places.Enqueue(entry.Lane, entry.Due, entry.HasFailedSlowly) };
     }
 
     private OutboxSchedule<T> OnPauseEnded(OutboxTicket due) =>
-        this with { Pauses = Pauses.Remove(due), Places = Places.Enqueue(Entries[due.Key].Lane, due) };
+        this with { Pauses = Pauses.Remove(due), Places = Places.Enqueue(Entries[due.Key].Lane, due, Entries[due.Key].HasFailedSlowly) };
 
     private OutboxSchedule<T> Start(Entry entry)
     {
@@ -153,11 +154,13 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
     private OutboxSchedule<T> OnAttemptEnded(OutboxAttemptEnd end)
     {
         var place = Running[end.Key];
-        if (!Entries.TryGetValue(end.Key, out var entry)) return Release(place);
+        var hasFailedSlowly = !end.IsHandled && end.Failure.IsSome && Now - place.Since >= SlowAttemptTime;
+        var next = this with { Places = Places.OnAttemptEnded(place.Entry.Lane, hasFailedSlowly) };
+        if (!Entries.TryGetValue(end.Key, out var entry)) return next.Release(place);
 
         var due = entry.Due with { Time = Now + Settings.GetRetryDelay(entry.Failures + 1) };
         var failed = entry with { Due = due, Failures = entry.Failures + 1, IsHandled = end.IsHandled, Failure = end.Failure };
-        var next = this with { Entries = Entries.SetItem(end.Key, failed) };
+        next = next with { Entries = Entries.SetItem(end.Key, failed with { HasFailedSlowly = hasFailedSlowly }) };
         return entry.Failures == 0
             ? next.Release(place)
             : next.SetPlace(place with { HasEnded = true }, MonotonicTime.Min(due.Time, Now + Cooldown));
@@ -219,9 +222,9 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
     /// <summary>An item, and what this node knows about its attempts in this lease.</summary>
     private sealed record Entry(
         OutboxItem<T> Item, OutboxTicket Arrival, OutboxTicket Due, int Failures = 0, bool IsHandled = false,
-        Option<string> Failure = default)
+        Option<string> Failure = default, bool HasFailedSlowly = false)
     {
-        public OutboxLane Lane => OutboxLane.For(Item.Receiver, Failures);
+        public OutboxLane Lane => OutboxLane.For(Item.Receiver, Failures, HasFailedSlowly);
     }
 
     /// <summary>The place of an attempt, with the entry as it was at the start.</summary>

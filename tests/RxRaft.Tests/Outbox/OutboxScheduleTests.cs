@@ -111,6 +111,54 @@ public sealed class OutboxScheduleTests
     }
 
     [Fact]
+    public void Without_names_quick_failures_are_retried_on_time_while_an_item_hangs_each_second()
+    {
+        EachSecond(900, () => Add(Hanging));
+        var key = Add(new(0, Failures: 3));
+        EachSecond(10, () => Add(Hanging));
+
+        Assert.Equal([900, 901, 903, 907], GetStartTimes(key));
+    }
+
+    [Theory]
+    [InlineData(20, 60)]
+    [InlineData(30, 60)]
+    [InlineData(30, 10)]
+    public void Receivers_that_time_out_leave_another_its_throughput(int receivers, int timeout)
+    {
+        for (var dead = 0; dead < receivers; dead++, Run(7)) Add(Hanging with { Seconds = timeout }, $"{dead}", count: 50);
+        Run(120);
+        EachSecond(120, () => Add(new(0.4), "healthy", count: 30));
+
+        Assert.DoesNotContain(outbox.Items, item => item.Receiver == "healthy");
+    }
+
+    [Fact]
+    public void Thousand_dead_receivers_with_one_item_each_share_half_of_the_places()
+    {
+        for (var dead = 0; dead < 1000; dead++, Run(1)) Add(Hanging, $"{dead}");
+        Run(120);
+        maxRunning = 0;
+        Run(600);
+
+        Assert.Equal(128, maxRunning);
+        Assert.Equal(1000, starts.Where(start => start.At > 1120).DistinctBy(start => start.Item.Key).Count());
+        Assert.Equal(Add(Healthy, "healthy"), starts[^1].Item.Key);
+    }
+
+    [Fact]
+    public void Receiver_that_recovers_no_longer_shares_the_places_of_those_that_hang()
+    {
+        for (var dead = 0; dead < 100; dead++) Add(Hanging, $"{dead}", count: 20);
+        Run(130);
+        Add(Hanging, "recovering", count: 16);
+        Add(Healthy, "recovering", count: 1000);
+        Run(130);
+
+        Assert.DoesNotContain(outbox.Items, item => item.Value == Healthy);
+    }
+
+    [Fact]
     public void Without_names_an_item_waits_a_second_for_each_16_that_hang_before_it()
     {
         Add(Hanging, count: 100);
