@@ -1,3 +1,4 @@
+using System.Net;
 using OpenTelemetry.Metrics;
 using RxRaft.Hosting;
 using ShopNode = RxRaft.RaftNode<Orders.Book, Orders.Command, Orders.Order?>;
@@ -25,12 +26,13 @@ internal static class OrderService
 
         // Only for a trial on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.
         var allowsOperators = builder.Configuration.GetValue<bool>("AllowOperators");
-        builder.Services.AddAuthorizationBuilder().AddPolicy("anyone", policy => policy.RequireAssertion(_ => true));
+        builder.Services.AddAuthorizationBuilder()
+            .AddPolicy("local", policy => policy.RequireAssertion(context => context.Resource is HttpContext http && IsLocal(http)));
 
         var app = builder.Build();
         app.UseRaftProblems();
         app.MapPrometheusScrapingEndpoint();
-        app.MapRaft(new() { OperatorPolicy = allowsOperators ? "anyone" : null });
+        app.MapRaft(new() { OperatorPolicy = allowsOperators ? "local" : null });
         app.MapRaftFeed<Book, Command, Order?>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => item.Result);
 
         app.MapGet("/", () => Results.Stream(typeof(Shop).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
@@ -38,6 +40,16 @@ internal static class OrderService
         app.MapPut("/orders/{id}", PlaceAsync);
         app.MapPost("/orders/{id}/payment", PayAsync);
         return app;
+    }
+
+    /// <summary>The host counts too, because a foreign page in a local browser can point its own name here (DNS rebinding).</summary>
+    public static bool IsLocal(HttpContext http)
+    {
+        var host = http.Request.Host.Host;
+        var isLocalHost = IPAddress.TryParse(host, out var address)
+            ? IPAddress.IsLoopback(address)
+            : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        return isLocalHost && http.Connection.RemoteIpAddress is { } peer && IPAddress.IsLoopback(peer);
     }
 
     private static async Task<IResult> PlaceAsync(ShopNode node, Guid id, string item, int seconds, string email = Place.DefaultEmail)
