@@ -26,24 +26,33 @@ internal sealed class ObserverThreads : ObserverScheduler
     private readonly Queue<Action> paused = new();              // their pause is over
     private readonly List<AutoResetEvent> idleThreads = [];     // the last one is woken first, so that the others can end
     private readonly IScheduler timer;
-    private readonly Action<Thread> start;
+    private readonly ThreadStarter starter;
     private readonly Func<bool> hasRoom;
     private int threadCount;
     private bool isThreadOnItsWay;
     private bool isTimerSet;
 
     /// <param name="timer">Ends the pauses, and tries again to start a thread.</param>
-    /// <param name="start">Starts a thread, or throws as <see cref="Thread.Start()"/> does.</param>
+    /// <param name="starter">Starts the threads.</param>
     /// <param name="hasRoom">Whether the process can spare a thread.</param>
-    public ObserverThreads(IScheduler timer, Action<Thread> start, Func<bool> hasRoom)
+    public ObserverThreads(IScheduler timer, ThreadStarter starter, Func<bool> hasRoom)
     {
-        (this.timer, this.start, this.hasRoom) = (timer, start, hasRoom);
+        (this.timer, this.starter, this.hasRoom) = (timer, starter, hasRoom);
         lock (gate) SetTimer();         // so that the timer has its thread before threads run out
     }
 
     public static ObserverThreads Instance { get; } = new(
-        new DedicatedThreadScheduler("raft observers' timer"), thread => thread.UnsafeStart(),
+        new DedicatedThreadScheduler("raft observers' timer"), ThreadStarter.Instance,
         () => ProcessHeadroom.FindShortage(Headroom.ForNode) is null);
+
+    /// <summary>Runs the handlers of outboxes. They cannot take the threads that their cancellation, alarms, logs and feeds need.</summary>
+    public static ObserverThreads ForHandlers { get; } =
+        new(Instance.timer, ThreadStarter.Instance, () => ProcessHeadroom.FindShortage(Headroom.AfterHandler) is null)
+        {
+            ThreadName = "raft outbox",
+        };
+
+    private string ThreadName { get; init; } = "raft observers";
 
     public override bool IsConcurrent => true;
 
@@ -109,17 +118,10 @@ internal sealed class ObserverThreads : ObserverScheduler
     private bool TryStartThread()
     {
         if (threadCount >= ReservedThreads && !hasRoom()) return false;
+        if (!starter.TryStart(new(RunThread) { IsBackground = true, Name = ThreadName })) return false;
 
-        try
-        {
-            start(new(RunThread) { IsBackground = true, Name = "raft observers" });
-            threadCount++;
-            return true;
-        }
-        catch (Exception failure) when (failure is OutOfMemoryException or ThreadStartException)
-        {
-            return false;
-        }
+        threadCount++;
+        return true;
     }
 
     private void RunThread()

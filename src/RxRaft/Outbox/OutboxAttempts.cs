@@ -6,8 +6,8 @@ namespace RxRaft;
 
 /// <summary>Makes the attempts of an outbox during one lease. Thread-safe.</summary>
 /// <remarks>
-/// Handlers and the callbacks of their tokens run on the observer threads, where one that blocks delays no other. On the thread pool, a
-/// few such handlers would delay the whole process.
+/// Handlers run on threads of their own, where one that blocks delays no other. On the thread pool, a few such handlers would delay the
+/// whole process. The observer threads cancel their tokens, which must also work when the handlers can get no more threads.
 /// </remarks>
 internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan timeout, CancellationToken leaseLost)
 {
@@ -21,7 +21,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
 
     public void Start(OutboxAttempt<T> attempt, Action<OutboxAttemptEnd> onEnded)
     {
-        if (node.Threads.Observers.IsConcurrent) new HandlerContext(node.Threads.Observers).Post(_ => Run(), null);
+        if (node.Threads.Observers.IsConcurrent) new HandlerContext(ObserverThreads.ForHandlers).Post(_ => Run(), null);
         else node.Threads.LeaderWork.Schedule(Run);
 
         void Run() => _ = RunAsync(attempt, onEnded);
@@ -63,13 +63,17 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         try
         {
             await Handle(item, term, cancellation.Token).ContinueInline();
-
-            // Many handlers catch their cancellation and return, so such a return does not show that the work is done.
-            cancellation.Token.ThrowIfCancellationRequested();
         }
         catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)
         {
             throw new TimeoutException($"The handler did not finish within {timeout}", cancelled);
+        }
+
+        // Many handlers catch their cancellation and return, so such a return does not show that the work is done.
+        if (cancellation.IsCancellationRequested)
+        {
+            throw new TimeoutException(
+                $"The handler returned after its timeout of {timeout}. Its work may be done, and will be repeated: raise OutboxTimeout");
         }
 
         void Cancel() => node.Threads.Observers.Run(() => LostTokens.CancelAndIgnoreFailures(cancellation));
@@ -85,7 +89,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         return removal.WaitAsync(leaseLost);
     }
 
-    /// <summary>Brings the code after an <c>await</c> of a handler back to the observer threads, because it may block, too.</summary>
+    /// <summary>Brings the code after an <c>await</c> of a handler back to the handlers' threads, because it may block, too.</summary>
     private sealed class HandlerContext(ObserverScheduler threads) : SynchronizationContext
     {
         public override void Post(SendOrPostCallback d, object? state) => threads.Run(() =>

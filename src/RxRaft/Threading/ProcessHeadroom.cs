@@ -11,7 +11,10 @@ internal readonly record struct Headroom(long Descriptors, long Threads)
 {
     public static readonly Headroom Unlimited = new(int.MaxValue, int.MaxValue);
 
-    /// <summary>What a new subscriber must leave free. Subscribers are refused first, so that those already there can be served.</summary>
+    /// <summary>What a new thread for outbox handlers must leave free. It is the most, because their items can wait.</summary>
+    public static readonly Headroom AfterHandler = new(Descriptors: 160, Threads: 32);
+
+    /// <summary>What a new subscriber must leave free. New ones are refused early, so that those already there can be served.</summary>
     public static readonly Headroom AfterSubscriber = new(Descriptors: 128, Threads: 24);
 
     /// <summary>What a new remote client or observer thread must leave free, for the log, the peers and the thread pool.</summary>
@@ -40,6 +43,7 @@ internal static class ProcessHeadroom
     public static string? FindShortage(Headroom reserve)
     {
         if (!OperatingSystem.IsLinux()) return null;
+        if (ThreadStarter.Instance.Headroom.FindShortage(reserve) is { } failedStart) return failedStart;
 
         lock (Gate)
         {

@@ -158,6 +158,44 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public void Return_after_the_timeout_is_reported_with_its_consequence_and_remedy()
+    {
+        using var post = new OutboxCluster(
+            delivery => delivery.Sleep(4, obeysToken: false),
+            configure: options => (options.OutboxTimeout, options.OutboxAlarmAge) = (TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(6)));
+
+        var alarm = Assert.Single(post.Add("a").Run(7).Leader.Status.Alarms);
+
+        Assert.Contains("may be done, and will be repeated: raise OutboxTimeout", alarm.Message);
+    }
+
+    [Fact]
+    public async Task Handler_that_blocks_is_cancelled_by_threads_that_no_handler_can_take()
+    {
+        var names = new TaskCompletionSource<(string?, string?)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services
+            .Configure<RaftOptions>(options => options.OutboxTimeout = TimeSpan.FromMilliseconds(200))
+            .AddScoped(_ => new TestHandler((_, _, token) => Block(token)))
+            .AddRaft(raft, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key)));
+
+        await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>().ProposeAsync(new(["a"]));
+
+        Assert.Equal(("raft outbox", "raft observers"), await names.Task.WaitAsync(TestHosts.MaxWait));
+
+        Task Block(CancellationToken token)
+        {
+            var handler = Thread.CurrentThread;
+            token.Register(() =>
+            {
+                // If the token was cancelled already, the next attempt reports.
+                if (Thread.CurrentThread != handler) names.TrySetResult((handler.Name, Thread.CurrentThread.Name));
+            });
+            token.WaitHandle.WaitOne(TestHosts.MaxWait);
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
     public void Handlers_that_never_return_keep_only_the_places_of_their_receiver_also_in_the_next_lease()
     {
         using var post = new OutboxCluster(

@@ -14,7 +14,7 @@ public sealed class ThreadShortageTests
     public async Task Observer_waits_until_a_thread_can_be_started()
     {
         var (timer, hasRun, attempts) = (new HistoricalScheduler(), new TaskCompletionSource(), 0);
-        var observers = new ObserverThreads(timer, Start, hasRoom: () => true);
+        var observers = new ObserverThreads(timer, new(Start, () => 0), hasRoom: () => true);
 
         observers.Run(hasRun.SetResult);
         timer.AdvanceBy(TimeSpan.FromSeconds(1));
@@ -33,7 +33,7 @@ public sealed class ThreadShortageTests
     {
         var (threads, refused) = (new List<Thread>(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         var (remaining, done) = (50, new TaskCompletionSource());
-        var observers = new ObserverThreads(new HistoricalScheduler(), Start, Refuse);
+        var observers = new ObserverThreads(new HistoricalScheduler(), new(Start, () => 0), Refuse);
 
         for (var i = 0; i < 50; i++) observers.Run(BlockUntilRefusal);
 
@@ -56,6 +56,21 @@ public sealed class ThreadShortageTests
             refused.TrySetResult();
             return false;
         }
+    }
+
+    [Fact]
+    public void Failed_start_is_a_shortage_for_five_seconds()
+    {
+        var now = 0L;
+        var starter = new ThreadStarter(_ => throw new InsufficientMemoryException(), () => now);
+        Assert.Equal(Headroom.Unlimited, starter.Headroom);
+
+        new ObserverThreads(new HistoricalScheduler(), starter, hasRoom: () => true).Run(() => { });
+
+        now = 4_999;
+        Assert.Contains("short of threads", starter.Headroom.FindShortage(Headroom.AfterSubscriber));
+        now = 5_000;
+        Assert.Equal(Headroom.Unlimited, starter.Headroom);
     }
 
     [Theory]
