@@ -13,11 +13,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
 {
     private readonly RaftClient<TCommand, TResult> client;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
-    private readonly StateMachineProgress progress = new();
+    private readonly StateMachineProgress progress;
 
     internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
     {
         StateMachine = stateMachine;
+        progress = new(() => runtime.View.Now);
         var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
         var channel = new LocalChannel<TState, TCommand, TResult>(
             runtime.View, runtime.Clients, proposing, () => ElapsedTime, () => KeyCapacity);

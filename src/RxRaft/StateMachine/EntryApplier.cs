@@ -53,6 +53,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
             for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
         }
 
+        keyMemory.OnBatchApplied(replicatedState.Keys, replicatedState.ElapsedTime);
         var result = (stopped ?? (Input)new Input.Applied(replicatedState.LastApplied), failedCommands, Optional(stateToCheck));
         failedCommands = [];
         stateToCheck = null;
@@ -82,8 +83,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
 
         progress.ElapsedTime = replicatedState.ElapsedTime;
-        keyMemory.OnRestored(replicatedState.Keys);
-        progress.KeyCapacity = keyMemory.GetCapacity(replicatedState.Keys);
+        keyMemory.OnRestored(replicatedState.Keys, replicatedState.ElapsedTime);
         feed?.OnRestored(snapshot.LastIncluded, State);
         states.OnNext((replicatedState.LastApplied, State));
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
@@ -97,9 +97,10 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         feed?.OnApplying();
         progress.OnStarted(StateMachineActivity.Applying, index);
         var hasKey = offset == 0 ? run.First.Payload is Payload.Command { Key: not null } : run.Packed!.HasKeys;
-        var outcome = hasKey ? ApplyAndMeasureKey(run, offset) : ApplyEntry(run, offset);
+        var outcome = ApplyEntry(run, offset);
         if (stopped is not null) return;
 
+        if (hasKey) keyMemory.OnApplied(replicatedState.Keys, outcome, replicatedState.ElapsedTime);
         if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
         progress.ElapsedTime = replicatedState.ElapsedTime;
         AppliedCommand<TResult>? command = null;
@@ -107,15 +108,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
-    }
-
-    private CommandOutcome<TResult> ApplyAndMeasureKey(EntryRun run, int offset)
-    {
-        keyMemory.OnApplying();
-        var outcome = ApplyEntry(run, offset);
-        keyMemory.OnApplied(replicatedState.Keys, outcome, run.GetCommandBytes(offset).Length);
-        progress.KeyCapacity = keyMemory.GetCapacity(replicatedState.Keys);
-        return outcome;
     }
 
     private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)

@@ -7,53 +7,63 @@ namespace RxRaft;
 /// <remarks>
 /// Not thread-safe. Nodes may measure different sizes, but must all apply the same commands. So the size only lowers the
 /// <see cref="IdempotencyKey.MaxKeys"/> that this node writes into its proposals, and a known key still gets its result.
+/// A result counts with all that it reaches, even if that is shared: a snapshot writes each result separately.
 /// </remarks>
 /// <param name="maxBytes">The limit.</param>
-/// <param name="usesAllocations">See <see cref="ResultSizes{TResult}"/>.</param>
-internal sealed class KeyMemory<TResult>(long maxBytes, bool usesAllocations)
+/// <param name="progress">Gets the number of keys that fit.</param>
+internal sealed class KeyMemory<TResult>(long maxBytes, StateMachineProgress progress)
 {
     /// <summary>A key in its queue and its index, with a result of up to 8 bytes.</summary>
     private const int KeyBytes = 60;
 
-    private readonly ResultSizes<TResult> results = new((int)Math.Min(maxBytes, int.MaxValue / 2), usesAllocations);
     private readonly ObjectSizes objects = new();
     private readonly Queue<int> sizes = [];     // of the latest keys, from the first one whose outcome has memory of its own
     private long outcomeBytes;
     private long addedCount;
+    private int reportedCount;
 
-    /// <summary>Call it before a command with a key is applied, on the same thread.</summary>
-    public void OnApplying() => results.Start();
-
-    /// <summary>Counts the key of that command, if it is new.</summary>
-    public void OnApplied(KeyTable<TResult> keys, CommandOutcome<TResult> outcome, int commandBytes)
+    /// <summary>Counts the key of the command that was just applied, if it is new.</summary>
+    public void OnApplied(KeyTable<TResult> keys, CommandOutcome<TResult> outcome, TimeSpan elapsedTime)
     {
-        if (keys.AddedCount != addedCount) Add(outcome.Other is null ? results.Measure(outcome.Result, commandBytes) : Measure(outcome));
+        if (keys.AddedCount != addedCount) Add(Measure(outcome));
         addedCount = keys.AddedCount;
+        ReportCapacity(keys, elapsedTime);
+    }
 
-        // Keys expire in their order, except for a while after a change of their lifetime.
-        while (sizes.Count > keys.Count) outcomeBytes -= sizes.Dequeue();
+    /// <summary>Notices the keys that have expired during entries without a key.</summary>
+    public void OnBatchApplied(KeyTable<TResult> keys, TimeSpan elapsedTime)
+    {
+        if (keys.Count != reportedCount) ReportCapacity(keys, elapsedTime);
     }
 
     /// <summary>Starts again with the keys of a snapshot.</summary>
-    public void OnRestored(KeyTable<TResult> keys)
+    public void OnRestored(KeyTable<TResult> keys, TimeSpan elapsedTime)
     {
         sizes.Clear();
         (outcomeBytes, addedCount) = (0, keys.AddedCount);
         foreach (var queue in keys.ToImmutable().Queues)
             for (var i = 0; i < queue.Count; i++) Add(Measure(queue[i].Outcome));
+        ReportCapacity(keys, elapsedTime);
     }
 
-    /// <summary>Returns how many keys of the current average size fit, at least 1.</summary>
-    public int GetCapacity(KeyTable<TResult> keys)
+    /// <summary>Reports how many keys of the current average size fit, at least 1.</summary>
+    private void ReportCapacity(KeyTable<TResult> keys, TimeSpan elapsedTime)
     {
+        // Keys expire in their order, except for a while after a change of their lifetime.
+        while (sizes.Count > keys.Count) outcomeBytes -= sizes.Dequeue();
+        reportedCount = keys.Count;
+
         // Far from the limit, the average of a few keys says little.
         var bytes = outcomeBytes + (long)keys.Count * KeyBytes;
-        return bytes <= maxBytes / 2 ? int.MaxValue : (int)Math.Clamp((double)maxBytes / bytes * keys.Count, 1, int.MaxValue);
+        if (bytes <= maxBytes / 2) progress.RemoveKeyLimit();
+        else progress.LimitKeys(GetCapacity(), duration: keys.GetLastExpiry() - elapsedTime);
+
+        int GetCapacity() => (int)Math.Clamp((double)maxBytes / bytes * keys.Count, 1, int.MaxValue);
     }
 
     private int Measure(CommandOutcome<TResult> outcome)
     {
-        if (outcome.WithoutException().Other is { } other) return (int)objects.Measure(other, isInline: false, int.MaxValue);
+        if (outcome.Other is not null) return (int)objects.Measure(outcome.WithoutException().Other, isInline: false, int.MaxValue);
 
         return RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()
             ? (int)objects.Measure(outcome.Result, typeof(TResult).IsValueType, int.MaxValue)

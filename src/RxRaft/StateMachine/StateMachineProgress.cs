@@ -4,13 +4,15 @@ using System.Threading;
 namespace RxRaft;
 
 /// <summary>What a state machine is doing, for the <see cref="StateMachineMonitor"/> on another thread.</summary>
-/// <remarks>Reads no clock and takes no lock, because it is updated for every entry. Each field has one writer at a time.</remarks>
-internal sealed class StateMachineProgress
+/// <remarks>Takes no lock, because it is updated for every entry. Each field has one writer at a time.</remarks>
+/// <param name="getNow">Reads the node's clock, only while keys are limited. Without it, no time passes.</param>
+internal sealed class StateMachineProgress(Func<MonotonicTime>? getNow = null)
 {
     private readonly ConcurrentQueue<StateMachineWorkItem> pending = new();
     private long queuedCount;
     private long completedCount;
     private long elapsedTicks;
+    private long keyLimitEndTicks;
     private ulong index;
     private volatile int keyCapacity = int.MaxValue;
     private volatile StateMachineActivity activity;
@@ -33,11 +35,18 @@ internal sealed class StateMachineProgress
     }
 
     /// <summary>How many idempotency keys fit into <see cref="Limits.MaxIdempotencyBytes"/> at the moment.</summary>
-    public int KeyCapacity
+    public int KeyCapacity => keyCapacity < int.MaxValue && NowTicks <= Volatile.Read(ref keyLimitEndTicks) ? keyCapacity : int.MaxValue;
+
+    private long NowTicks => getNow?.Invoke().SinceStart.Ticks ?? 0;
+
+    /// <summary>Sets the <see cref="KeyCapacity"/> until all keys have expired, which no entry tells an idle node.</summary>
+    public void LimitKeys(int capacity, TimeSpan duration)
     {
-        get => keyCapacity;
-        set => keyCapacity = value;
+        Volatile.Write(ref keyLimitEndTicks, NowTicks + duration.Ticks);
+        keyCapacity = capacity;
     }
+
+    public void RemoveKeyLimit() => keyCapacity = int.MaxValue;
 
     public void OnQueued(StateMachineWorkItem workItem)
     {

@@ -73,7 +73,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         this.scheduler = scheduler;
         this.progress = progress ?? new();
         var maxKeyBytes = (settings ?? ProtocolSettings.Default).Limits.IdempotencyLimit;
-        var keyMemory = new KeyMemory<TResult>(maxKeyBytes, usesAllocations: feed is { Observers.IsConcurrent: true });
+        var keyMemory = new KeyMemory<TResult>(maxKeyBytes, this.progress);
         applier = new(stateMachine, requests, states, this.progress, scheduler, feed, keyMemory);
         snapshots = new(new(stateMachine, settings?.Snapshots.MaxVerifiedBytes), storage, snapshotScheduler);
         digests = new(stateMachine, snapshotScheduler);

@@ -31,6 +31,9 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public int Count { get; private set; }
 
+    /// <summary>The elapsed time after which all keys have expired. The queue must not be empty.</summary>
+    public TimeSpan LastExpiry => GetKey(first + Count - 1).AppliedAt + lifetime;
+
     /// <summary>While the index is full, new keys are not indexed. The next search rebuilds it.</summary>
     private bool IsIndexFull => usedSlots >= index.Length / 4 * 3;
 

@@ -32,6 +32,14 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     public bool MayHaveForgotten(UInt128 key, TimeSpan callStart) =>
         forgottenUntil > TimeSpan.Zero && callStart <= forgottenUntil && Find(key) is null;
 
+    /// <summary>Returns the elapsed time after which all keys have expired.</summary>
+    public TimeSpan GetLastExpiry()
+    {
+        var last = TimeSpan.Zero;
+        foreach (var queue in queues) last = Durations.Max(last, queue.LastExpiry);
+        return last;
+    }
+
     public void Add(IdempotencyKey key, TimeSpan now, int featureLevel, CommandOutcome<TResult> outcome)
     {
         GetQueue(key.Lifetime, featureLevel).Add(new((ulong)(key.Hash >> 64), unchecked((ulong)key.Hash), now, outcome));

@@ -1,9 +1,10 @@
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary><see cref="Limits.MaxIdempotencyBytes"/> has room for ten results of 100 kB. In virtual time.</summary>
+/// <summary><see cref="Limits.MaxIdempotencyBytes"/> has room for ten results of 100 kB.</summary>
 public sealed class KeyMemoryTests : IDisposable
 {
     private static readonly NodeId Node = new(1);
@@ -48,6 +49,62 @@ public sealed class KeyMemoryTests : IDisposable
         Assert.True(IsAccepted(key: 0));
     }
 
+    [Fact]
+    public void Idle_cluster_takes_many_small_keys_after_the_large_ones_have_expired()
+    {
+        Assert.Equal(10, Enumerable.Range(0, 12).Count(IsAccepted));
+
+        cluster.RunFor(1.2 * Lifetime);
+
+        AssertSmallKeysAreAccepted();
+    }
+
+    [Fact]
+    public void Command_without_a_key_frees_the_room_of_expired_keys()
+    {
+        var node = cluster.GetNode<int, int, string>(Node);
+        Assert.Equal(9, Enumerable.Range(0, 9).Count(IsAccepted));
+        cluster.RunFor(0.6 * Lifetime);
+        _ = node.ProposeAsync(1, "outlives the large keys");
+        cluster.RunFor(0.6 * Lifetime);
+
+        _ = node.ProposeAsync(1);
+        cluster.RunFor(0.1 * Lifetime);
+
+        AssertSmallKeysAreAccepted();
+    }
+
+    [Fact]
+    public async Task Result_that_a_command_without_a_key_has_allocated_counts_on_real_threads()
+    {
+        var members = ClusterConfiguration.Of(1);
+        await using var node = RaftNode.Start(new()
+        {
+            Id = Node,
+            InitialConfiguration = members,
+            Transport = new InMemoryNetwork(members).Connect(Node),
+            Storage = new InMemoryStorage(),
+            Settings = ProtocolSettings.Default with { Limits = new() { MaxIdempotencyBytes = 1 << 20 } },
+            ChecksDeterminism = false,
+        }, new Mailbox());
+
+        for (var key = 0; key < 10; key++)
+        {
+            await node.ProposeAsync(50_000);
+            await node.ProposeAsync(0, $"{key}");
+        }
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => node.ProposeAsync(0, "one more"));
+        Assert.Contains(nameof(Limits.MaxIdempotencyBytes), failure.Message);
+    }
+
+    private void AssertSmallKeysAreAccepted()
+    {
+        var results = Enumerable.Range(0, 100).Select(key => cluster.GetNode<int, int, string>(Node).ProposeAsync(1, $"s{key}")).ToList();
+        cluster.RunFor(Lifetime / 2);
+        Assert.Equal(100, results.Count(result => result.IsCompletedSuccessfully));
+    }
+
     private bool IsAccepted(int key)
     {
         var result = cluster.GetNode<int, int, string>(Node).ProposeAsync(50_000, $"{key}");
@@ -56,6 +113,13 @@ public sealed class KeyMemoryTests : IDisposable
 
         Assert.Contains(nameof(Limits.MaxIdempotencyBytes), result.Exception!.Message);
         return false;
+    }
+
+    private sealed class Mailbox : JsonStateMachine<string, int, string>
+    {
+        public override string InitialState => "";
+
+        public override (string State, string Result) Apply(string mail, int length, ApplyContext context) => (new('x', length), mail);
     }
 
     private sealed class Reports : JsonStateMachine<int, int, string>
