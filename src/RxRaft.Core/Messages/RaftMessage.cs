@@ -234,7 +234,11 @@ public abstract record RaftMessage
     /// <param name="Term">The sender's term. The receiver ignores it.</param>
     /// <param name="SentAt">That of the request.</param>
     /// <param name="WallClock">The sender's wall clock, in milliseconds since the year 1 in UTC.</param>
-    public sealed record ReadClockReply(Term Term, MonotonicTime SentAt, long WallClock) : RaftMessage(Term);
+    public sealed record ReadClockReply(Term Term, MonotonicTime SentAt, long WallClock) : RaftMessage(Term)
+    {
+        /// <summary>Whether that clock differs from the last agreement of a majority that its node knows.</summary>
+        public bool IsOutvoted { get; init; }
+    }
 
     /// <summary>Forwards proposals of a follower's clients to the leader.</summary>
     /// <param name="Term">The follower's term.</param>

@@ -31,4 +31,8 @@ public sealed record ClockState(Option<TimeSpan> WallClockStart, LogPosition Las
 /// <param name="Earliest">Inclusive, as the time since the year 1. It is right if the reply took no time.</param>
 /// <param name="Latest">Inclusive. It is right if the request took no time.</param>
 [Experimental("RXRAFT001")]
-public readonly record struct PeerClock(MonotonicTime ReadAt, TimeSpan Earliest, TimeSpan Latest);
+public readonly record struct PeerClock(MonotonicTime ReadAt, TimeSpan Earliest, TimeSpan Latest)
+{
+    /// <inheritdoc cref="RaftMessage.ReadClockReply.IsOutvoted"/>
+    public bool IsOutvoted { get; init; }
+}

@@ -121,7 +121,7 @@ internal static class ControlMessageReader
     private static RaftMessage.ReadClock FromProto(Proto.ReadClock proto) => new(new(proto.Term), ReadSentAt(proto.SentAt));
 
     private static RaftMessage.ReadClockReply FromProto(Proto.ReadClockReply proto) =>
-        new(new(proto.Term), ReadSentAt(proto.SentAt), ReadWallClock(proto.WallClock));
+        new(new(proto.Term), ReadSentAt(proto.SentAt), ReadWallClock(proto.WallClock)) { IsOutvoted = proto.Outvoted };
 
     private static MonotonicTime ReadSentAt(long ticks)
     {

@@ -53,8 +53,8 @@ internal static class ControlMessageWriter
         RaftMessage.ReportDigest(var term, var digest) =>
             new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
         RaftMessage.ReadClock(var term, var sentAt) => new Proto.ReadClock { Term = term.Value, SentAt = sentAt.SinceStart.Ticks },
-        RaftMessage.ReadClockReply(var term, var sentAt, var wallClock) =>
-            new Proto.ReadClockReply { Term = term.Value, SentAt = sentAt.SinceStart.Ticks, WallClock = wallClock },
+        RaftMessage.ReadClockReply(var term, var sentAt, var wallClock) { IsOutvoted: var outvoted } =>
+            new Proto.ReadClockReply { Term = term.Value, SentAt = sentAt.SinceStart.Ticks, WallClock = wallClock, Outvoted = outvoted },
         RaftMessage.ReadIndex(var term, var round) => new Proto.ReadIndex { Term = term.Value, Round = round.Value },
         RaftMessage.ReadIndexReply reply => ToProto(reply),
         RaftMessage.ForwardReply reply => ToProto(reply),

@@ -22,7 +22,8 @@ internal static class MessageFingerprint
                 .AddWord(m.ReceivedBytes).AddWord(m.Installed),
             RaftMessage.TimeoutNow m => fingerprint.AddWord(9UL).AddWord(m.Round.Value).Add(m.Leases),
             RaftMessage.ReadClock m => fingerprint.AddWord(33UL).AddWord(m.SentAt.SinceStart.Ticks),
-            RaftMessage.ReadClockReply m => fingerprint.AddWord(34UL).AddWord(m.SentAt.SinceStart.Ticks).AddWord(m.WallClock),
+            RaftMessage.ReadClockReply m => fingerprint.AddWord(34UL).AddWord(m.SentAt.SinceStart.Ticks).AddWord(m.WallClock)
+                .AddWord(m.IsOutvoted ? 1UL : 0UL),
             RaftMessage.ReportDigest(_, var digest) =>
                 fingerprint.AddWord(29UL).AddWord(digest.Index.Value).AddWord(digest.Schema).AddWord(digest.Value),
             RaftMessage.ReadIndex m => fingerprint.AddWord(10UL).AddWord(m.Round.Value),

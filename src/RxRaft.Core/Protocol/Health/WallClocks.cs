@@ -61,10 +61,16 @@ internal static class WallClocks
     public static bool IsConfirmed(NodeState state) => state.Clock.IsAgreed || state.IsQuorumAlone;
 
     /// <summary>Answers a node of the same cluster, in any term.</summary>
-    public static Transition OnReadClock(NodeState state, NodeId from, RaftMessage.ReadClock request) =>
-        IsOfSameCluster(state, request) && state.Clock.WallClockStart.Case is TimeSpan start
-            ? state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, ReplicatedClock.ToDate(start, state.Now)))
-            : state.ToTransition();
+    public static Transition OnReadClock(NodeState state, NodeId from, RaftMessage.ReadClock request)
+    {
+        if (!IsOfSameCluster(state, request) || state.Clock.WallClockStart.Case is not TimeSpan start) return state.ToTransition();
+
+        // An outvoted clock is still reported: if most clocks are set at once, they must find their new majority.
+        return state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, ReplicatedClock.ToDate(start, state.Now))
+        {
+            IsOutvoted = GetAgreedClock(state).Exists(agreed => !Agree(GetOwnClock(state), agreed)),
+        });
+    }
 
     /// <summary>Records a reading, unless it took so long that almost any clock would agree with it.</summary>
     public static Transition OnReadClockReply(NodeState state, NodeId from, RaftMessage.ReadClockReply reply)
@@ -74,7 +80,10 @@ internal static class WallClocks
             return state.WithReason(new Reason.MessageIgnored(from, reply, IgnoreCause.UnexpectedReply));
 
         var wallClock = TimeSpan.FromMilliseconds(reply.WallClock);
-        var reading = new PeerClock(state.Now, wallClock - state.Now.SinceStart, wallClock - reply.SentAt.SinceStart);
+        var reading = new PeerClock(state.Now, wallClock - state.Now.SinceStart, wallClock - reply.SentAt.SinceStart)
+        {
+            IsOutvoted = reply.IsOutvoted,
+        };
         var clock = state.Clock with { Peers = state.Clock.Peers.AddOrUpdate(from, reading) };
         return SelectClusterClock(state with { Clock = clock }).ToTransition();
     }
@@ -105,7 +114,9 @@ internal static class WallClocks
         var agreed = state.IsQuorumAlone ? None : FindMajority() | ContinueAgreement();
 
         // Without any agreement, the earliest clock at least lets no deadline pass too soon.
-        var start = agreed.IfNone(() => candidates.Fold(own.Earliest, (earliest, clock) => Quorum.Min(earliest, clock.Latest)));
+        var start = agreed.IfNone(() => candidates
+            .Filter(clock => !clock.IsOutvoted)
+            .Fold(own.Earliest, (earliest, clock) => Quorum.Min(earliest, clock.Latest)));
         return state with { Clock = state.Clock with { Peers = peers, ClusterClockStart = start, IsAgreed = agreed.IsSome } };
 
         Option<TimeSpan> FindMajority() => candidates.Find(HasMajority).Map(clock => clock.Earliest);
@@ -116,15 +127,17 @@ internal static class WallClocks
             return votes.Filter(agrees => agrees).Count > 1 && state.Configuration.CountVotes(votes) == VoteResult.Won;
         }
 
-        // A right clock is down. The last agreement, which the monotonic clock has kept running, shows which of the others is right.
-        Option<TimeSpan> ContinueAgreement() => GetAgreedClock(state)
-            .Map(last => candidates.Find(clock => Agree(clock, last)).IfNone(last).Earliest);
+        // A right clock is down. The monotonic clock keeps the last agreement running: a single wall clock could drag it away slowly.
+        Option<TimeSpan> ContinueAgreement() => GetAgreedClock(state).Map(last => last.Earliest);
     }
 
     private static Option<string> DescribeDisagreement(NodeState state)
     {
         var own = GetOwnClock(state);
-        if (GetAgreedClock(state).Case is PeerClock agreed && !Agree(own, agreed))
+
+        // If no other clock supports the last agreement, the monotonic clock may have drifted instead.
+        if (GetAgreedClock(state).Case is PeerClock agreed && !Agree(own, agreed)
+            && toSeq(state.Clock.Peers).Exists(peer => Agree(peer.Item2, agreed)))
         {
             return $"The wall clock of {state.Self} is more than 2 s {GetDirection(agreed)} that of the majority, which commands and "
                 + $"timers use instead: correct the clock of {state.Self}";
@@ -138,7 +151,7 @@ internal static class WallClocks
         var directions = others.Map(other => $"{GetDirection(other.Item2)} that of {other.Item1}");
         var consequence = state.Clock.IsAgreed
             ? "the date continues from the last agreement"
-            : "commands get the earliest of these dates, and timers at a date wait";
+            : "commands get the earliest date that was not outvoted, and timers at a date wait";
         return $"The wall clock of {state.Self} is {string.Join(" and ", directions)}. No majority agrees, so {consequence}: "
             + "correct the wrong clock";
 

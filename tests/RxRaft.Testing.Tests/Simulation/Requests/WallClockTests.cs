@@ -10,7 +10,8 @@ public sealed class WallClockTests : IDisposable
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly SimulatedCluster cluster = new(
-        SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Calendar()), new HistoricalScheduler(Noon));
+        SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Calendar()) with { MaxClockDrift = 0 },
+        new HistoricalScheduler(Noon));
 
     private NodeId Leader => cluster.Leader.Single();
 
@@ -120,16 +121,60 @@ public sealed class WallClockTests : IDisposable
         Assert.Equal(2, cluster.RunningNodes.Count(HasAlarm));
     }
 
+    [Fact]
+    public void Clock_that_gains_slowly_does_not_drag_the_date_along_while_a_right_one_is_down()
+    {
+        cluster.Start().RunFor(Second);
+        cluster.Crash(Follower);
+
+        for (var i = 1; i <= 120; i++)
+        {
+            cluster.SetWallClockOffset(Leader, i * 0.08 * Second);
+            cluster.RunFor(Second);
+        }
+
+        AssertTrueDate(Leader, toleranceSeconds: 2.2);
+    }
+
+    [Fact]
+    public void Restarted_leader_does_not_use_a_clock_that_was_outvoted()
+    {
+        cluster.Start().RunFor(Second);
+        var (right, wrong) = (Leader, Follower);
+        cluster.SetWallClockOffset(wrong, TimeSpan.FromHours(-2));
+        cluster.RunFor(7 * Second);
+
+        foreach (var node in cluster.Nodes.Where(node => node != wrong)) cluster.Crash(node);
+        cluster.Restart(right);
+        cluster.RunFor(3 * Second);
+        _ = cluster[Leader].TransferLeadershipAsync(right);
+        cluster.RunFor(Second);
+
+        Assert.Equal(right, Leader);
+        AssertTrueDate(right);
+    }
+
+    [Fact]
+    public void Date_is_true_two_seconds_after_all_machines_have_slept()
+    {
+        cluster.Start().RunFor(Second);
+
+        foreach (var node in cluster.Nodes) cluster.Suspend(node, 3_600 * Second, stopsClock: true);
+        cluster.RunFor(3_602 * Second);
+
+        AssertTrueDate(Leader);
+    }
+
     private bool HasAlarm(NodeId node) => cluster[node].Status.Alarms.Any(alarm => alarm.Kind == AlarmKind.WallClockDisagrees);
 
-    private void AssertTrueDate(NodeId node)
+    private void AssertTrueDate(NodeId node, double toleranceSeconds = 0.2)
     {
         var before = Noon + cluster.Now;
         var date = cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0);
         Assert.True(cluster.RunUntil(_ => date.IsCompleted, 5 * Second));
 
-        // Simulated monotonic clocks drift by some percent between two readings.
-        Assert.InRange(date.Result, before - 0.2 * Second, Noon + cluster.Now + 0.2 * Second);
+        // A reading of another clock includes the delay of a message.
+        Assert.InRange(date.Result, before - toleranceSeconds * Second, Noon + cluster.Now + toleranceSeconds * Second);
     }
 
     private sealed class Calendar : JsonStateMachine<int, int, DateTimeOffset>

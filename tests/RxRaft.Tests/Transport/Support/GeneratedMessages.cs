@@ -158,7 +158,7 @@ internal static class GeneratedMessages
             (RaftMessage)new ReportDigest(term, new(index, schema, value))),
         Gen.Select(Term, Gen.Long[0, long.MaxValue], (term, ticks) => (RaftMessage)new ReadClock(term, new(new(ticks)))),
         Gen.Select(Term, Gen.Long[0, Payload.Command.MaxWallClock], (term, number) =>
-            (RaftMessage)new ReadClockReply(term, new(new(number / 2)), number)),
+            (RaftMessage)new ReadClockReply(term, new(new(number / 2)), number) { IsOutvoted = number % 2 == 1 }),
         Gen.Select(Term, Round, (term, round) => (RaftMessage)new ReadIndex(term, round)),
         Gen.Select(Term, Round, Gen.Bool, Index, (term, round, hasIndex, index) =>
             (RaftMessage)new ReadIndexReply(term, round, hasIndex ? index : None)),
