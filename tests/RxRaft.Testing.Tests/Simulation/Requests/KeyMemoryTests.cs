@@ -54,7 +54,10 @@ public sealed class KeyMemoryTests : IDisposable
     {
         Assert.Equal(10, Enumerable.Range(0, 12).Count(IsAccepted));
 
-        cluster.RunFor(1.2 * Lifetime);
+        // A client that knows only a much older time must repeat its commands anyway, and would then see the new capacity.
+        cluster.RunFor(0.8 * Lifetime);
+        _ = cluster.GetNode<int, int, string>(Node).ProposeAsync(1);
+        cluster.RunFor(0.4 * Lifetime);
 
         AssertSmallKeysAreAccepted();
     }
