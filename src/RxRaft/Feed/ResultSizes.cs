@@ -53,9 +53,6 @@ internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
         return (int)size;
     }
 
-    /// <summary>Returns the bytes that a result counts, whether or not the state has its objects.</summary>
-    public int Measure(TResult result, int commandBytes) => Measure<object?>(result, commandBytes, state: null);
-
     private long MeasureWithAllocations(TResult result)
     {
         var part = maxBytes / WindowParts;
