@@ -37,7 +37,7 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
         RaftRequestException { Outcome: RequestOutcome.Rejected or RequestOutcome.NotLeader or RequestOutcome.Busy } =>
             (Status503ServiceUnavailable, "Rejected", "The service cannot serve this request now, and it has had no effect"),
         _ => (Status503ServiceUnavailable, "Unknown",
-            "The service did not answer in time. A change may have been made, or still be made: check that before you repeat it"),
+            "The outcome is unknown. A change may have been made, or still be made later, so a repeated request may make it twice"),
     };
 
     [LoggerMessage(1, LogLevel.Warning, "{Method} {Path} is answered with {Status}: {Problem}", EventName = "RaftRequestFailed")]

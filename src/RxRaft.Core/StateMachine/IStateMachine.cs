@@ -75,7 +75,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>
     /// Every node calls it once for each level, at the same entry of the log. So it must be deterministic, like <see cref="Apply"/>, and
     /// runs on the same thread. A new cluster that begins at a higher level converts <see cref="InitialState"/> too. If it throws, the node
-    /// stops applying until it is restarted with a corrected program.
+    /// stops applying until it is restarted with a corrected program. Checks may call it in advance, and throw that state away.
     /// </remarks>
     TState UpgradeState(TState state, int featureLevel) => state;
 

@@ -17,6 +17,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     NodeFeed<TState, TCommand, TResult>? feed, KeyMemory<TResult> keyMemory)
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
+    private readonly EarlyUseCheck<TState, TCommand, TResult> earlyUse = new(stateMachine);
     private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
 
     /// <summary>The state at the last <see cref="Payload.CheckState"/> entry of the current work item.</summary>
@@ -129,6 +130,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     private void ReportFailure(LogEntry entry, Exception exception)
     {
+        earlyUse.OnFailure(exception, State, ((Payload.Command)entry.Payload).Bytes, replicatedState.Context);
         if (failureLimit.Count(clock.Now) is not { } omittedCount) return;
         failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
     }

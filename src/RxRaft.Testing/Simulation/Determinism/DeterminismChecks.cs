@@ -59,7 +59,7 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
     {
         public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
-            check.Apply(node, state, command, context);
+            context.IsLookahead ? base.Apply(state, command, context) : check.Apply(node, state, command, context);
 
         public override TState UpgradeState(TState state, int featureLevel) =>
             check.Change(state, old => base.UpgradeState(old, featureLevel), nameof(UpgradeState));

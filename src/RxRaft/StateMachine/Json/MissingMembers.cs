@@ -47,9 +47,9 @@ internal static class MissingMembers
 
     /// <summary>Adds the remedy to the exception of System.Text.Json, which names the type and the members.</summary>
     public static JsonException Explain(JsonException failure) => new(
-        $"{failure.Message} Probably another version of the program wrote this data. "
+        $"{failure.Message} Probably another version wrote this. "
             + "Declare a new member as nullable, with the default null, and leave it null in InitialState. "
-            + "Raise MaxFeatureLevel, use the member only from that level on, and set it in UpgradeState if it belongs to the state",
+            + "Raise MaxFeatureLevel, use it only if context.FeatureLevel has that value, and set it in UpgradeState if it is in the state",
         failure);
 
     /// <summary>Writes a required member even if the options omit null, so that its absence can only mean an older program.</summary>

@@ -66,6 +66,31 @@ public sealed class MissingMembersTests
     }
 
     [Fact]
+    public void Program_that_uses_the_member_before_its_level_stops_and_leaves_the_level_as_it_is()
+    {
+        cluster.Start(new DelegateStateMachine<MaybeAudited, Old>(
+            () => new(0, null), (state, command) => new(command.Value, state.Audit!.Add("set")))
+        {
+            Upgrade = state => state with { Audit = [] },
+        });
+
+        Assert.Matches("comes before UpgradeState.*context.FeatureLevel", cluster.FindAlarm(AlarmKind.ApplyStopped));
+        Assert.Equal(7, cluster.Start(OldProgram).ReadStale().State.Value);
+    }
+
+    [Fact]
+    public void Command_that_fails_with_any_state_does_not_stop_an_upgrade()
+    {
+        var node = cluster.Start(new DelegateStateMachine<Old, Old>(
+            () => new(0), (_, command) => throw new ArgumentNullException(nameof(command)))
+        {
+            Upgrade = state => state,
+        });
+
+        Assert.Equal(2, node.Status.SnapshotFeatureLevel);
+    }
+
+    [Fact]
     public void Program_that_follows_the_message_keeps_the_value()
     {
         var node = cluster.Start(new DelegateStateMachine<MaybeAudited, Old>(
