@@ -55,6 +55,7 @@ public enum VoterProblem
 public sealed record FollowerHealth(Round AnsweredRound, MonotonicTime LastAnswer, LogIndex Goal, MonotonicTime GoalTime)
 {
     /// <summary>Whether the previous goal or the current one has taken longer than the maximum election timeout.</summary>
+    /// <remarks>Also true for a learner that has not reached its first goal.</remarks>
     public bool IsBehind { get; init; }
 
     /// <summary>The <see cref="NodeInfo.StartId"/> of the follower. A quick restart changes nothing else.</summary>

@@ -78,7 +78,10 @@ public sealed record Limits
     /// </summary>
     public long? MaxIdempotencyBytes { get; init; }
 
-    /// <summary>The maximum number of committed entries that a learner may lack to become a voter. Default: 128.</summary>
+    /// <summary>
+    /// The maximum number of committed entries that a learner may lack to become a voter at once. If it lacks more, it must first show that
+    /// it stores committed entries within an election timeout. Default: 128.
+    /// </summary>
     public int MaxPromotionLag { get; init; } = 128;
 
     /// <summary>

@@ -4,7 +4,9 @@ using static RxRaft.Protocol.Role;
 namespace RxRaft.Protocol;
 
 /// <summary>Finds the voters on which the cluster cannot rely. The leader does that with each heartbeat, and tells its followers.</summary>
-/// <remarks>No quorum depends on the result. <see cref="FailureTolerance"/> and <see cref="LeaderPreference"/> use it.</remarks>
+/// <remarks>
+/// Safety does not depend on the result. <see cref="FailureTolerance"/>, <see cref="LeaderPreference"/> and promotions use it.
+/// </remarks>
 internal static class Availability
 {
     /// <summary>Updates the health of all followers, and the list of unavailable voters.</summary>
@@ -62,7 +64,11 @@ internal static class Availability
         var wasUnavailable = state.Availability.Unavailable.Exists(voter => voter.Node == node);
         var since = wasUnavailable ? state.Now + -2 * state.WriteRoundTimeout : state.Now;
         var hasAnswered = progress.MatchIndex > LogIndex.Zero;
-        return new(hasAnswered ? Round.Zero : progress.LastAnsweredRound, since, state.CommitIndex, since) { HealthySince = state.Now };
+        return new(hasAnswered ? Round.Zero : progress.LastAnsweredRound, since, state.CommitIndex, since)
+        {
+            HealthySince = state.Now,
+            IsBehind = !state.Configuration.IsVoter(node),      // a learner must first show that it keeps up
+        };
     }
 
     private static VoterProblem? FindProblem(NodeState state, Leader leader, NodeId node, FollowerHealth health)

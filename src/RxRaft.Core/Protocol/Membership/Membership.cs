@@ -201,14 +201,18 @@ internal static class Membership
     /// <summary>Whether a learner may become a voter.</summary>
     /// <remarks>
     /// It must have the current configuration, however short the log is, because a node without a configuration does not
-    /// vote. And it may lack at most <see cref="Limits.MaxPromotionLag"/> committed entries. Uncommitted entries do not
+    /// vote. And it must keep up, or lack at most <see cref="Limits.MaxPromotionLag"/> committed entries. Uncommitted entries do not
     /// count, because the voters may lack them, too.
     /// </remarks>
     public static bool HasCaughtUp(NodeState state, Leader leader, NodeId node) =>
         leader.Followers.Find(node).Case is FollowerProgress.Replicate { MatchIndex: var matchIndex }
         && !FeatureLevels.IsTooOld(state, node)
         && matchIndex >= state.Log.ConfigurationIndex
-        && state.CommitIndex.Value <= matchIndex.Value + (ulong)state.Settings.Limits.MaxPromotionLag;
+        && (state.CommitIndex.Value <= matchIndex.Value + (ulong)state.Settings.Limits.MaxPromotionLag || KeepsUp(leader, node));
+
+    /// <summary>Whether a learner has stored its latest round of committed entries within an election timeout (§4.2.1).</summary>
+    /// <remarks>Under load, a learner that is further away than the quorum always lacks many entries.</remarks>
+    private static bool KeepsUp(Leader leader, NodeId node) => leader.Health.Find(node).Exists(health => !health.IsBehind);
 
     private static Transition EndChange(
         NodeState state, Leader leader, PendingMembershipChange change, RequestOutcome outcome) =>
