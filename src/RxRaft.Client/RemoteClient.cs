@@ -119,6 +119,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IAsyncDisposable
     /// lost data. An exception ends the request or observation, and reaches its caller. Called on any thread, also on several at once.
     /// It must not block. Set it before the first request.
     /// </remarks>
+    /// <exception cref="InvalidOperationException">It is set after the client has used an answer without a check.</exception>
     public Action<ulong>? CheckClusterIdentity
     {
         get => sender.CheckClusterIdentity;

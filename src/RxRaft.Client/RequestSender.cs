@@ -13,6 +13,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     private readonly ConnectionPool pool = new(options, version);
     private readonly CancellationTokenSource disposed = new();
     private volatile string? lastCause;
+    private volatile bool hasUncheckedAnswer;
 
     public Route Route => pool.Route;
 
@@ -22,9 +23,20 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public TimeSpan MaxFeedSilence => FeedConfirmations.Interval + options.SilenceTimeout;
 
     /// <summary>Gets the cluster's identity from each value and new session, before they are used. An exception ends the request.</summary>
-    public Action<ulong>? CheckClusterIdentity { get; set; }
+    public Action<ulong>? CheckClusterIdentity
+    {
+        get;
+        set => field = value is null || !hasUncheckedAnswer ? value : throw new InvalidOperationException(
+            $"The client has already used an answer without a check: set {nameof(CheckClusterIdentity)} before the first request");
+    }
 
     public CancellationToken Closed => disposed.Token;
+
+    public void CheckIdentity(ulong identity)
+    {
+        if (CheckClusterIdentity is { } check) check(identity);
+        else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
+    }
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
 
@@ -142,7 +154,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     private CommandOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         lastCause = reply.HasRetry ? reply.Retry : reply.HasUnknown ? reply.Unknown : null;
-        if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckClusterIdentity?.Invoke(identity);
+        if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckIdentity(identity);
         return reply.KindCase switch
         {
             Reply.KindOneofCase.Value when request is { OpenSession: null, ClaimStream: null } => Decode(request, reply, decode),

@@ -67,7 +67,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
                     continue;
                 }
 
-                sender.CheckClusterIdentity?.Invoke(message.Position.ClusterIdentity);
+                sender.CheckIdentity(message.Position.ClusterIdentity);
                 if (message is { HasReset: true, Reset: not (int)ResetCause.Start } && !allowReset)
                     throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, (ResetCause)message.Reset);
 
