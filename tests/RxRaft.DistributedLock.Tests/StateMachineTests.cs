@@ -125,6 +125,23 @@ public sealed class StateMachineTests
     }
 
     [Fact]
+    public void Steady_requests_fill_the_table_to_its_limit_and_get_the_places_of_expired_ones()
+    {
+        var small = new LockStateMachine(maxRequests: 5);
+        var (table, accepted) = (LockTable.Empty, 0);
+        for (var number = 1; number <= 60; number++)
+        {
+            var context = new ApplyContext { ElapsedTime = number * Expiry / 20 };
+            (table, _) = small.Apply(table, new LockCommand.Expire(), context);
+            (table, var result) = small.Apply(table, Acquire(number, $"{number}"), context);
+            if (result is not LockResult.Rejected) accepted++;
+            Assert.InRange(table.Requests.Count, 1, 5);
+        }
+
+        Assert.Equal(3 * 5, accepted);
+    }
+
+    [Fact]
     public void Request_with_an_earlier_deadline_makes_the_expiry_check_earlier()
     {
         var table = Apply(LockTable.Empty, Acquire(1, "a") with { Expiry = 9 * Expiry });

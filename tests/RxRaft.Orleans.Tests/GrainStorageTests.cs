@@ -94,6 +94,25 @@ public sealed class GrainStorageTests(SharedSilo silo) : IClassFixture<SharedSil
     }
 
     [Fact]
+    public async Task Listener_of_metrics_that_throws_fails_no_write()
+    {
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name.StartsWith("rxraft.orleans.", StringComparison.Ordinal)) listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<int>((_, _, _, _) => throw new InvalidOperationException("size"));
+        listener.SetMeasurementEventCallback<double>((_, _, _, _) => throw new InvalidOperationException("duration"));
+        listener.Start();
+        var stored = new GrainState<int>(0);
+
+        await storage.WriteStateAsync("number", grain, new GrainState<int>(7));
+        await storage.ReadStateAsync("number", grain, stored);
+
+        Assert.Equal(7, stored.State);
+    }
+
+    [Fact]
     public async Task Concurrent_reads_and_writes_are_linearizable()
     {
         var (history, clock, gate) = (History<Access, int>.Empty, Stopwatch.StartNew(), new Lock());

@@ -174,6 +174,19 @@ public sealed class RunningClusterTests : IAsyncLifetime
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
+    public async Task Backup_from_a_node_whose_state_has_diverged_is_saved_with_a_warning()
+    {
+        var node = replicas.GetNode(1);
+        node.Runtime.Report(new Protocol.Input.AlarmChanged(AlarmKind.StateDiverged, "The states differ"));
+        await Replicas.WaitUntil(() => Task.FromResult(node.Status.Alarms.Any(alarm => alarm.Kind == AlarmKind.StateDiverged)));
+
+        var run = await replicas.RunAt(1, "backup", replicas.GetPath("flags.backup"));
+
+        Assert.Contains("The state of S1 differs", run.Succeeds().Errors);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Service_returns_after_two_of_three_disks_are_lost()
     {
         await replicas.SetFlag(3, "a");

@@ -54,6 +54,19 @@ public class SessionLifetimeTests
     }
 
     [Fact]
+    public void Steady_arrivals_stay_within_MaxSessions_and_do_not_evict_a_busy_session()
+    {
+        var state = Used;
+        for (var sequence = 2UL; sequence < 100; sequence++)
+        {
+            state = Apply(state, Command(First, sequence, 1), Open(100) with { MaxSessions = 3 });
+
+            Assert.Equal(3, state.Sessions.ById.Count);
+            Assert.True(state.Sessions.ById.ContainsKey(First));
+        }
+    }
+
+    [Fact]
     public void Outcomes_do_not_depend_on_batches_or_snapshots()
     {
         for (var seed = 0; seed < 50; seed++)

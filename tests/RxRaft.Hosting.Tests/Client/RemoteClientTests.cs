@@ -487,10 +487,24 @@ public sealed class RemoteClientTests
         var first = cluster.Connect();
         await first.ProposeAsync(new Put("x", "1"));
 
-        Assert.Contains("MaxClients", await GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+        var refusal = GetFirstProblem(cluster, options => options);
+        while (!refusal.IsCompleted) await first.ProposeAsync(new Put("x", "1"));
+        Assert.Contains("MaxClients", await refusal, StringComparison.Ordinal);
         await first.DisposeAsync();
 
         Assert.Equal("1", await cluster.Connect().ReadAsync(GetValue, "x"));
+    }
+
+    [Fact]
+    public async Task Check_of_the_identity_cannot_be_set_after_an_unchecked_answer()
+    {
+        await using var cluster = new ServingCluster(1).StartAll();
+        var client = cluster.Connect();
+        await client.ReadAsync(GetValue, "x");
+
+        var refusal = Assert.Throws<InvalidOperationException>(() => client.CheckClusterIdentity = _ => { });
+
+        Assert.Contains("before the first request", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -266,6 +266,12 @@ public sealed class OutboxTests
         await copy.WaitFor(1, state => state.Role is Role.Leader && state.CommitIndex == state.Log.LastIndex);
         await copy.GetService<RaftOperations>(1).ConfirmRestoreAsync();
         await copy.WaitFor(1, state => state.HasAlarm(AlarmKind.OutboxPaused));
+        for (var i = 0; i < 20; i++)
+        {
+            await GetNode(copy, 1).ProposeAsync(new([$"{i}"]));
+            Assert.True(GetNode(copy, 1).State.HasAlarm(AlarmKind.OutboxPaused));
+        }
+
         await copy.GetService<RaftOperations>(1).TakeSnapshotAsync();
         backup = await copy.Save(await copy.GetService<RaftOperations>(1).CreateBackupAsync());
         copy.Stop(1);
@@ -290,7 +296,7 @@ public sealed class OutboxTests
         {
             AddNode = (services, section) => services
                 .AddScoped(_ => new TestHandler((item, _, _) =>
-                    isReceiverUp ? Task.FromResult(sent.TrySetResult(item.Key)) : throw new IOException()))
+                    isReceiverUp ? Task.FromResult(item.Value == "a" && sent.TrySetResult(item.Key)) : throw new IOException()))
                 .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
         };
 

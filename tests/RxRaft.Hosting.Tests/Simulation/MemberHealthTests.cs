@@ -12,6 +12,7 @@ namespace RxRaft.Hosting.Simulation;
 public sealed class MemberHealthTests : IDisposable
 {
     private static readonly NodeId S4 = new(4), S5 = new(5);
+    private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
 
     private SimulatedCluster cluster = null!;
     private bool dropsEntriesAtS3;
@@ -65,6 +66,47 @@ public sealed class MemberHealthTests : IDisposable
         Assert.Contains($"S3 {problem}", CheckHealth(S2).Description);
         Assert.Contains($"S3 {problem}", FindObstacle(S2));
         Assert.Null(FindObstacle(S3));
+    }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(40, true)]
+    public void Steady_writes_degrade_a_node_only_if_one_takes_longer_than_MaxWriteTime(int milliseconds, bool isDegraded)
+    {
+        StartWithTraffic(health => health.MaxWriteTime = 20 * Millisecond);
+
+        cluster.SlowDownStorage(S3, milliseconds * Millisecond);
+
+        var reports = Enumerable.Range(0, 50).Select(_ => CheckHealth(S3).Description!);
+        Assert.Equal(isDegraded, reports.Any(report => report.Contains("has been writing", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Steady_commands_are_a_problem_only_while_more_than_MaxUnappliedEntries_wait()
+    {
+        var limits = new RaftHealthOptions { MaxUnappliedEntries = 10 };
+        StartWithTraffic(_ => { });
+        Assert.False(cluster.RunUntil(_ => HasProblem(), Second));
+
+        cluster.FreezeStateMachine(S3, 100 * Millisecond);
+
+        Assert.True(cluster.RunUntil(_ => HasProblem(), 70 * Millisecond));
+        Assert.True(cluster.RunUntil(_ => !HasProblem(), 100 * Millisecond));
+
+        bool HasProblem() => RaftHealthCheck.FindProblem(cluster.GetState(S3), TimeSpan.Zero, limits).IsSome;
+    }
+
+    [Fact]
+    public void Node_that_cannot_read_under_steady_traffic_is_unhealthy_after_ReadTimeout()
+    {
+        StartWithTraffic(health => health.ReadTimeout = 100 * Millisecond);
+        Assert.Equal(HealthStatus.Healthy, CheckHealth(S3).Status);
+        var start = cluster.Now;
+
+        cluster.FreezeStateMachine(S3, Second);
+
+        Assert.Equal(HealthStatus.Unhealthy, CheckHealth(S3).Status);
+        Assert.InRange(cluster.Now - start, 95 * Millisecond, 110 * Millisecond);
     }
 
     [Fact]
@@ -165,7 +207,20 @@ public sealed class MemberHealthTests : IDisposable
     }
 
     /// <summary>Starts the nodes, and makes S1 the leader.</summary>
-    private void Start(int nodes, Func<NodeId, int>? getPriority = null, bool choosesLeader = true)
+    private void StartWithTraffic(Action<RaftHealthOptions> configure)
+    {
+        Start(nodes: 3, configure: configure);
+        Propose();
+
+        void Propose()
+        {
+            _ = cluster.GetNode<int, int, int>(S1).ProposeAsync(1);
+            cluster.Schedule(5 * Millisecond, Propose);
+        }
+    }
+
+    private void Start(
+        int nodes, Func<NodeId, int>? getPriority = null, bool choosesLeader = true, Action<RaftHealthOptions>? configure = null)
     {
         var options = SimulatedClusterOptions.Create(nodes, seed: 1) with
         {
@@ -185,9 +240,9 @@ public sealed class MemberHealthTests : IDisposable
         bool IsDropped(NodeState state, Input input) => dropsEntriesAtS3 && state.Self == S3
             && input is Input.Receive { Message: RaftMessage.AppendEntries { Entries.IsEmpty: false } };
 
-        static void Register(NodeId node, IServiceCollection services)
+        void Register(NodeId node, IServiceCollection services)
         {
-            services.AddRaft(_ => { }, new Counter());
+            services.AddRaft(raft => configure?.Invoke(raft.Health), new Counter());
             services.AddHealthChecks().AddRaftReadiness();
         }
     }

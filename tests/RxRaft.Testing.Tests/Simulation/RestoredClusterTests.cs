@@ -3,6 +3,7 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
+using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -66,11 +67,15 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.Restart(S2);
         cluster.RunFor(Long);
 
-        var (read, write) = (GetNode(S2).ReadAsync(state => state), GetNode(S2).ProposeAsync("b"));
-        cluster.RunFor(Long);
+        var requests = new List<Task>();
+        for (var i = 0; i < 40; i++)
+        {
+            requests.AddRange(GetNode(S2).ReadAsync(state => state), GetNode(S2).ProposeAsync("b"));
+            cluster.RunFor(Long / 20);
+            Assert.True(cluster.GetState(S2).HasAlarm(AlarmKind.RestoreUnconfirmed));
+        }
 
-        Assert.False(read.IsCompletedSuccessfully || write.IsCompletedSuccessfully);
-        Assert.True(cluster.GetState(S2).HasAlarm(AlarmKind.RestoreUnconfirmed));
+        Assert.DoesNotContain(requests, request => request.IsCompletedSuccessfully);
     }
 
     [Fact]

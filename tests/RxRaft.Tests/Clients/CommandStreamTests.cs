@@ -296,7 +296,7 @@ public sealed class CommandStreamTests : IDisposable
 
     [Theory]
     [InlineData(40_000, CommandStreamExtensions.DefaultBufferSize)]
-    [InlineData(5_000, 100)]
+    [InlineData(20_000, 100)]
     [Trait(Category.Name, Category.Slow)]
     public async Task Burst_on_real_threads_is_applied_in_order_and_its_source_waits_for_room(int count, int bufferSize)
     {
@@ -311,9 +311,13 @@ public sealed class CommandStreamTests : IDisposable
             Settings = ProtocolSettings.Paper,
         }, new TallyStateMachine());
 
-        var all = await Numbers(count).ProposeTo(node, bufferSize).ToList().ToTask();
+        var (offered, delivered, largestLead) = (0, 0, 0);
+        var source = Numbers(count).Do(_ => largestLead = Math.Max(largestLead, offered++ - Volatile.Read(ref delivered)));
+
+        var all = await source.ProposeTo(node, bufferSize).Do(_ => Interlocked.Increment(ref delivered)).ToList().ToTask();
 
         Assert.Equal(Enumerable.Range(1, count), all);
+        Assert.InRange(largestLead, 0, bufferSize + 256 + 2_048);       // the buffer, the reader's batch, and the commands in flight
     }
 
     private static IObservable<string> Of(params string[] commands) => commands.ToObservable();

@@ -21,4 +21,17 @@ public sealed class ReachabilityMonitorTests
         scheduler.AdvanceTo(TimeSpan.FromSeconds(100).Ticks);
         Assert.StartsWith("S1 has no usable address for S3", Assert.Single(inputs.OfType<Input.AlarmChanged>()).Message.IfNone(""));
     }
+
+    [Fact]
+    public void Transport_whose_IsReachable_throws_halts_only_its_node()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var (follower, failure) = (cluster.Follower, new InvalidOperationException("a defect of the transport"));
+
+        cluster.ReachesOthers = node => node == follower.Id ? throw failure : true;
+        cluster.AdvanceBy(1_000);
+
+        Assert.Same(failure, follower.Completion.Exception?.GetBaseException());
+        Assert.Equal(1, cluster.GetResult(cluster.Leader.ProposeAsync("a")));
+    }
 }

@@ -152,6 +152,20 @@ public sealed class DamageMonitorTests
         await storage.Damage.FirstAsync(damage => damage.Snapshot.IsSome).Timeout(TimeSpan.FromSeconds(30));
     }
 
+    [Fact]
+    public async Task Damaged_log_is_a_lasting_alarm_under_steady_traffic()
+    {
+        using var directory = new TemporaryDirectory();
+        using var storage = directory.OpenStorage(TemporaryDirectory.SmallSegments with { CheckInterval = TimeSpan.FromMilliseconds(10) });
+        await using var traffic = new SteadyCommands(new InMemoryNetwork(ClusterConfiguration.Of(1)).Connect(OldCluster.S1), storage);
+        await traffic.ExpectNoAlarm(AlarmKind.LogDamaged);
+
+        using (var file = File.OpenHandle(directory.GetFilePath(FirstSegment), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            RandomAccess.Write(file, "damage"u8, SegmentHeader.SectorSize);
+
+        await traffic.ExpectLastingAlarm(AlarmKind.LogDamaged);
+    }
+
     private static DamagedFiles Check(StorageEngine engine)
     {
         engine.DamageMonitor.CheckFiles();

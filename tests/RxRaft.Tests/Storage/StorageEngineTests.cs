@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.IO;
+using System.Linq;
 using System.Reactive;
 using RxRaft.Verification;
 using static RxRaft.Tests.StorageTestData;
@@ -39,6 +40,31 @@ public sealed class StorageEngineTests
         Assert.Equal((0, 1), (driver.AcknowledgedCount, syncCount));
         Assert.Equal("The storage in /disk has failed and accepts no more work: No space left on device", driver.Failure?.Message);
         Assert.IsType<StorageFailureException>(driver.Failure);
+    }
+
+    [Fact]
+    public void Steady_changes_share_an_fsync_up_to_MaxBatchBytes_and_fill_files_of_SegmentBytes()
+    {
+        var driver = new StorageEngineDriver(files, new() { SegmentBytes = 16_384, MaxBatchBytes = 3_500 });
+        var command = new Payload.Command(new(SessionId.None, 1), 0, new byte[1_000]);
+        var changes = Enumerable.Range(1, 100)
+            .Select(index => Entries((ulong)index, 1) with { Entries = Seq1(new LogEntry(PositionOf((ulong)index), command)) });
+        var usedBytesAtSync = new List<int>();
+        files.BeforeChange = call =>
+        {
+            if (call.StartsWith("sync log", StringComparison.Ordinal))
+                usedBytesAtSync.Add(GetSegments().Sum(segment => segment.AsSpan(SegmentHeader.SectorSize).TrimEnd((byte)0).Length));
+        };
+
+        foreach (var waiting in changes.Chunk(10)) driver.Execute(new StorageOperation.PersistBatch(toSeq(waiting)));
+
+        Assert.Equal(100, driver.AcknowledgedCount);
+        Assert.InRange(usedBytesAtSync.Zip(usedBytesAtSync.Prepend(0), (after, before) => after - before).Max(), 3_000, 3_500);
+        Assert.All(GetSegments(), segment => Assert.Equal(16_384, segment.Length));
+        Assert.InRange(GetSegments().Count, 7, 10);
+
+        Seq<byte[]> GetSegments() =>
+            files.GetFileNames().Filter(name => name.StartsWith("log-", StringComparison.Ordinal)).Map(name => files[name]);
     }
 
     [Fact]

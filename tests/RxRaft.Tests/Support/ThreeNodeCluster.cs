@@ -43,6 +43,9 @@ internal sealed class ThreeNodeCluster
 
     public InMemoryNetwork Network { get; }
 
+    /// <summary>Answers <see cref="ITransport.IsReachable"/> for the transport of the given node.</summary>
+    public Func<NodeId, bool> ReachesOthers { get; set; } = _ => true;
+
     public RaftNode<Arr<string>, string, int> this[NodeId id] => nodes[id];
 
     public RaftNode<Arr<string>, string, int> this[ulong id] => nodes[new NodeId(id)];
@@ -150,9 +153,10 @@ internal sealed class ThreeNodeCluster
     }
 
     private LossyTransport Connect(NodeId id) =>
-        new(Network.Connect(id), other => isolatedNodes.Contains(id) || isolatedNodes.Contains(other), refusals);
+        new(Network.Connect(id), other => isolatedNodes.Contains(id) || isolatedNodes.Contains(other), refusals, () => ReachesOthers(id));
 
-    private sealed class LossyTransport(ITransport transport, Func<NodeId, bool> isIsolated, IObservable<NodeId> refusals) : ITransport
+    private sealed class LossyTransport(
+        ITransport transport, Func<NodeId, bool> isIsolated, IObservable<NodeId> refusals, Func<bool> reachesOthers) : ITransport
     {
         public NodeId NodeId => transport.NodeId;
 
@@ -161,6 +165,8 @@ internal sealed class ThreeNodeCluster
         public IObservable<NodeId> RefusedConnections => refusals;
 
         public bool IsKnownNode(NodeId node) => transport.IsKnownNode(node);
+
+        public bool IsReachable(NodeId node) => reachesOthers();
 
         public void Send(NodeId to, RaftMessage message)
         {

@@ -10,6 +10,8 @@ namespace RxRaft.Tests;
 public sealed class SteadyTrafficTests
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250), Forever = TimeSpan.FromHours(1);
+    private static readonly ProtocolSettings ShortLivedKeys =
+        ProtocolSettings.Default with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
 
     [Theory]
     [InlineData(AlarmKind.IdentityRejected, 3)]
@@ -113,6 +115,54 @@ public sealed class SteadyTrafficTests
         Assert.InRange((cluster.Now - oldest.Start).TotalSeconds, 9.5, 10.75);
     }
 
+    [Fact]
+    public void Each_lifetime_admits_MaxIdempotencyKeys_new_keys()
+    {
+        using var cluster = Start(ShortLivedKeys with { Limits = new() { MaxIdempotencyKeys = 8 } });
+        var requests = new List<Task>();
+
+        RunTraffic(cluster, seconds: 28, () => requests.Add(cluster.GetNode<int, int, int>(S1).ProposeAsync(1, $"{requests.Count}")));
+
+        Assert.Equal(3 * 8, requests.Count(request => request.IsCompletedSuccessfully));
+    }
+
+    [Fact]
+    public void Repeated_key_gets_its_first_result_until_its_lifetime_ends()
+    {
+        using var cluster = Start(ShortLivedKeys);
+        var requests = new List<Task<int>>();
+
+        RunTraffic(cluster, seconds: 15, () => requests.Add(cluster.GetNode<int, int, int>(S1).ProposeAsync(1, "key")));
+
+        var results = requests.Where(request => request.IsCompleted).Select(request => request.Result).ToList();
+        Assert.InRange(results.Count(result => result == results[0]) * Interval.TotalSeconds, 10, 11);
+    }
+
+    [Theory]
+    [InlineData(30, false, true)]
+    [InlineData(30, true, true)]
+    [InlineData(1_000, false, false)]
+    public void Learner_beyond_MaxPromotionLag_becomes_a_voter_if_it_keeps_up(int writeMilliseconds, bool joinsByItself, bool isPromoted)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Counter(count => count + 1));
+        options = options with { NewMembers = [S4], Settings = options.Settings with { Limits = new() { MaxPromotionLag = 1 } } };
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        var leader = cluster.GetNode<int, int, int>(cluster.Leader.Single());
+
+        if (joinsByItself) cluster.Redeploy(S4, () => cluster.SetListedMembers(S4, ClusterConfiguration.Of(1, 2, 3, 4)));
+        else _ = leader.AddMemberAsync(S4);
+        cluster.SlowDownStorage(S4, TimeSpan.FromMilliseconds(writeMilliseconds));
+        for (var i = 0; i < 1_000 && !leader.State.Configuration.IsVoter(S4); i++)
+        {
+            _ = leader.ProposeAsync(1);
+            cluster.RunFor(TimeSpan.FromMilliseconds(5));
+        }
+
+        Assert.Contains(S4, leader.State.Configuration.Members);
+        Assert.Equal(isPromoted, leader.State.Configuration.IsVoter(S4));
+    }
+
     private static void Cause(AlarmKind kind, SimulatedCluster cluster, NodeId node)
     {
         Action cause = kind switch
@@ -174,6 +224,6 @@ public sealed class SteadyTrafficTests
     {
         public override int InitialState => 0;
 
-        public override (int State, int Result) Apply(int state, int command, ApplyContext context) => (increment(state), 0);
+        public override (int State, int Result) Apply(int state, int command, ApplyContext context) => (increment(state), state);
     }
 }

@@ -67,6 +67,25 @@ public sealed class CertificateUsageTests
         await node.Alarms.FirstAsync(alarms => alarms is []).Timeout(MaxWait);
     }
 
+    [Theory]
+    [InlineData(AlarmKind.CertificateRefused)]
+    [InlineData(AlarmKind.CertificateExpiring)]
+    public async Task Alarm_comes_and_stays_under_steady_traffic(AlarmKind kind)
+    {
+        await using var transport = TcpTransport.Start(CreateOptions(S1) with
+        {
+            Tls = CreateTlsOptions(S1),
+            Platform = new() { CertificateCheckInterval = TimeSpan.FromMilliseconds(10) },
+        });
+        await using var traffic = new SteadyCommands(transport, new InMemoryStorage());
+        await traffic.ExpectNoAlarm(kind);
+
+        if (kind == AlarmKind.CertificateRefused) Assert.Throws<ArgumentException>(() => transport.UpdateTls(OnlyForServers));
+        else transport.UpdateTls(CreateTlsOptions(S1, TrustedAuthority, validDays: 1));
+
+        await traffic.ExpectLastingAlarm(kind);
+    }
+
     private static string GetStartFailure(TlsOptions tls) =>
         Assert.Throws<ArgumentException>(() => Start(CreateOptions(S1) with { Tls = tls })).Message;
 }
