@@ -53,7 +53,9 @@ public sealed class SwarmRecordingTests
     public async Task Timeline_has_the_steps_and_faults_of_the_run()
     {
         var seen = new List<Moment>();
-        foreach (var seed in new SeedRange(1, 4).Seeds)
+
+        // Which seed has a pause changes with the protocol, so further ones run until every status was seen.
+        foreach (var seed in new SeedRange(1, 20).Seeds.TakeWhile(seed => seed <= 4 || CountStatuses() < 3))
         {
             var (journal, expected) = (new ClusterJournal(), new List<(SimulationEvent.Stepped Step, int Running, int CutLinks)>());
             var swarm = new KeyValueSwarm(WorkloadDefinitions.KeyValue) { AlgorithmFactory = () => journal.WrapAlgorithm(Raft.Step) };
@@ -84,7 +86,9 @@ public sealed class SwarmRecordingTests
         }
 
         Assert.Contains(seen, moment => moment.CutLinks.Count > 0);
-        Assert.Equal(3, seen.SelectMany(moment => moment.Nodes).DistinctBy(node => node.Status).Count());
+        Assert.Equal(3, CountStatuses());
+
+        int CountStatuses() => seen.SelectMany(moment => moment.Nodes).DistinctBy(node => node.Status).Count();
 
         static int CountCutLinks(SimulatedCluster cluster) =>
             cluster.Nodes.Sum(from => cluster.Nodes.Count(to => from != to && !cluster.Network.IsLinkUp(from, to)));
