@@ -47,15 +47,34 @@ public sealed class ClientConnectionTests : IDisposable
     public async Task Node_with_too_many_requests_stops_reading_but_is_not_silent()
     {
         _ = Connect();
-        Send(2 * MaxPendingRequests, new() { Read = new() });
-        await WaitUntil(() => node.RequestCount >= MaxPendingRequests);
+        Send(MaxPendingRequests, new() { Read = new() });
+        for (var round = 1; round <= 4; round++)        // the client stays ahead of the node, so every permit is used again and again
+        {
+            Send(MaxPendingRequests, round % 2 == 0 ? new() { Read = new() } : new() { Command = new() });
+            await WaitUntil(() => node.RequestCount >= round * MaxPendingRequests);
 
-        var before = statusCount;
-        await WaitUntil(() => statusCount > before + 2);
-        Assert.Equal(MaxPendingRequests, node.RequestCount);
+            var before = statusCount;
+            await WaitUntil(() => statusCount > before + 2);
+            Assert.Equal(round * MaxPendingRequests, node.RequestCount);
+            node.AnswerPendingRequests();
+        }
 
         node.MayAnswer.SetResult();
-        await WaitUntil(() => replies.Count == 2 * MaxPendingRequests);
+        await WaitUntil(() => replies.Count == 5 * MaxPendingRequests);
+    }
+
+    [Fact]
+    public async Task Steady_requests_do_not_postpone_the_silence_timeout()
+    {
+        var running = thread.Run(() => client.RunAsync(TimeSpan.FromSeconds(0.4), _ => { }, CancellationToken.None));
+
+        await WaitUntil(() =>
+        {
+            Send(1, new() { Command = new() });
+            return running.IsCompleted;
+        });
+
+        await Assert.ThrowsAsync<TimeoutException>(() => running);
     }
 
     [Fact]
@@ -282,7 +301,7 @@ public sealed class ClientConnectionTests : IDisposable
         private readonly Task never = new TaskCompletionSource().Task;
         private int requestCount, processCount;
 
-        public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource MayAnswer { get; private set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ConcurrentQueue<WeakReference> Values { get; } = new();
 
@@ -304,6 +323,14 @@ public sealed class ClientConnectionTests : IDisposable
         public Task NextStatus => never;
 
         public Task NextState => never;
+
+        /// <summary>Later requests wait again.</summary>
+        public void AnswerPendingRequests()
+        {
+            var pending = MayAnswer;
+            MayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            pending.SetResult();
+        }
 
         public IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output) => throw new NotSupportedException();
 
@@ -328,8 +355,9 @@ public sealed class ClientConnectionTests : IDisposable
 
         private async Task<Func<Reply>> AnswerAsync(int count, CancellationToken cancellationToken)
         {
+            var mayAnswer = MayAnswer.Task;     // the test may replace it as soon as it sees the count
             Interlocked.Add(ref requestCount, count);
-            await MayAnswer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await mayAnswer.WaitAsync(cancellationToken).ConfigureAwait(false);
             return () =>
             {
                 OnQuery?.Invoke();

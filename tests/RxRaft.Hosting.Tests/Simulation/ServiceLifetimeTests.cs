@@ -20,6 +20,32 @@ namespace RxRaft.Hosting.Simulation;
 public sealed class ServiceLifetimeTests
 {
     [Fact]
+    public void Leader_service_that_proposes_steadily_and_never_returns_delays_the_transfer_by_one_timeout()
+    {
+        using var test = new ServiceCluster(leader: async service =>
+        {
+            using var timer = new PeriodicTimer(Second / 20, service.Time);
+            while (await timer.WaitForNextTickAsync(CancellationToken.None)) _ = ProposeAsync(service);
+        }).Run(3);
+        var leader = test.Cluster.Leader.Single();
+        test.Notes.Clear();
+
+        test.Cluster.Stop(leader);
+        test.Advance(new RaftOptions().LeadershipTransferTimeout.TotalSeconds - 0.1);
+        Assert.Equal(leader, test.Cluster.Leader.Single());
+        Assert.InRange(test.Notes.Count, 95, 100);
+
+        test.Advance(0.3);
+        Assert.NotEqual(leader, test.Cluster.Leader.Single());
+
+        static async Task ProposeAsync(ServiceContext service)
+        {
+            await service.Node.ProposeAsync(1, CancellationToken.None);
+            service.Note("applied");
+        }
+    }
+
+    [Fact]
     public void Leader_service_moves_when_its_node_is_killed()
     {
         using var test = new ServiceCluster(leader: async service =>

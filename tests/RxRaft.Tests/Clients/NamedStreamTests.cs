@@ -167,6 +167,21 @@ public sealed class NamedStreamTests : IDisposable
     }
 
     [Fact]
+    public void Names_that_come_and_go_steadily_neither_use_up_nor_raise_the_limit()
+    {
+        Start();
+        foreach (var name in Enumerable.Range(0, 30).Select(number => $"import-{number}"))
+        {
+            Assert.Equal(1, RunStream(name));
+            Assert.Equal(RejectionCause.TooManyStreams, GetRejection(() => RunStream($"{name}-extra")).Cause);
+            var forgetting = Leader.ForgetStreamAsync(name);
+            Assert.True(cluster.RunUntil(_ => forgetting.IsCompletedSuccessfully, Second));
+        }
+
+        int RunStream(string name) => Run(Follower.ProposeStream(name, _ => Observable.Return(Importer.Ignored)));
+    }
+
+    [Fact]
     public void Exception_of_the_function_reaches_the_caller()
     {
         Start();

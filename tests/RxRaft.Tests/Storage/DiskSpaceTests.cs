@@ -70,6 +70,19 @@ public sealed class DiskSpaceTests
     }
 
     [Fact]
+    public void Steady_writes_report_low_space_within_one_segment_of_the_reserve_without_a_poll()
+    {
+        var index = 0UL;
+        LeaveFree(50_000);
+
+        while (storage.Engine.SpaceMonitor.Reports.Value == DiskSpace.Sufficient && index < 5_000) storage.Execute(Entries(++index, 1));
+
+        Assert.Equal(DiskSpace.Low, storage.Engine.SpaceMonitor.Reports.Value);
+        Assert.InRange(files.GetFreeBytes(), 8_000 - FileStorageOptions.MinSegmentBytes, 7_999);
+        Assert.Equal(PositionOf(index), storage.Recover().Log.Last);
+    }
+
+    [Fact]
     public void Snapshot_that_uses_the_space_kept_for_it_causes_no_shortage()
     {
         storage.Execute(CreateSnapshotChange(SaveSnapshot(500)));

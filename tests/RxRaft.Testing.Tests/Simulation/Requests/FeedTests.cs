@@ -332,6 +332,25 @@ public sealed class FeedTests : IDisposable
     }
 
     [Fact]
+    public void Subscribers_that_come_and_go_steadily_neither_use_up_nor_raise_the_limit()
+    {
+        Replace(ProtocolSettings.Paper with { Limits = new() { MaxFeedSubscribers = 1 } });
+        var refused = 0;
+        for (var round = 1; round <= 30; round++)
+        {
+            GetNode(Leader).Changes().Subscribe(_ => { }).Dispose();
+            var items = new List<Item>();
+            using var admitted = GetNode(Leader).Changes().Subscribe(items.Add);
+            Propose(1);
+            using var extra = GetNode(Leader).Changes().Subscribe(_ => { }, _ => refused++);
+            Propose(1);
+
+            Assert.Equal($"Start {2 * round - 2}, +1={2 * round - 1}, +1={2 * round}", Describe(items));
+            Assert.Equal(round, refused);
+        }
+    }
+
+    [Fact]
     public void Subscriber_above_the_limit_is_refused_until_another_has_left()
     {
         Replace(ProtocolSettings.Paper with { Limits = new() { MaxFeedSubscribers = 2 } });

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
+using System.Threading;
 using System.Threading.Tasks;
 using static RxRaft.Tests.TestTransport;
 
@@ -79,23 +80,50 @@ public sealed class ConnectionListenerTests
     }
 
     [Fact]
-    public async Task Stalled_handshakes_lose_their_places_to_waiting_connections()
+    public async Task Stalled_handshakes_lose_their_places_to_connections_that_arrive_steadily()
     {
         await using var node = StartNode(handshakeTimeout: TimeSpan.FromSeconds(1));
         var clients = new List<TcpClient>();
-        while (clients.Count < 12)
+        var evicted = node.WaitForEvent<TransportEvent.Rejected>(rejected =>
+            rejected.Detail == "Closed to make room for a new connection: the handshake was not complete within 00:00:00.5000000");
+        using var arrivals = new PeriodicTimer(TimeSpan.FromMilliseconds(40));
+        while (!evicted.IsCompleted)
         {
+            await arrivals.WaitForNextTickAsync();
             clients.Add(await RawClient.Connect(node));
             await clients[^1].GetStream().WriteAsync(RawClient.EncodeHello().AsMemory(..1));
         }
 
+        await evicted;
         await using var peer = TestTransport.Start(S2);
         ConnectAll(node, peer);
 
         await WaitForInboundConnection(node);
-        await node.WaitForEvent<TransportEvent.Rejected>(rejected =>
-            rejected.Detail == "Closed to make room for a new connection: the handshake was not complete within 00:00:00.5000000");
         foreach (var client in clients) client.Dispose();
+    }
+
+    [Fact]
+    public async Task Steady_handshakes_of_other_connections_do_not_postpone_the_timeout()
+    {
+        await using var node = StartNode(handshakeTimeout: TimeSpan.FromSeconds(0.3));
+        node.Transport.Clients.Handler = (_, _, _) => Task.CompletedTask;
+        var hello = RawClient.EncodeHello(message => message.IsClient = true);
+        using var silent = await RawClient.Connect(node);
+        using var stalled = await RawClient.Connect(node);
+        await stalled.GetStream().WriteAsync(hello.AsMemory(..1));
+
+        var closed = Task.WhenAll(RawClient.ReadUntilClosed(silent), RawClient.ReadUntilClosed(stalled));
+        using var arrivals = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        while (!closed.IsCompleted)
+        {
+            await arrivals.WaitForNextTickAsync();
+            using var client = await RawClient.Connect(node);
+            await client.GetStream().WriteAsync(hello);
+            await RawClient.ReadUntilClosed(client);
+        }
+
+        await closed;
+        await node.WaitForEvent<TransportEvent.Rejected>(rejected => rejected.Reason == ConnectionRejectionReason.TimedOut);
     }
 
     [Fact]

@@ -154,13 +154,20 @@ public sealed class KeepAliveTests
         }
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait(Category.Name, Category.Slow)]
-    public async Task Silent_connection_is_closed_even_without_a_replacement()
+    public async Task Silent_connection_is_closed_even_without_a_replacement(bool sendsSteadily)
     {
         await using var link = await Link.Connect(unresponsivePeerTimeout: LongerThanOverdue);
 
         link.Relay.BreakAllConnections();
+        await WaitUntil(() =>
+        {
+            if (sendsSteadily) link.Sender.Send(S2, Heartbeat);
+            return link.Disconnections.Length > 0;
+        });
 
         var closed = await link.Sender.WaitForEvent<TransportEvent.Disconnected>();
         Assert.EndsWith("the node or the network is down", closed.Detail, StringComparison.Ordinal);

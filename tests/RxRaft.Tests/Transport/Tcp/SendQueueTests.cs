@@ -87,6 +87,24 @@ public sealed class SendQueueTests
     }
 
     [Fact]
+    public Task Steadily_faster_producer_keeps_the_limit_and_its_recent_appends_are_sent() => Task.Run(() =>
+    {
+        var queue = CreateQueue();
+        var write = new TaskCompletionSource();     // outside the test's synchronization context, it continues the queue at once
+        stream.WaitForConsumer = () => (write = new()).Task;
+        for (var round = 1UL; round <= 1_000; round++)
+        {
+            queue.Enqueue(CreateAppend(round));
+            queue.Flush();
+            Assert.InRange(queue.Size.Bytes, 1, Options.MaxQueuedBytes + stream.Writes[0].Length + 1);     // later rounds take two bytes
+            if (round % 20 == 0) write.SetResult();
+        }
+
+        Assert.InRange(Assert.IsType<RaftMessage.AppendEntries>(stream.WrittenMessages[^1][0]).Round.Value, 960UL, 1_000UL);
+        Assert.Equal(1_000, monitor.Counters.FramesSent + queue.DroppedMessages + queue.Size.Messages);
+    });
+
+    [Fact]
     public void Forwarded_proposals_that_exceed_a_frame_are_sent_in_several()
     {
         var queue     = CreateQueue();
@@ -147,6 +165,9 @@ public sealed class SendQueueTests
         /// <summary>If not null, every write throws this exception.</summary>
         public Exception? Failure { get; set; }
 
+        /// <summary>If not null, every write waits for a task of this function.</summary>
+        public Func<Task>? WaitForConsumer { get; set; }
+
         /// <summary>The messages of each write.</summary>
         public List<List<RaftMessage?>> WrittenMessages => [.. Writes.Select(TestFrames.Decode)];
 
@@ -165,6 +186,7 @@ public sealed class SendQueueTests
 
             Writes.Add(buffer.ToArray());
             if (blocksFirstWrite && Writes.Count == 1) await unblocked.Task;
+            if (WaitForConsumer is not null) await WaitForConsumer();
             completedWrites.Release();
         }
     }
