@@ -43,13 +43,12 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <param name="settings">Those of the node that proposes the attempt.</param>
     /// <param name="knownTime">See <see cref="IdempotencyKey.KnownTime"/>.</param>
     /// <param name="callAge">By the caller's clock, which may be slow. It must be measured after the known time was read.</param>
-    public static IdempotencyKey CreateKey(
-        string text, ProtocolSettings settings, int capacity, TimeSpan knownTime, TimeSpan callAge) => new(
-        Hash(text), settings.IdempotencyKeyLifetime, Math.Min(settings.Limits.MaxIdempotencyKeys, capacity))
-    {
-        KnownTime = knownTime,
-        CallAge = new((long)(callAge.Ticks / (1 - settings.ClockDriftBound))),     // saturates
-    };
+    public static IdempotencyKey CreateKey(string text, ProtocolSettings settings, int capacity, TimeSpan knownTime, TimeSpan callAge) =>
+        new(Hash(text), settings.IdempotencyKeyLifetime, Math.Min(settings.Limits.MaxIdempotencyKeys, capacity))
+        {
+            KnownTime = knownTime,
+            CallAge = new((long)(callAge.Ticks / (1 - settings.ClockDriftBound))),     // saturates
+        };
 
     /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
     public string? FindMissingLevel(NodeState state) =>

@@ -70,15 +70,10 @@ internal sealed class ObjectSizes
     {
         if (type.GetElementType() is { } element) return new(GetSlotBytes(element), [], CanRefer(element), element.IsValueType);
 
-        var fields = GetFields(type).ToList();
+        var fields = DataMember.GetFields(type).ToList();
         var references = fields.Where(field => CanRefer(field.FieldType)).Select(field => (field, field.FieldType.IsValueType)).ToArray();
         return new(fields.Sum(field => GetSlotBytes(field.FieldType)), references, references.Length > 0, HasInlineElements: false);
     }
-
-    private static IEnumerable<FieldInfo> GetFields(Type? type) => type is null
-        ? []
-        : type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
-            .Concat(GetFields(type.BaseType));
 
     private static int GetSlotBytes(Type type) => type.IsValueType ? RuntimeHelpers.SizeOf(type.TypeHandle) : IntPtr.Size;
 
