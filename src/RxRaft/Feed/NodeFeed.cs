@@ -56,7 +56,10 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     }
 
     /// <summary>Call it before each entry, on the thread that applies it.</summary>
-    public void OnApplying() => resultSizes.Start();
+    public void OnApplying()
+    {
+        if (RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) resultSizes.Start();
+    }
 
     /// <summary>Adds the next entry.</summary>
     /// <param name="command">Null unless it is a command that the state machine has applied.</param>
@@ -66,7 +69,9 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     public void OnApplied(in AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
         var isUpgrade = isConfiguration && !IsSame(Window.Latest.State, state);
-        var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
+        var resultSize = RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && command is { } applied
+            ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state)
+            : 0;
         Window.Append(command, resultSize, entry, state, isUpgrade);
         Signal.Raise();
     }

@@ -70,7 +70,7 @@ internal sealed class ObjectSizes
     {
         if (type.GetElementType() is { } element) return new(GetSlotBytes(element), [], CanRefer(element), element.IsValueType);
 
-        var fields = DataMember.GetFields(type).ToList();
+        var fields = DataMember.GetFields(type);
         var references = fields.Where(field => CanRefer(field.FieldType)).Select(field => (field, field.FieldType.IsValueType)).ToArray();
         return new(fields.Sum(field => GetSlotBytes(field.FieldType)), references, references.Length > 0, HasInlineElements: false);
     }

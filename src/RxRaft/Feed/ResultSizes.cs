@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace RxRaft;
 
 /// <summary>Measures the memory that each result keeps alive. Not thread-safe.</summary>
@@ -33,10 +31,7 @@ internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
     private long untilSharedLeaves;
 
     /// <summary>Call it before the state machine applies a command, and then measure its result on the same thread.</summary>
-    public void Start()
-    {
-        if (RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) allocatedAtStart = GC.GetAllocatedBytesForCurrentThread();
-    }
+    public void Start() => allocatedAtStart = GC.GetAllocatedBytesForCurrentThread();
 
     /// <summary>Returns the bytes that a result counts.</summary>
     /// <param name="result">The result.</param>
@@ -44,8 +39,6 @@ internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
     /// <param name="state">The state after the command.</param>
     public int Measure<TState>(TResult result, int commandBytes, TState state)
     {
-        if (!RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) return 0;
-
         var allocated = usesAllocations ? GC.GetAllocatedBytesForCurrentThread() - allocatedAtStart + commandBytes : maxBytes;
         uncounted = Math.Clamp(uncounted + allocated, 0, maxBytes);
         var size = untilSharedLeaves > 0 ? MeasureWithAllocations(result) : MeasureOutside(state, result, allocated);
