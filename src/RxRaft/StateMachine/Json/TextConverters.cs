@@ -46,7 +46,7 @@ internal sealed class ExactStringConverter : JsonConverter<string>
 
     public static string Unescape(string escaped)
     {
-        if (!escaped.Contains(Marker, StringComparison.Ordinal)) return escaped;
+        if (!escaped.AsSpan().Contains(Marker)) return escaped;
 
         var parts = escaped.Split(Marker);
         var text = new StringBuilder(parts[0]);
