@@ -58,12 +58,14 @@ public sealed class SwarmRecordingTests
         foreach (var seed in new SeedRange(1, 20).Seeds.TakeWhile(seed => seed <= 4 || CountStatuses() < 3))
         {
             var (journal, expected) = (new ClusterJournal(), new List<(SimulationEvent.Stepped Step, int Running, int CutLinks)>());
+            var afterPauses = new List<int>();
             var swarm = new KeyValueSwarm(WorkloadDefinitions.KeyValue) { AlgorithmFactory = () => journal.WrapAlgorithm(Raft.Step) };
             swarm.Run(seed, cluster =>
             {
                 journal.Attach(cluster);
                 cluster.Events.Subscribe(item =>
                 {
+                    if (item is SimulationEvent.Paused) afterPauses.Add(expected.Count);
                     if (item is SimulationEvent.Stepped step) expected.Add((step, cluster.RunningNodes.Count, CountCutLinks(cluster)));
                 });
             });
@@ -73,8 +75,10 @@ public sealed class SwarmRecordingTests
 
             // Backwards in a new timeline, so that the states come from the saved ones.
             var recording = await OpenAsync(file);
-            for (var number = steps.Length - 1; number >= 0; number -= 101)
+            for (var number = steps.Length - 1; number >= 0; number--)
             {
+                if ((steps.Length - 1 - number) % 101 != 0 && !afterPauses.Contains(number)) continue;
+
                 var (moment, (step, running, cutLinks)) = (recording.Timeline[steps[number].Index], expected[number]);
                 AssertSameState(step.Transition.State, moment.GetNode(step.Node).State);
                 Assert.Equal(ProcessStatus.Running, moment.GetNode(step.Node).Status);
