@@ -9,7 +9,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RxRaft;
 using RxRaft.AspNetCore;
-using RxRaft.Client;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -138,7 +137,7 @@ public static class RaftEndpointRouteBuilderExtensions
         return all;
     }
 
-    /// <summary>Serves the feed of the application's node, or else of its <c>RemoteClient</c>, as server-sent events.</summary>
+    /// <summary>Serves the feed of the application's <see cref="IRaftClient{TState, TCommand, TResult}"/> as server-sent events.</summary>
     /// <typeparam name="TState">The state of the state machine.</typeparam>
     /// <typeparam name="TCommand">Its commands.</typeparam>
     /// <typeparam name="TResult">Their results.</typeparam>
@@ -167,17 +166,15 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ServiceProvider.GetRequiredService<IServiceProviderIsService>();
-        var hasNode = services.IsService(typeof(RaftNode<TState, TCommand, TResult>));
-        if (!hasNode && !services.IsService(typeof(RemoteClient<TState, TCommand, TResult>)))
+        if (!services.IsService(typeof(IRaftClient<TState, TCommand, TResult>)))
             throw new InvalidOperationException(
-                $"MapRaftFeed needs a node or a RemoteClient for <{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
-                + "call builder.Services.AddRaft with that state machine, or register the client as a service");
+                $"MapRaftFeed needs an IRaftClient<{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
+                + "call builder.Services.AddRaft or AddRaftClient with that state machine");
 
         return app.MapRaftFeed(pattern, Read, reset, applied);
 
-        IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Read(HttpContext http, FeedPosition? after, CancellationToken end) => hasNode
-            ? http.RequestServices.GetRequiredService<RaftNode<TState, TCommand, TResult>>().ReadChangesAsync(after, true, end)
-            : http.RequestServices.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().ReadChangesAsync(after, true, end);
+        IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Read(HttpContext http, FeedPosition? after, CancellationToken end) =>
+            http.RequestServices.GetRequiredService<IRaftClient<TState, TCommand, TResult>>().ReadChangesAsync(after, true, end);
     }
 
     /// <summary>Serves any feed as server-sent events, for example one that a remote client lets the nodes filter.</summary>

@@ -84,7 +84,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private async Task KeepConnectedAsync(Link link)
     {
         var stop = link.Stop.Token;
-        var (address, handshake) = (PeerAddress.Parse(link.Address)!, NodeConnection.CreateHandshake(options.Cluster, version, tls));
+        var (address, handshake) = (PeerAddress.Parse(link.Address)!, NodeConnection.CreateHandshake(options.ClusterId, version, tls));
         var dialer = new Dialer(options.Platform, Thread, HandshakeTimeout) { LookupLifetime = MaxReconnectDelay };
         for (var failures = 1; !stop.IsCancellationRequested; failures++)
         {

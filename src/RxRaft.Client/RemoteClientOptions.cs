@@ -3,10 +3,13 @@ using LanguageExt;
 namespace RxRaft.Client;
 
 /// <summary>Where a <see cref="RemoteClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
+/// <remarks>To read options from a configuration, with files for TLS and a check of all names, use <c>AddRaftClient</c>.</remarks>
 public sealed record RemoteClientOptions
 {
+    internal static readonly TimeSpan DefaultSilenceTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>The name of the cluster.</summary>
-    public required ClusterId Cluster { get; init; }
+    public required string Cluster { get; init; }
 
     /// <summary>
     /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
@@ -31,7 +34,7 @@ public sealed record RemoteClientOptions
     /// A connection on which nothing arrives for this time is replaced. A feed moves to another node when a mark is late by this time.
     /// 100 ms to 1 min. Default: 2 s.
     /// </summary>
-    public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan SilenceTimeout { get; init; } = DefaultSilenceTimeout;
 
     /// <summary>Called on the thread pool when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
     public Action<ConnectionChange>? OnConnectionChanged { get; init; }
@@ -45,10 +48,13 @@ public sealed record RemoteClientOptions
     /// <summary>The operating system functions to use.</summary>
     internal TransportPlatform Platform { get; init; } = TransportPlatform.Default;
 
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    internal ClusterId ClusterId => new(Cluster);
+
     /// <summary>Returns a sentence for each option that is wrong.</summary>
     internal IEnumerable<string> FindProblems()
     {
-        if (Cluster == default) yield return $"{nameof(Cluster)} has no name: give that of the nodes";
+        if (FindClusterProblem() is { } clusterProblem) yield return clusterProblem;
         if (Addresses is not { Count: > 0 }) yield return $"{nameof(Addresses)} is empty: give host:port of at least one node";
         foreach (var address in Addresses ?? [])
             if (FindProblem(address) is { } problem) yield return $"The address '{address}' is invalid: {problem}";
@@ -59,16 +65,20 @@ public sealed record RemoteClientOptions
     }
 
     internal Seq<string> FindTlsProblems(TlsOptions tls) =>
-        tls is { Certificate.HasPrivateKey: false } or { CertificateAuthorities.Count: 0 }
+        tls is not { Certificate.HasPrivateKey: true, CertificateAuthorities.Count: > 0 }
             ? Prelude.Seq1($"{nameof(Tls)} needs a certificate with its private key, and at least one authority")
-        : Cluster != default && NodeCertificate.FindClientProblem(tls.Certificate, Cluster) is { } problem ? Prelude.Seq1(problem)
+        : FindClusterProblem() is null && NodeCertificate.FindClientProblem(tls.Certificate, ClusterId) is { } problem
+            ? Prelude.Seq1(problem)
         : CertificateUsage.FindProblem(tls, CertificateUsage.Client).ToSeq();
 
-    internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, Cluster, Platform.Clock);
+    internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, ClusterId, Platform.Clock);
 
     /// <summary>Says why the client must not use an address; null if it may.</summary>
     internal string? FindProblem(string? address) =>
         PeerAddress.FindProblem(address ?? "", allowsAnyHost: Tls is not null || AllowPlaintext);
+
+    private string? FindClusterProblem() =>
+        ClusterId.FindProblem(Cluster ?? "").Case is string problem ? $"{nameof(Cluster)} is '{Cluster}': {problem}" : null;
 }
 
 /// <summary>The new condition of the connection to a node.</summary>

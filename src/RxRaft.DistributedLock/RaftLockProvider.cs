@@ -31,7 +31,7 @@ public sealed class RaftLockProvider
         if (lockOptions.FindProblems().FirstOrDefault() is { } problem) throw new ArgumentException(problem);
 
         var remote = RemoteClient.Connect(options, LockStateMachine.Instance);
-        return Create(remote, lockOptions, new(options.Cluster.Name, meterFactory: null, NullLoggerFactory.Instance), ownsRemote: true);
+        return Create(remote, lockOptions, new(options.Cluster, meterFactory: null, NullLoggerFactory.Instance), ownsRemote: true);
     }
 
     /// <summary>Creates a lock. That costs nothing: the group knows a lock only while it has holders or waiters.</summary>

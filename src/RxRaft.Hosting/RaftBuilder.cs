@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 
@@ -29,20 +28,23 @@ public class RaftBuilder
     /// <summary>Lets processes outside the cluster use the state machine with RxRaft.Client, at the port of the node.</summary>
     /// <param name="queries">The queries that clients may call; the same at every node. Clients can always read the whole state.</param>
     /// <exception cref="InvalidOperationException">The node has no state machine.</exception>
-    /// <remarks>The host does not start if two queries have one name, or one is for another type of state.</remarks>
-    public RaftBuilder ServeClients(params IEnumerable<RemoteQuery> queries)
+    /// <remarks>
+    /// The node rejects other queries and filters, also in its own process. The host does not start if two queries have one name, or one
+    /// is for another type of state.
+    /// </remarks>
+    public RaftBuilder ServeClients(params IEnumerable<RaftQuery> queries)
     {
         ArgumentNullException.ThrowIfNull(queries);
         if (StartServing is not { } startServing)
             throw new InvalidOperationException("ServeClients needs a state machine: pass one to AddRaft");
 
         foreach (var query in queries) Services.AddSingleton(query);
-        Services.TryAddSingleton<ClientServingStarter>(provider => host => startServing(host, provider.GetServices<RemoteQuery>()));
+        Services.TryAddSingleton<ClientServingStarter>(provider => host => startServing(host, provider.GetServices<RaftQuery>()));
         return this;
     }
 
     /// <summary>Null without a state machine.</summary>
-    internal Action<RaftHost, IEnumerable<RemoteQuery>>? StartServing { get; set; }
+    internal Action<RaftHost, IEnumerable<RaftQuery>>? StartServing { get; set; }
 }
 
 /// <summary>Adds further services to a Raft node with a state machine. Returned by <c>AddRaft</c>.</summary>
@@ -90,7 +92,7 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     }
 
     /// <inheritdoc cref="RaftBuilder.ServeClients"/>
-    public new RaftBuilder<TState, TCommand, TResult> ServeClients(params IEnumerable<RemoteQuery> queries)
+    public new RaftBuilder<TState, TCommand, TResult> ServeClients(params IEnumerable<RaftQuery> queries)
     {
         base.ServeClients(queries);
         return this;

@@ -73,11 +73,13 @@ internal sealed class RaftHost(
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
         "The Raft node has not started. It starts with its host, before hosted services that were added after it. Code that "
-        + $"runs earlier, such as the constructor of a hosted service, can inject IObservable<{nameof(RaftNode)}> or "
+        + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
         + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
 
     /// <summary>Registers a leader service, which must return before the node transfers leadership.</summary>
     public void StopBeforeTransfer(Func<CancellationToken, Task> stopService) => leaderServiceStops.Enqueue(stopService);
+
+    public void LogObserverFailure(string stream, Exception failure) => logger.ObserverFailed(failure, stream);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -143,7 +145,7 @@ internal sealed class RaftHost(
     }
 
     private IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
-        source.Guard(failure => logger.ObserverFailed(failure, name));
+        source.Guard(failure => LogObserverFailure(name, failure));
 
     private void EndNodeStarted()
     {

@@ -12,7 +12,7 @@ using RxRaft.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds a Raft node to the services of an application.</summary>
+/// <summary>Adds a Raft node, or a client of a cluster, to the services of an application.</summary>
 public static class RaftServiceCollectionExtensions
 {
     /// <summary>Adds a node that only elects leaders, with options from a configuration section.</summary>
@@ -42,7 +42,9 @@ public static class RaftServiceCollectionExtensions
     /// <param name="stateMachine">Must behave the same on every node.</param>
     /// <remarks>
     /// In addition to the types that <see cref="AddRaft(IServiceCollection, IConfiguration)"/> provides, services can inject
-    /// <see cref="RaftNode{TState, TCommand, TResult}"/> and an observable of it.
+    /// <see cref="RaftNode{TState, TCommand, TResult}"/> and an observable of it. At any time they can inject
+    /// <see cref="IRaftClient{TState, TCommand, TResult}"/>. Its requests wait for the start of the node, at most for
+    /// <see cref="RaftOptions.RequestTimeout"/>; its observations and feeds wait without a limit.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
@@ -77,9 +79,42 @@ public static class RaftServiceCollectionExtensions
         return services.AddNode(ConfigureFrom(configure), _ => stateMachine);
     }
 
+    /// <summary>Adds a client of a cluster that runs in other processes. Its nodes must call <c>ServeClients</c>.</summary>
+    /// <param name="services">Services of the application. They can contain clients of several state machines.</param>
+    /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
+    /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
+    /// <returns>The services.</returns>
+    /// <exception cref="InvalidOperationException">The services already contain a node or a client with these types.</exception>
+    /// <remarks>
+    /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RemoteClient{TState, TCommand, TResult}"/> at
+    /// any time, and a <see cref="TimeProvider"/> and an <see cref="IScheduler"/> as after <c>AddRaft</c>. The client connects when it is
+    /// first injected, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
+    /// </remarks>
+    public static IServiceCollection AddRaftClient<TState, TCommand, TResult>(
+        this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        return services.AddRaftClient(options => StrictOptionsBinder.Bind(section, options), stateMachine);
+    }
+
+    /// <summary>Adds a client of a cluster that runs in other processes, with options that are set in code.</summary>
+    /// <param name="services">Services of the application. They can contain clients of several state machines.</param>
+    /// <param name="configure">Sets the options. Called once.</param>
+    /// <param name="stateMachine">That of the nodes, in any version.</param>
+    /// <inheritdoc cref="AddRaftClient{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})"/>
+    public static IServiceCollection AddRaftClient<TState, TCommand, TResult>(
+        this IServiceCollection services, Action<RaftClientOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configure);
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        ClientRegistration.AddConfigured(services, stateMachine, configure);
+        return services;
+    }
+
     /// <summary>
     /// Adds a <see cref="RaftGroup"/>, with which a library brings a state machine of its own into an application, and a
-    /// <see cref="RemoteClient{TState, TCommand, TResult}"/> for it as a singleton.
+    /// <see cref="RemoteClient{TState, TCommand, TResult}"/> for it as a singleton, also under its interface.
     /// </summary>
     /// <param name="services">Services of the application. They can contain several groups, each with its own type of options.</param>
     /// <param name="key">Names the group in errors and in <c>MapRaft</c>. It is also the key of its service.</param>
@@ -165,10 +200,14 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
+        ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
+            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value));
         builder.StartServing = (host, queries) =>
         {
             // A simulated node has no port, so no client could connect.
-            if (host.Resources.Transport is TcpTransport tcp) ((RaftNode<TState, TCommand, TResult>)host.Node).ServeClients(tcp, queries);
+            var node = (RaftNode<TState, TCommand, TResult>)host.Node;
+            if (host.Resources.Transport is TcpTransport tcp) node.ServeClients(tcp, queries);
+            else node.Queries.Offer(queries);
         };
         return builder;
     }

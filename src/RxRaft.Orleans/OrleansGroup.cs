@@ -20,7 +20,7 @@ internal sealed class OrleansGroup(
     /// <summary>Reads linearizably.</summary>
     /// <exception cref="OrleansException">There is no answer. The message says why.</exception>
     public Task<T> ReadAsync<TArgument, T>(
-        RemoteQuery<OrleansState, TArgument, Answer<T>> query, TArgument argument, CancellationToken cancellationToken) =>
+        RaftQuery<OrleansState, TArgument, Answer<T>> query, TArgument argument, CancellationToken cancellationToken) =>
         SendAsync(query.Name, () => client.ReadAsync(query, argument, cancellationToken), answer => (answer.Value, "done"));
 
     /// <summary>Applies a command at most once, and returns the new ETag; null if an ETag of the command was not the current one.</summary>

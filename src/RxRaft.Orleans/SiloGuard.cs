@@ -39,7 +39,7 @@ internal sealed class SiloGuard : IDisposable
         client.CheckClusterIdentity = CheckIdentity;
 
         // Orleans may send nothing for half a minute. An observation gets an answer, with the identity, after each reconnection.
-        observation = client.Observe(OrleansQueries.Ping, true).Subscribe(_ => { }, _ => { });
+        observation = client.Observe(OrleansQueries.Ping).Subscribe(_ => { }, _ => { });
     }
 
     /// <summary>Why all requests fail from now on; null while they are sent.</summary>

@@ -1,10 +1,9 @@
 using System.Collections.Generic;
-using System.Threading;
-using System.Threading.Tasks;
+using System.Reactive.Linq;
 
 namespace RxRaft;
 
-/// <summary>Passes streams of commands to a node, which applies them in their order.</summary>
+/// <summary>Passes streams of commands to a cluster, which applies them in their order.</summary>
 public static class CommandStreamExtensions
 {
     internal const int DefaultBufferSize = 65_536;
@@ -15,7 +14,7 @@ public static class CommandStreamExtensions
     /// restart, use <c>ProposeStream</c> instead.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
-    /// <param name="node">Any node. Results arrive where code after <c>await node.ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
+    /// <param name="client">Proposes them. Results arrive where code after <c>await ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
@@ -30,8 +29,8 @@ public static class CommandStreamExtensions
     /// No matter how the stream ends, even by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
     /// (1,024 at a remote client) or 4 MiB are in flight at a time. When the buffer is full too, <paramref name="commands"/> is blocked
     /// in <c>OnNext</c> until there is room. Where it cannot wait, the stream fails after the commands that it has accepted: in virtual
-    /// time, in a browser, with <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>, within the observer of the results, and after
-    /// a minute without a result.
+    /// time, in a browser, with <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>, within the observer of the results, before a
+    /// hosted node has started, with your own implementation of the client, and after a minute without a result.
     /// </para>
     /// <para>
     /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. If the session
@@ -39,11 +38,13 @@ public static class CommandStreamExtensions
     /// </para>
     /// </remarks>
     public static IObservable<TResult> ProposeTo<TState, TCommand, TResult>(
-        this IObservable<TCommand> commands, RaftNode<TState, TCommand, TResult> node, int bufferSize = DefaultBufferSize)
+        this IObservable<TCommand> commands, IRaftClient<TState, TCommand, TResult> client, int bufferSize = DefaultBufferSize)
     {
-        ArgumentNullException.ThrowIfNull(node);
-        return node.Streams.Propose(
-            commands, bufferSize, CanBlock(node), failure => node.Runtime.Observers.ReportFailure(nameof(ProposeTo), failure));
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(commands);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
+        return Observable.Create<TResult>(observer =>
+            CreateSubscription(client, observer, bufferSize, nameof(ProposeTo)).Start(client.ProposeInOrder, commands));
     }
 
     /// <summary>
@@ -52,7 +53,7 @@ public static class CommandStreamExtensions
     /// restart, use <c>ProposeStream</c> instead.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
-    /// <param name="node">Any node.</param>
+    /// <param name="client">Any node, or a remote client.</param>
     /// <returns>
     /// One result for each command, in the same order. After the last one it ends as <paramref name="commands"/> ended. It throws a
     /// <see cref="CommandStreamException"/> in the same cases as the overload for observables, and an
@@ -65,17 +66,17 @@ public static class CommandStreamExtensions
     /// results.
     /// </remarks>
     public static IAsyncEnumerable<TResult> ProposeTo<TState, TCommand, TResult>(
-        this IAsyncEnumerable<TCommand> commands, RaftNode<TState, TCommand, TResult> node)
+        this IAsyncEnumerable<TCommand> commands, IRaftClient<TState, TCommand, TResult> client)
     {
-        ArgumentNullException.ThrowIfNull(node);
-        return node.Streams.Propose(commands);
+        ArgumentNullException.ThrowIfNull(client);
+        return client.ProposeInOrder(commands);
     }
 
     /// <summary>
     /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
     /// once, even if the stream runs again after a failure or in another process.
     /// </summary>
-    /// <param name="node">Any node.</param>
+    /// <param name="client">Any node, or a remote client.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
     /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run. The
@@ -94,51 +95,22 @@ public static class CommandStreamExtensions
     /// backups, and is kept until <c>ForgetStreamAsync</c>.
     /// </remarks>
     public static IObservable<TResult> ProposeStream<TState, TCommand, TResult>(
-        this RaftNode<TState, TCommand, TResult> node, string name, Func<long, IObservable<TCommand>> getRemaining,
+        this IRaftClient<TState, TCommand, TResult> client, string name, Func<long, IObservable<TCommand>> getRemaining,
         int bufferSize = DefaultBufferSize)
     {
-        ArgumentNullException.ThrowIfNull(node);
-        return node.Streams.Resume(name, getRemaining, bufferSize, CanBlock(node), Report);
-
-        void Report(Exception failure) => node.Runtime.Observers.ReportFailure(nameof(ProposeStream), failure);
+        ArgumentNullException.ThrowIfNull(client);
+        CommandStreams<TCommand, TResult>.CheckName(name);
+        ArgumentNullException.ThrowIfNull(getRemaining);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
+        return Observable.Create<TResult>(observer => CreateSubscription(client, observer, bufferSize, nameof(ProposeStream)).Resume(
+            getBuffer => client.ProposeStream(name, getBuffer),
+            count => getRemaining(count) ?? throw CommandStreams<TCommand, TResult>.CreateNullSource(name)));
     }
 
-    /// <summary>
-    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
-    /// once, even if the stream runs again after a failure or in another process.
-    /// </summary>
-    /// <param name="node">Any node.</param>
-    /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
-    /// <param name="getRemaining">
-    /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run, where
-    /// code after <c>await ProposeAsync</c> runs.
-    /// </param>
-    /// <returns>
-    /// One result for each command of this run. Each enumeration is a new run, with the rules of the overload for observables. It throws
-    /// an <see cref="OperationCanceledException"/> if it is cancelled.
-    /// </returns>
-    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
-    public static IAsyncEnumerable<TResult> ProposeStream<TState, TCommand, TResult>(
-        this RaftNode<TState, TCommand, TResult> node, string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining)
-    {
-        ArgumentNullException.ThrowIfNull(node);
-        return node.Streams.Resume(name, getRemaining);
-    }
-
-    /// <summary>Removes the name and the count of a stream, and ends its current run. A later run with this name begins at 0.</summary>
-    /// <param name="node">Any node.</param>
-    /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
-    /// <param name="cancellationToken">Ends the wait. The stream may still be forgotten, unless it runs again before.</param>
-    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
-    /// <exception cref="RaftRequestException">The request has timed out, or was rejected, as when a run has begun meanwhile.</exception>
-    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
-    public static Task ForgetStreamAsync<TState, TCommand, TResult>(
-        this RaftNode<TState, TCommand, TResult> node, string name, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(node);
-        return node.Streams.Forget(name, cancellationToken);
-    }
-
-    // With synchronous continuations the source may run on the thread that applies commands, which would wait for itself.
-    private static bool CanBlock(RaftNode node) => node.Runtime.Threads is ThreadPolicy { AllowSynchronousContinuations: false };
+    /// <remarks>A class of the user, such as a decorator, may run in virtual time. So its sources are never blocked.</remarks>
+    private static StreamSubscription<TCommand, TResult> CreateSubscription<TState, TCommand, TResult>(
+        IRaftClient<TState, TCommand, TResult> client, IObserver<TResult> observer, int bufferSize, string stream) =>
+        client is IStreamContext context
+            ? new(observer, bufferSize, () => context.CanBlock, failure => context.ReportFailure(stream, failure))
+            : new(observer, bufferSize, () => false, failure => ObserverGuard.WriteToStandardError(stream, failure));
 }

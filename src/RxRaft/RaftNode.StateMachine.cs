@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
@@ -9,9 +10,10 @@ namespace RxRaft;
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients get.</typeparam>
-public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
+public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
     private readonly RaftClient<TCommand, TResult> client;
+    private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
     private readonly StateMachineProgress progress;
 
@@ -23,7 +25,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         var channel = new LocalChannel<TState, TCommand, TResult>(
             runtime.View, runtime.Clients, proposing, () => ElapsedTime, () => KeyCapacity);
         client = new(channel);
-        Streams = new(channel, MeasureAttempt);
+        streams = new(channel, MeasureAttempt);
+        Queries = new(Id);
         Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
         var monitor = new StateMachineMonitor(
@@ -38,28 +41,22 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         runtime.Start(worker, monitor);
     }
 
-    /// <summary>The state machine's latest state and the later ones, in order, each with the index of the entry applied last.</summary>
-    /// <remarks>
-    /// <para>
-    /// Until an entry is applied, the value is the initial state, at index 0. Entries that are not commands repeat the state with their own
-    /// index. A restored snapshot replaces the states that it covers. A restart repeats the states after the last snapshot.
-    /// </para>
-    /// <para>
-    /// Observers run outside the node, so a client may get its result before an observer gets that state; a new observer never begins with
-    /// an older one. In real time, states that follow each other quickly arrive in batches, about every 5 ms. An observer that needs more
-    /// than 100 ms for a batch skips to the latest state. So wait for a condition that stays true, not for one particular state.
-    /// </para>
-    /// </remarks>
-    public IObservable<(LogIndex Index, TState State)> AppliedStates => Runtime.Observers.Guard(Feed.States);
+    /// <inheritdoc/>
+    public IObservable<(LogIndex Index, TState State)> States => Runtime.Observers.Guard(ObserveCurrentStates());
+
+    // With synchronous continuations the source may run on the thread that applies commands, which would wait for itself.
+    bool IStreamContext.CanBlock => Runtime.Threads is ThreadPolicy { AllowSynchronousContinuations: false };
+
+    /// <summary>The latest state at once, and later ones, whether or not the node is current. For the outbox.</summary>
+    internal IObservable<(LogIndex Index, TState State)> LocalStates => Runtime.Observers.Guard(Feed.States);
 
     internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
-    /// <summary>Runs <c>ProposeTo</c> for this node.</summary>
-    internal CommandStreams<TCommand, TResult> Streams { get; }
+    internal LocalQueries<TState, TCommand, TResult> Queries { get; }
 
     internal NodeFeed<TState, TCommand, TResult> Feed { get; }
 
-    /// <summary>The last value of <see cref="AppliedStates"/>.</summary>
+    /// <summary>The state after the entry applied last; the initial state at index 0.</summary>
     internal (LogIndex Index, TState State) LatestState
     {
         get
@@ -169,6 +166,27 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         return result;
     }
 
+    /// <inheritdoc/>
+    public Task<T> ReadAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default)
+    {
+        return DropIndexAsync(Queries.ReadAsync(query, argument, () => ReadAsync(_ => LatestState, cancellationToken)));
+
+        static async Task<T> DropIndexAsync(Task<(LogIndex Index, T Result)> read) => (await read.ContinueInline()).Result;
+    }
+
+    /// <inheritdoc/>
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => ReadAsync(state => state, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        Queries.ReadAsync(query, argument, () => Runtime.Clients.Repeat(_ => Task.FromResult(TryReadStale()), cancellationToken));
+
+    /// <inheritdoc/>
+    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
+        Runtime.Observers.Guard(Queries.Observe(query, argument, ObserveCurrentStates()));
+
     /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
     /// <returns>The state, and the index of the entry applied last. Of two states from any nodes, the higher index is the newer.</returns>
     /// <exception cref="RaftRequestException">The node has applied nothing yet. Its initial state would look like lost data.</exception>
@@ -208,17 +226,35 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
     public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
         Runtime.Observers.Guard(LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset));
 
-    /// <summary>Reads the feed of <see cref="Changes"/> with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
-    /// <param name="after"><inheritdoc cref="Changes" path="/param[@name='after']"/></param>
-    /// <param name="allowReset"><inheritdoc cref="Changes" path="/param[@name='allowReset']"/></param>
-    /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
-    /// <returns>
-    /// Each enumeration is a subscription, from its first <c>MoveNextAsync</c> on. It ends when the node is disposed, and throws the reason
-    /// when the node halts. The body of the loop runs outside the node, and may block.
-    /// </returns>
+    /// <inheritdoc/>
+    /// <remarks>The subscription begins with the first <c>MoveNextAsync</c>. The loop runs outside the node, and may block.</remarks>
     public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
         LocalSubscription<TState, TCommand, TResult>.Enumerate(Feed, after, allowReset, cancellationToken);
+
+    /// <inheritdoc/>
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
+        bool allowReset = true) =>
+        Runtime.Observers.Guard(Queries.Filter(filter, argument, Changes(after, allowReset)));
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
+        CancellationToken cancellationToken = default) =>
+        Queries.Filter(filter, argument, ReadChangesAsync(after, allowReset, cancellationToken));
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+        streams.Resume(name, getRemaining);
+
+    /// <inheritdoc/>
+    public Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default) => streams.Forget(name, cancellationToken);
+
+    IAsyncEnumerable<TResult> IRaftClient<TState, TCommand, TResult>.ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
+        streams.Propose(commands);
+
+    void IStreamContext.ReportFailure(string stream, Exception failure) => Runtime.Observers.ReportFailure(stream, failure);
 
     internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.Clients.Read(static (TState _) => true, deadline, cancellationToken);
@@ -232,6 +268,13 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode
         var depth = options.ChecksDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
         return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
     }
+
+    private IObservable<(LogIndex Index, TState State)> ObserveCurrentStates() => CurrentStates.Observe(Feed, Runtime.Clients)
+        .DistinctUntilChanged(latest => latest.State, EqualityComparer<TState>.Create(NodeFeed<TState, TCommand, TResult>.IsSame));
+
+    private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => LatestState is { Index.Value: > 0 } latest
+        ? new RequestOutcome<(LogIndex, TState)>.Applied(latest)
+        : new RequestOutcome<(LogIndex, TState)>.Unknown();
 
     /// <summary>A stream has no call for each command, so its attempts are measured, like those of remote clients.</summary>
     private void MeasureAttempt(StreamCommand<TResult> command)

@@ -60,7 +60,7 @@ public sealed class EndpointTests : IDisposable
             (options.Cluster, options.Id, options.DataDirectory) = ("shop", 1, Path.Combine(directory.FullName, "shop"));
             options.Listen = options.Peers["1"] = address;
             options.Storage = new() { SegmentBytes = 4 << 20 };
-        }, new LockStateMachine());
+        }, ListStateMachine.Instance);
         await using var app = builder.Build();
 
         app.MapRaft();

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RxRaft;
 using RxRaft.Client;
 
 namespace Examples;
@@ -19,19 +20,20 @@ public sealed class ClientExample
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
 
         // example
-        var balanceOf = new RemoteQuery<ImmutableDictionary<string, long>, string, long>(
+        var balanceOf = new RaftQuery<ImmutableDictionary<string, long>, string, long>(
             "balance", (accounts, name) => accounts.GetValueOrDefault(name));
+        var count = new RaftQuery<ImmutableDictionary<string, long>, int>("count", accounts => accounts.Count);     // without an argument
         // end
 
         // example
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(balanceOf);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(balanceOf, count);
         // end
 
         using var host = builder.Build();
         await host.StartAsync();
 
         // example
-        await using var client = RemoteClient.Connect(new() { Cluster = new("bank"), Addresses = addresses }, new Bank());
+        await using var client = RemoteClient.Connect(new() { Cluster = "bank", Addresses = addresses }, new Bank());
 
         long balance = await client.ProposeAsync(new Deposit("ada", 100));      // applied exactly once
         long current = await client.ReadAsync(balanceOf, "ada");                // linearizable
@@ -40,5 +42,15 @@ public sealed class ClientExample
         // end
 
         Assert.Equal((100, 100, 100), (balance, current, stale.Result));
+
+        builder = Host.CreateEmptyApplicationBuilder(new() { Args = ["Raft:Cluster=bank", $"Raft:Addresses:0={addresses[0]}"] });
+
+        // example
+        builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"), new Bank());
+        // end
+
+        using var other = builder.Build();
+        var bank = other.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
+        Assert.Equal(1, await bank.ReadAsync(count));
     }
 }

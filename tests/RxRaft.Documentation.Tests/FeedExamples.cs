@@ -25,7 +25,7 @@ public sealed class FeedExamples
     public async Task Node_and_client_have_the_feed()
     {
         // example
-        var account = new RemoteFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
+        var account = new FeedFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
             "account",
             selectState: (accounts, name) => accounts.Clear().Add(name, accounts.GetValueOrDefault(name)),
             includes: (deposit, _, name) => deposit.Account == name);
@@ -197,9 +197,9 @@ public sealed class FeedExamples
         // end
     }
 
-    private BankClient Connect() => RemoteClient.Connect(new() { Cluster = new("bank"), Addresses = [address] }, new Bank());
+    private BankClient Connect() => RemoteClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());
 
-    private async Task<IHost> StartAsync(params RemoteQuery[] filters)
+    private async Task<IHost> StartAsync(params RaftQuery[] filters)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new()
         {

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Net.ServerSentEvents;
-using System.Reactive.Linq;
-using System.Reactive.Threading.Tasks;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -178,14 +176,15 @@ public sealed class HostingExamples
     // end
 
     // example
-    public sealed class Teller(IObservable<RaftNode<ImmutableDictionary<string, long>, Deposit, long>> startedNode) : BackgroundService
+    public sealed class Teller(IRaftClient<ImmutableDictionary<string, long>, Deposit, long> bank) : BackgroundService
     {
+        public static readonly RaftQuery<ImmutableDictionary<string, long>, long> Total = new("total", accounts => accounts.Values.Sum());
+
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var node    = await startedNode.FirstAsync().ToTask(stoppingToken);
-            var balance = await node.ProposeAsync(new Deposit("ada", 100), stoppingToken);      // applied exactly once
-            var seen    = await node.ReadAsync(accounts => accounts["ada"], stoppingToken);     // linearizable
-            Console.WriteLine($"balance {balance}, read {seen}");
+            var balance = await bank.ProposeAsync(new Deposit("ada", 100), stoppingToken);      // applied exactly once
+            var total   = await bank.ReadAsync(Total, stoppingToken);                           // linearizable
+            Console.WriteLine($"balance {balance} of {total}");
         }
     }
     // end

@@ -118,7 +118,7 @@ public sealed class DisasterRecoveryTests
 
         string[] addresses = [.. hosts.GetService<TcpTransport>(1).PeerAddresses.Values];
         await using var client = RemoteClient.Connect(
-            new() { Cluster = Cluster, Addresses = addresses, RequestTimeout = TestHosts.MaxWait }, ListStateMachine.Instance);
+            new() { Cluster = Cluster.Name, Addresses = addresses, RequestTimeout = TestHosts.MaxWait }, ListStateMachine.Instance);
         await WebHosts.WaitUntil(() => hosts.GetService<TcpTransport>(1).Clients.Count == 1);
         foreach (var command in new[] { "b", "c" }) await client.ProposeAsync(command);
 

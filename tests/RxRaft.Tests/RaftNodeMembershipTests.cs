@@ -46,6 +46,25 @@ public sealed class RaftNodeMembershipTests
     }
 
     [Fact]
+    public void Node_that_lists_itself_and_the_members_joins_without_a_request()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+
+        var node = RaftNode.Start(new()
+        {
+            Id = S4,
+            InitialConfiguration = ClusterConfiguration.Of(1, 2, 3, 4),
+            Transport = cluster.Network.Connect(S4),
+            Storage = new InMemoryStorage(),
+            Scheduler = cluster.Scheduler,
+        }, ListStateMachine.Instance);
+
+        Assert.Equal(2, cluster.GetResult(node.ProposeAsync("b")));
+        cluster.RunUntil(() => node.State.IsVoter, "the new node is a voter");
+    }
+
+    [Fact]
     public void Added_node_catches_up_with_a_snapshot_if_the_log_is_compacted()
     {
         var cluster = ThreeNodeCluster.StartWithLeader(FrequentSnapshots);
@@ -53,7 +72,7 @@ public sealed class RaftNodeMembershipTests
         cluster.RunUntil(() => cluster.Leader.State.Log.Base.Index > new LogIndex(20), "the log is compacted");
         var newMember = cluster.Join(4);
         var states = new List<(LogIndex Index, int Count)>();
-        using var subscription = newMember.AppliedStates.Subscribe(applied => states.Add((applied.Index, applied.State.Count)));
+        using var subscription = newMember.LocalStates.Subscribe(applied => states.Add((applied.Index, applied.State.Count)));
 
         Assert.Equal(Done, cluster.GetResult(cluster.Leader.AddMemberAsync(S4)));
         cluster.RunUntil(() => ThreeNodeCluster.GetAppliedCommands(newMember).Length == 50, "the new member has all commands");

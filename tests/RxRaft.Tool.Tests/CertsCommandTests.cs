@@ -109,7 +109,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
 
         var tls = Transport.TlsOptions.FromPemFiles(GetPath("client.pem"), GetPath("client.key"), GetPath("ca.pem"));
         await using var client = Client.RemoteClient.Connect(
-            new() { Cluster = new("flags"), Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
+            new() { Cluster = "flags", Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
         Assert.Throws<ArgumentException>(
             () => Transport.TcpTransport.Start(new(new("flags"), new(1), FreePorts.GetEndPoint()) { Tls = tls }));
     }

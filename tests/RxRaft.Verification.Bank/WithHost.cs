@@ -13,14 +13,14 @@ namespace RxRaft.Verification.Bank;
 /// <summary>Three hosts and a client over TCP: elections, snapshots, a restart, and a change of the members.</summary>
 internal static class WithHost
 {
-    private static readonly RemoteQuery<ImmutableDictionary<string, long>, string, long> BalanceOf =
+    private static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> BalanceOf =
         new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
 
     public static async Task RunAsync(string folder, string[] addresses)
     {
         var hosts = await Task.WhenAll(StartAsync(1), StartAsync(2), StartAsync(3));
         await using (var client = RemoteClient.Connect(
-            new() { Cluster = new("bank"), Addresses = addresses, RequestTimeout = TimeSpan.FromMinutes(2) }, new Bank()))
+            new() { Cluster = "bank", Addresses = addresses, RequestTimeout = TimeSpan.FromMinutes(2) }, new Bank()))
         {
             Require(await client.ProposeAsync(new Deposit("ada", 100), "first") == 100, "a command of a client");
             foreach (var host in hosts)

@@ -26,7 +26,6 @@ internal sealed class LocalNode : IAsyncDisposable
     private readonly Seq<EventLine> firstEvents;
     private LatestStep? latestStep;
     private NodeMap<PeerConnection> connections = NodeMap.Empty<PeerConnection>();
-    private long count;
 
     private sealed record LatestStep(NodeState State, TimeSpan At);
 
@@ -59,7 +58,6 @@ internal sealed class LocalNode : IAsyncDisposable
         firstEvents = NodeEvents.Started(
             TimeSpan.Zero, Self, transport.LocalEndPoint, options.Data, storage.RecoveryReport, latestStep.State);
 
-        subscriptions.Add(node.AppliedStates.Subscribe(applied => Volatile.Write(ref count, applied.State), _ => { }));
         subscriptions.Add(node.Leadership.SkipWhile(leadership => leadership.Leader.IsNone)
             .Subscribe(leadership => events.OnNext(NodeEvents.LeaderChanged(stopwatch.Elapsed, Self, leadership)), _ => { }));
     }
@@ -109,7 +107,7 @@ internal sealed class LocalNode : IAsyncDisposable
     {
         var (step, now) = (Volatile.Read(ref latestStep)!, stopwatch.Elapsed);
         return new(
-            now, step.State, now - step.At, Volatile.Read(ref count), connections, toSeq(Options.Cluster.Keys),
+            now, step.State, now - step.At, Counter.GetLocalCount(node), connections, toSeq(Options.Cluster.Keys),
             transport.Counters);
     }
 

@@ -1,4 +1,3 @@
-using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 
 namespace RxRaft.Samples;
@@ -16,9 +15,7 @@ internal static class SimulatedClusterExtensions
         cluster.GetNode<long, long, long>(node);
 
     /// <summary>Returns the count of a running node.</summary>
-    /// <remarks>Does not block: <c>AppliedStates</c> begins with the latest state.</remarks>
-    public static long GetCount(this SimulatedCluster cluster, NodeId node) =>
-        cluster.GetCounterNode(node).AppliedStates.FirstAsync().Wait().State;
+    public static long GetCount(this SimulatedCluster cluster, NodeId node) => Counter.GetLocalCount(cluster.GetCounterNode(node));
 
     public static void CrashIfRunning(this SimulatedCluster cluster, NodeId node)
     {

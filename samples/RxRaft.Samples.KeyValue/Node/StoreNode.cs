@@ -1,5 +1,3 @@
-using System.Reactive.Linq;
-
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>Gives the services of this process access to the Raft node, once its host has started it.</summary>
@@ -26,8 +24,21 @@ internal sealed class StoreNode : IDisposable
     public WriteBatcher WriteBatcher { get; }
 
     /// <summary>The latest store that this node has applied. Other nodes may have a newer one.</summary>
-    /// <remarks>Does not block: a new observer gets the current state at once, while one that stays gets it a little later.</remarks>
-    public Store LatestStore => raft?.AppliedStates.FirstAsync().Wait().State ?? Store.Empty;
+    /// <remarks>Empty before the node's first entry, and after its stop.</remarks>
+    public Store LatestStore
+    {
+        get
+        {
+            try
+            {
+                return raft?.ReadStale().State ?? Store.Empty;
+            }
+            catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+            {
+                return Store.Empty;
+            }
+        }
+    }
 
     public void Dispose() => subscription.Dispose();
 }

@@ -10,24 +10,16 @@ public static class ClientServing
     /// <exception cref="ArgumentException">
     /// Two queries have one name, a query is for another type of state, or the transport is that of another node.
     /// </exception>
+    /// <remarks>From now on, the node rejects other queries and filters also in its own process.</remarks>
     public static void ServeClients<TState, TCommand, TResult>(
-        this RaftNode<TState, TCommand, TResult> node, TcpTransport transport, params IEnumerable<RemoteQuery> queries)
+        this RaftNode<TState, TCommand, TResult> node, TcpTransport transport, params IEnumerable<RaftQuery> queries)
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(transport);
         ArgumentNullException.ThrowIfNull(queries);
         if (transport.NodeId != node.Id) throw new ArgumentException($"The transport is that of {transport.NodeId}, not of {node.Id}");
 
-        var byName = new Dictionary<string, RemoteQuery>();
-        foreach (var query in queries)
-        {
-            if (!query.StateType.IsAssignableFrom(typeof(TState)))
-                throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
-            if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
-                throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
-            if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
-        }
-
+        var byName = node.Queries.Offer(queries);
         var handler = new RequestHandler<TState, TCommand, TResult>(node, transport, byName);
         transport.Clients.FindRejection = handler.FindRejection;
         transport.Clients.Handler = (stream, thread, client) => node.Completion.IsCompleted

@@ -9,14 +9,14 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 {
     private readonly RaftNode<TState, TCommand, TResult> node;
     private readonly TcpTransport transport;
-    private readonly Dictionary<string, RemoteQuery> queries;
+    private readonly Dictionary<string, RaftQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly Func<CommandOutcome<TResult>, Reply> createCommandReply;
     private readonly ChangeSignal statusChanged = new();
     private readonly Lock gate = new();
     private Task nextState = Task.CompletedTask;
 
-    public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RemoteQuery> queries)
+    public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RaftQuery> queries)
     {
         (this.node, this.transport, this.queries) = (node, transport, queries);
         createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome.ToOutcome());
@@ -141,7 +141,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var filter = request.Filter is { } query ? BindNamed(query, BindFilter) : null;
         return new FeedSender<TState, TCommand, TResult>(feed, output, request, filter, () => FindRejection(client));
 
-        static BoundFilter<TState, TCommand, TResult> BindFilter(RemoteQuery known, ReadOnlyMemory<byte> argument) =>
+        static BoundFilter<TState, TCommand, TResult> BindFilter(RaftQuery known, ReadOnlyMemory<byte> argument) =>
             (known as IFeedFilter<TState, TCommand, TResult>)?.Bind(argument) ?? throw new InvalidOperationException("It is not a filter");
     }
 
@@ -336,7 +336,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
     }
 
-    private T BindNamed<T>(Query query, Func<RemoteQuery, ReadOnlyMemory<byte>, T> bind)
+    private T BindNamed<T>(Query query, Func<RaftQuery, ReadOnlyMemory<byte>, T> bind)
     {
         if (!queries.TryGetValue(query.Name, out var known))
             throw Reject($"{node.Id} has no query '{Handshake.SanitizeForLog(query.Name)}': "

@@ -228,5 +228,6 @@ public sealed record ProtocolSettings(
     private static Seq<string> CheckContains(NodeId self, ClusterConfiguration configuration) =>
         configuration.MemberSet.Contains(self)
             ? []
-            : Seq1($"This node is {self}, which is not a member of the cluster ({configuration})");
+            : Seq1($"This node is {self}, which is not a member of the cluster ({configuration}): "
+                + "add it to the list, and it joins the others by itself");
 }

@@ -124,7 +124,7 @@ public abstract record Input
     public sealed record AlarmChanged(AlarmKind Kind, Option<string> Message) : Input;
 
     /// <summary>An observer of the node has thrown an exception. This changes no state; it only becomes a reason, for the log.</summary>
-    /// <param name="Observable">The name of the node's property, such as <c>AppliedStates</c>.</param>
+    /// <param name="Observable">The name of the node's property, such as <c>States</c>.</param>
     /// <param name="Exception">The exception as text, with its stack trace.</param>
     public sealed record ObserverFailed(string Observable, string Exception) : Input;
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using LanguageExt;
-using RxRaft.Client;
 
 namespace RxRaft.DistributedLock;
 
@@ -17,7 +16,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     public static readonly TimeSpan MinExpiry = TimeSpan.FromSeconds(1), MaxExpiry = TimeSpan.FromHours(1);
 
     /// <summary>One observation of this query serves all waiters of a client.</summary>
-    public static readonly RemoteQuery<LockTable, Guid, Grant[]> Grants = new("grants", (table, client) => table.GetGrants(client));
+    public static readonly RaftQuery<LockTable, Guid, Grant[]> Grants = new("grants", (table, client) => table.GetGrants(client));
 
     /// <summary>
     /// A loss of data takes the counter back, but the next term is the Unix time in milliseconds. The counter is at least the term times

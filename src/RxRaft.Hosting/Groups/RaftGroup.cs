@@ -39,10 +39,7 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         (Key, this.options, resolved) = (key, options, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head);
         var loggerFactory = application.GetRequiredService<ILoggerFactory>();
         logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
-
-        // A voter's node has the same files, and raises an alarm.
-        Action<string>? onProblem = resolved.Node is null ? problem => logger.ClientCertificateProblem(options.Cluster, problem) : null;
-        sender = new(() => new(resolved.Client with { OnConnectionChanged = LogChange, OnCertificateProblem = onProblem }, version));
+        sender = new(() => ClientConnector.Connect(application, resolved.Client, version, logsCertificateProblems: resolved.Node is null));
         if (resolved.Node is not { } node) return;
 
         var services = new ServiceCollection()
@@ -107,7 +104,7 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
     {
         var address = options.Voters.Values.First(voter => voter.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase)).Address;
         var handshake = NodeConnection.CreateHandshake(
-            resolved.Client.Cluster, ClientVersion.Unknown, resolved.Client.CreateAuthenticator());
+            resolved.Client.ClusterId, ClientVersion.Unknown, resolved.Client.CreateAuthenticator());
         var probe = Dialer.ConnectOnceAsync(
             PeerAddress.Parse(address)!, TransportPlatform.Default, ProbeTimeout, handshake, cancellationToken);
         await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -121,11 +118,5 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         throw new InvalidOperationException(connection.Node.Value == node.Id
             ? $"Another process already runs as the voter '{options.Name}', at {address}: give this one a name of its own, or stop that one"
             : $"The address of the voter '{options.Name}', {address}, is that of {connection.Node}: use the same Voters in all processes");
-    }
-
-    private void LogChange(ConnectionChange change)
-    {
-        if (change.Problem is { } problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
-        else logger.ClientConnected(options.Cluster, change.Address);
     }
 }

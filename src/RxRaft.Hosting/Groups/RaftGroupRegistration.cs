@@ -3,7 +3,6 @@ using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 
@@ -25,7 +24,7 @@ internal static class RaftGroupRegistration
             key, provider.GetRequiredService<IOptions<TOptions>>().Value, ClientVersion.Of(stateMachine), provider,
             nodeServices => configureNode(nodeServices.AddRaft(_ => { }, stateMachine), provider)));
         services.AddSingleton(GetGroup).AddSingleton<IHostedService>(GetGroup);
-        services.AddSingleton(provider => new RemoteClient<TState, TCommand, TResult>(GetGroup(provider).Sender, stateMachine));
+        ClientRegistration.AddRemote(services, stateMachine, provider => GetGroup(provider).Sender);
         return services.AddOptions<TOptions>().ValidateOnStart();
 
         RaftGroup GetGroup(IServiceProvider provider) => provider.GetRequiredKeyedService<RaftGroup>(key);

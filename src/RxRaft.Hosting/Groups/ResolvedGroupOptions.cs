@@ -19,18 +19,15 @@ internal sealed record ResolvedGroupOptions(RemoteClientOptions Client, RaftOpti
         if (node is not null && FindNodeProblems(node) is { IsEmpty: false } nodeProblems)
             return Fail<string, ResolvedGroupOptions>(nodeProblems);
 
-        return (ResolvedRaftOptions.ParseCluster(options), ResolvedRaftOptions.LoadTls(options))
-            .Apply((cluster, tls) => new RemoteClientOptions
-            {
-                Cluster = cluster,
-                Addresses = [.. options.Voters.Values.Select(voter => voter.Address)],
-                Tls = tls.Case as TlsOptions,
-                AllowPlaintext = options.AllowPlaintext,
-                RequestTimeout = options.RequestTimeout == TimeSpan.Zero ? null : options.RequestTimeout,
-            })
-            .Bind(client => toSeq(client.FindProblems()).Strict() is { IsEmpty: false } problems
-                ? Fail<string, ResolvedGroupOptions>(problems)
-                : Success<string, ResolvedGroupOptions>(new(client, node)));
+        var client = new RaftClientOptions
+        {
+            Cluster = options.Cluster,
+            Tls = options.Tls,
+            AllowPlaintext = options.AllowPlaintext,
+            RequestTimeout = options.RequestTimeout,
+        };
+        foreach (var voter in options.Voters.Values) client.Addresses.Add(voter.Address);
+        return client.Resolve().Map(resolved => new ResolvedGroupOptions(resolved, node));
     }
 
     private static IEnumerable<string> FindVoterProblems(RaftGroupOptions options)

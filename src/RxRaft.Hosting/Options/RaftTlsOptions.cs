@@ -1,9 +1,9 @@
 namespace RxRaft.Hosting;
 
-/// <summary>PEM files for TLS between the nodes. They may change at run time: see <see cref="TlsOptions.WatchPemFiles"/>.</summary>
+/// <summary>PEM files for TLS. They may change at run time: see <see cref="TlsOptions.WatchPemFiles"/>.</summary>
 public sealed class RaftTlsOptions
 {
-    /// <summary>Certificate of this node. Intermediate certificates may follow in the same file.</summary>
+    /// <summary>Certificate of this node or client. Intermediate certificates may follow in the same file.</summary>
     public string CertificatePath { get; set; } = "";
 
     /// <summary>Private key of the certificate, not encrypted.</summary>

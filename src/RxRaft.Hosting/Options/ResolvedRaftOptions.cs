@@ -26,7 +26,7 @@ internal sealed record ResolvedRaftOptions(
         var settings = options.Settings;
         var resolved =
             (ParseCluster(options), ResolveNodeId(options, hostName), OptionParsing.ParseListenEndPoint(options.Listen),
-                ParsePeers(options), LoadTls(options))
+                ParsePeers(options), LoadTls(options.Tls))
             .Apply((cluster, nodeId, listen, peers, tls) => new ResolvedRaftOptions(
                 new TcpTransportOptions(cluster, nodeId, listen, options.Transport)
                 {
@@ -42,18 +42,10 @@ internal sealed record ResolvedRaftOptions(
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
     }
 
-    public static Validation<string, ClusterId> ParseCluster(RaftOptions options)
-    {
-        try
-        {
-            return Success<string, ClusterId>(new(options.Cluster));
-        }
-        catch (ArgumentException failure)
-        {
-            var problem = failure.Message.Replace($" (Parameter '{failure.ParamName}')", "", StringComparison.Ordinal);
-            return Fail<string, ClusterId>($"{nameof(options.Cluster)} is '{options.Cluster}': {problem}");
-        }
-    }
+    private static Validation<string, ClusterId> ParseCluster(RaftOptions options) =>
+        ClusterId.FindProblem(options.Cluster ?? "").Case is string problem
+            ? Fail<string, ClusterId>($"{nameof(options.Cluster)} is '{options.Cluster}': {problem}")
+            : Success<string, ClusterId>(new(options.Cluster!));
 
     private static Validation<string, NodeId> ResolveNodeId(RaftOptions options, string hostName) =>
         (options.Id, options.IdFromHostName) switch
@@ -81,16 +73,16 @@ internal sealed record ResolvedRaftOptions(
                 : Success<string, NodeMap<EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
     }
 
-    public static Validation<string, Option<TlsOptions>> LoadTls(RaftOptions options)
+    public static Validation<string, Option<TlsOptions>> LoadTls(RaftTlsOptions? tls)
     {
-        if (options.Tls is not { } tls) return Success<string, Option<TlsOptions>>(None);
+        if (tls is null) return Success<string, Option<TlsOptions>>(None);
 
         var files = Seq(
             (Name: nameof(tls.CertificatePath), Path: tls.CertificatePath),
             (Name: nameof(tls.PrivateKeyPath), Path: tls.PrivateKeyPath),
             (Name: nameof(tls.CertificateAuthorityPath), Path: tls.CertificateAuthorityPath));
         var missing = files.Filter(file => !File.Exists(file.Path))
-            .Map(file => $"{nameof(options.Tls)}:{file.Name} is '{file.Path}': the file does not exist").Strict();
+            .Map(file => $"{nameof(RaftOptions.Tls)}:{file.Name} is '{file.Path}': the file does not exist").Strict();
         if (!missing.IsEmpty) return Fail<string, Option<TlsOptions>>(missing);
 
         try
@@ -101,7 +93,7 @@ internal sealed record ResolvedRaftOptions(
         catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException)
         {
             var paths = string.Join(", ", files.Map(file => $"{file.Name} '{file.Path}'"));
-            return Fail<string, Option<TlsOptions>>($"{nameof(options.Tls)} is {paths}: {failure.Message}");
+            return Fail<string, Option<TlsOptions>>($"{nameof(RaftOptions.Tls)} is {paths}: {failure.Message}");
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
@@ -7,7 +8,7 @@ using Microsoft.Extensions.Configuration;
 namespace RxRaft.Hosting;
 
 /// <summary>
-/// Binds a configuration section to <see cref="RaftOptions"/>, and detects mistakes that the .NET binder ignores or misinterprets.
+/// Binds a configuration section to options, and detects mistakes that the .NET binder ignores or misinterprets.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.KeptMembers)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
@@ -35,6 +36,14 @@ internal static class StrictOptionsBinder
         options.Settings = DeriveTimeouts(settings, options.Settings);
         settings.Bind(options.Settings, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
+    }
+
+    /// <summary>Binds the section, or stores its problems in <see cref="RaftClientOptions.BindingProblems"/>.</summary>
+    /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
+    public static void Bind(IConfiguration section, RaftClientOptions options)
+    {
+        options.BindingProblems = FindProblems(section, typeof(RaftClientOptions), path: "");
+        if (options.BindingProblems.IsEmpty) Select(section, _ => true).Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
     }
 
     /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
@@ -78,20 +87,25 @@ internal static class StrictOptionsBinder
     private static Seq<string> FindProblems(IConfiguration section, Type type, string path) =>
         toSeq(section.GetChildren()).Bind(child =>
             !typeof(IDictionary).IsAssignableFrom(type) ? FindOptionProblems(child, type, $"{path}{child.Key}")
-            : type.GenericTypeArguments[1] == typeof(string) ? FindDictionaryValueProblems(child, $"{path}{child.Key}")
+            : type.GenericTypeArguments[1] == typeof(string) ? FindSingleValueProblems(child, $"{path}{child.Key}")
             : child.Value is { Length: > 0 } ? Seq1($"{path}{child.Key} is '{child.Value}': it must be a section with options")
             : FindProblems(child, type.GenericTypeArguments[1], $"{path}{child.Key}:")).Strict();
 
     private static Seq<string> FindOptionProblems(IConfigurationSection child, Type type, string path)
     {
         if (type.GetProperty(child.Key, PropertyLookup) is not { } option) return Seq1($"{path} is not a known option");
+        if (option.PropertyType == typeof(IList<string>)) return FindListProblems(child, path);
 
         return (Nullable.GetUnderlyingType(option.PropertyType) ?? option.PropertyType) == typeof(TimeSpan) && IsNumberOnly(child.Value)
             ? Seq1($"{path} is '{child.Value}', which would mean days: write 150 ms as 00:00:00.150")
             : FindProblems(child, option.PropertyType, $"{path}:");
     }
 
-    private static Seq<string> FindDictionaryValueProblems(IConfigurationSection child, string path) =>
+    private static Seq<string> FindListProblems(IConfigurationSection list, string path) => list.Value is { Length: > 0 }
+        ? Seq1($"{path} is '{list.Value}': it must be a list, with the entries {path}:0, {path}:1 and so on")
+        : toSeq(list.GetChildren()).Bind(entry => FindSingleValueProblems(entry, $"{path}:{entry.Key}"));
+
+    private static Seq<string> FindSingleValueProblems(IConfigurationSection child, string path) =>
         child.GetChildren().FirstOrDefault() is { } subsection
             ? Seq1($"{path} has subsections, such as {subsection.Key}: it must be a single value")
             : [];

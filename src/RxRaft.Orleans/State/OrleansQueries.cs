@@ -1,5 +1,4 @@
 using Orleans.Runtime;
-using RxRaft.Client;
 
 namespace RxRaft.Orleans;
 
@@ -10,27 +9,27 @@ internal static class OrleansQueries
     private const int MaxPageBytes = 512 * 1024;
 
     /// <summary>Returns nothing, but only when the group has a quorum.</summary>
-    public static RemoteQuery<OrleansState, bool, bool> Ping { get; } = new("ping", (_, _) => true);
+    public static RaftQuery<OrleansState, bool> Ping { get; } = new("ping", _ => true);
 
-    public static RemoteQuery<OrleansState, string, Answer<SiloTable>> Silos { get; } =
+    public static RaftQuery<OrleansState, string, Answer<SiloTable>> Silos { get; } =
         Define("silos", (OrleansState state, string clusterId) => state.GetTable(clusterId));
 
-    public static RemoteQuery<OrleansState, string, Answer<SiloRow[]>> Gateways { get; } = Define("gateways",
+    public static RaftQuery<OrleansState, string, Answer<SiloRow[]>> Gateways { get; } = Define("gateways",
         (OrleansState state, string clusterId) =>
             state.GetTable(clusterId).Rows.Filter(row => row is { Status: SiloStatus.Active, ProxyPort: > 0 }).ToArray());
 
-    public static RemoteQuery<OrleansState, RowKey, Answer<ReminderRow?>> Reminder { get; } =
+    public static RaftQuery<OrleansState, RowKey, Answer<ReminderRow?>> Reminder { get; } =
         Define("reminder", (OrleansState state, RowKey key) => state.Reminders.Find(key).Case as ReminderRow);
 
-    public static RemoteQuery<OrleansState, ReminderRange, Answer<ReminderPage>> Reminders { get; } =
+    public static RaftQuery<OrleansState, ReminderRange, Answer<ReminderPage>> Reminders { get; } =
         Define<ReminderRange, ReminderPage>("reminders", ReadPage);
 
-    public static RemoteQuery<OrleansState, RowKey, Answer<GrainRow?>> Grain { get; } =
+    public static RaftQuery<OrleansState, RowKey, Answer<GrainRow?>> Grain { get; } =
         Define("grain", (OrleansState state, RowKey key) => state.Grains.Find(key).Case as GrainRow);
 
-    public static RemoteQuery[] All => [Ping, Silos, Gateways, Reminder, Reminders, Grain];
+    public static RaftQuery[] All => [Ping, Silos, Gateways, Reminder, Reminders, Grain];
 
-    private static RemoteQuery<OrleansState, TArgument, Answer<T>> Define<TArgument, T>(
+    private static RaftQuery<OrleansState, TArgument, Answer<T>> Define<TArgument, T>(
         string name, Func<OrleansState, TArgument, T> read) =>
         new(name, (state, argument) => new(state.Revision, read(state, argument)))
         {

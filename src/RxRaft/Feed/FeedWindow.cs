@@ -40,7 +40,8 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     /// <summary>Returns the stream of states. The first call creates it, so a node without observers does not fill it.</summary>
     public StateStream<(LogIndex Index, TState State)> GetStates(ObserverScheduler observers)
     {
-        lock (gate) return states ??= new((latest.Entry.Index, latest.State), observers, new() { IsFrequent = true });
+        lock (gate)
+            return states ??= new((latest.Entry.Index, latest.State), observers, new() { IsFrequent = true, IsReplaceable = _ => true });
     }
 
     /// <summary>Adds the next entry.</summary>

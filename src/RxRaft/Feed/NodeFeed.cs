@@ -33,7 +33,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 
     public FeedWindow<TState, TResult> Window { get; }
 
-    /// <summary>The latest state and the later ones, for the observers of users.</summary>
+    /// <summary>The latest state and later ones, also while the node replays its log.</summary>
     public StateStream<(LogIndex Index, TState State)> States => Window.GetStates(Observers);
 
     public FeedSignal Signal { get; }
@@ -90,6 +90,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
         States.End(reason);
     }
 
-    private static bool IsSame(TState before, TState after) =>
+    /// <summary>Compares without looking into a class, which may be large.</summary>
+    public static bool IsSame(TState? before, TState? after) =>
         typeof(TState).IsValueType ? Equals(before, after) : ReferenceEquals(before, after);
 }

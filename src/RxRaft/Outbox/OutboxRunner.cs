@@ -45,7 +45,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
             new(node.Runtime, term, settings.Timeout, leaseLost) { Handle = handle, Remove = RemoveAsync, OnFailure = OnFailure });
         var ended = new TaskCompletionSource();
         using (leaseLost.Register(ended.SetResult))
-        using (node.AppliedStates.Subscribe(_ => dispatcher.Refresh(), _ => { }))
+        using (node.LocalStates.Subscribe(_ => dispatcher.Refresh(), _ => { }))
         using (node.Runtime.Observers.ObserveSteps(LeaderDrain.IsHandingOver).Subscribe(dispatcher.SetHandingOver, _ => { }))
             await ended.Task.ContinueInline();
         await WaitForHandlersAsync(dispatcher.EndLeaseAsync()).ContinueInline();
@@ -76,7 +76,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
         var reached = new TaskCompletionSource();
         using var subscriptions = new CompositeDisposable(
             leaseLost.Register(() => reached.TrySetResult()),
-            node.AppliedStates.Select(_ => Unit.Default).Merge(node.StatusChanges.Select(_ => Unit.Default))
+            node.LocalStates.Select(_ => Unit.Default).Merge(node.StatusChanges.Select(_ => Unit.Default))
                 .Where(_ => condition()).Subscribe(_ => reached.TrySetResult(), _ => { }));
         await reached.Task.ContinueInline();
     }

@@ -13,14 +13,7 @@ public readonly record struct ClusterId
     public ClusterId(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        if (name.Length is 0 or > MaxLength)
-            throw new ArgumentException(
-                $"A cluster name must have 1 to {MaxLength} characters; '{name}' has {name.Length}", nameof(name));
-        foreach (var character in name)
-            if (!char.IsAsciiLetterOrDigit(character) && character is not ('.' or '-' or '_'))
-                throw new ArgumentException(
-                    $"A cluster name may contain only ASCII letters, digits, '.', '-' and '_'; '{name}' contains '{character}'",
-                    nameof(name));
+        if (FindProblem(name).Case is string problem) throw new ArgumentException(problem, nameof(name));
 
         Name = name;
     }
@@ -31,4 +24,15 @@ public readonly record struct ClusterId
 
     /// <summary>Returns the name.</summary>
     public override string ToString() => Name;
+
+    /// <summary>Says why a name is invalid.</summary>
+    internal static Option<string> FindProblem(string name)
+    {
+        if (name.Length is 0 or > MaxLength) return $"A cluster name must have 1 to {MaxLength} characters; '{name}' has {name.Length}";
+        foreach (var character in name)
+            if (!char.IsAsciiLetterOrDigit(character) && character is not ('.' or '-' or '_'))
+                return $"A cluster name may contain only ASCII letters, digits, '.', '-' and '_'; '{name}' contains '{character}'";
+
+        return None;
+    }
 }

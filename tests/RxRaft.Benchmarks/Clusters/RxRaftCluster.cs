@@ -65,7 +65,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
             node.Membership.Subscribe();
             node.Alarms.Subscribe();
             node.StatusChanges.Subscribe();
-            node.AppliedStates.Subscribe();
+            node.States.Subscribe();
             node.WhileLeader(_ => Observable.Never<long>()).Subscribe();
         }
 
@@ -83,7 +83,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
             foreach (var (node, transport) in Enumerable.Zip(nodes, transports)) node.ServeClients(transport);
         servesClients = true;
         return RemoteClient.Connect(
-            new() { Cluster = ClusterId, Addresses = [$"{transports[0].LocalEndPoint}"] }, new CountingStateMachine());
+            new() { Cluster = ClusterId.Name, Addresses = [$"{transports[0].LocalEndPoint}"] }, new CountingStateMachine());
     }
 
     public Task CommitAsync(byte[] command) => leader!.ProposeAsync(command);

@@ -5,7 +5,6 @@ using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
-using RxRaft.Client;
 using static System.FormattableString;
 using static RxRaft.Benchmarks.CommandOptions;
 

@@ -35,7 +35,7 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
         ? new RedisDistributedSynchronizationProvider(
             [.. connection[1..].Select(address => ConnectionMultiplexer.Connect($"{address},abortConnect=false").GetDatabase())],
             options => options.Expiry(Expiry))
-        : RaftLockProvider.Connect(new() { Cluster = new("locks"), Addresses = connection[1..] }, Expiry);
+        : RaftLockProvider.Connect(new() { Cluster = "locks", Addresses = connection[1..] }, Expiry);
 
     /// <summary>The command of a child process that is a voter until its input closes.</summary>
     public static Cli.Command CreateVoterCommand()
@@ -80,7 +80,7 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
         if (isRedis) return 0;
 
         // Only the connections of this client matter, so any state machine will do.
-        await using var client = RemoteClient.Connect(new() { Cluster = new("locks"), Addresses = addresses }, new KeyValueStateMachine());
+        await using var client = RemoteClient.Connect(new() { Cluster = "locks", Addresses = addresses }, new KeyValueStateMachine());
         await LockComparison.PauseAsync(TimeSpan.FromSeconds(1));
         return (int)(client.CurrentNode ?? throw new InvalidOperationException("No voter answers")).Value - 1;
     }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json;
 using System.Threading.Tasks;
-using RxRaft.Client;
 
 namespace RxRaft.Benchmarks;
 
@@ -32,7 +31,7 @@ internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>,
 
 internal static class BankQueries
 {
-    public static readonly RemoteQuery<ImmutableDictionary<string, long>, string, long> Balance =
+    public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> Balance =
         new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
 }
 

@@ -12,7 +12,7 @@ namespace RxRaft.Benchmarks;
 
 /// <summary>Three hosts in this process, as the README starts them: TCP, files, and default settings.</summary>
 internal sealed class HostedCluster<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> machine, params RemoteQuery[] queries) : IAsyncDisposable
+    IStateMachine<TState, TCommand, TResult> machine, params RaftQuery[] queries) : IAsyncDisposable
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-service-");
     private readonly string[] addresses = ServiceProcess.CreateAddresses();
@@ -23,7 +23,7 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     public IEnumerable<RaftNode<TState, TCommand, TResult>> Nodes => hosts.Select(GetNode);
 
     public static async Task<IHost> StartHostAsync(
-        IStateMachine<TState, TCommand, TResult> machine, int id, string directory, string[] addresses, params RemoteQuery[] queries)
+        IStateMachine<TState, TCommand, TResult> machine, int id, string directory, string[] addresses, params RaftQuery[] queries)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
@@ -50,7 +50,7 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     }
 
     public RemoteClient<TState, TCommand, TResult> Connect() =>
-        RemoteClient.Connect(new() { Cluster = new("service"), Addresses = addresses }, machine);
+        RemoteClient.Connect(new() { Cluster = "service", Addresses = addresses }, machine);
 
     /// <summary>Returns the total length of a node's files. A running node may delete one at any time.</summary>
     public long GetDiskBytes(RaftNode node) =>

@@ -47,7 +47,7 @@ internal static class MemoryLimit
         try
         {
             await RequireValuesAsync(nodes, count: 0);
-            await using var client = RemoteClient.Connect(new() { Cluster = new("service"), Addresses = addresses }, new Store());
+            await using var client = RemoteClient.Connect(new() { Cluster = "service", Addresses = addresses }, new Store());
             await Parallel.ForAsync(
                 0, Values, new ParallelOptions { MaxDegreeOfParallelism = Callers }, async (key, _) => await WriteAsync(key));
             var writing = CommitSample.CommitAsync(new CallTarget(() => WriteAsync(Random.Shared.Next(Values))), Callers, duration);

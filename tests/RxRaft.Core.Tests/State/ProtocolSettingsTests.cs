@@ -5,6 +5,8 @@ namespace RxRaft.Tests;
 /// <summary>The default settings, and the problems and warnings that a node reports when it starts.</summary>
 public class ProtocolSettingsTests
 {
+    private const string AddItself = ": add it to the list, and it joins the others by itself";
+
     private static readonly ProtocolSettings Defaults = ProtocolSettings.Paper;
 
     [Theory]
@@ -129,10 +131,10 @@ public class ProtocolSettingsTests
     {
         { Simple([], [S1]), "Voters is empty: a cluster needs at least one voter" },
         { Simple([S1, S2], [S2, S3]), "Voters and Learners both contain S2: a node is either voter or learner" },
-        { Simple([S2, S3], []), "This node is S1, which is not a member of the cluster (voters S2 S3)" },
+        { Simple([S2, S3], []), "This node is S1, which is not a member of the cluster (voters S2 S3)" + AddItself },
         { Joint([], [S1]), "OldVoters is empty: a cluster needs at least one voter" },
         { Joint([S1], []), "NewVoters is empty: a cluster needs at least one voter" },
-        { Joint([S2], [S3]), "This node is S1, which is not a member of the cluster (voters S2 and S3)" },
+        { Joint([S2], [S3]), "This node is S1, which is not a member of the cluster (voters S2 and S3)" + AddItself },
         {
             new ClusterConfiguration.Joint(Set(S1), Set(S1, S3), Set(S3)),
             "NewVoters and Learners both contain S3: a node is either voter or learner"

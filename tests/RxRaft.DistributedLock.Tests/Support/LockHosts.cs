@@ -47,7 +47,7 @@ internal sealed class LockHosts(int voters) : IDisposable
     public string GetPath(string name) => Path.Combine(directory.FullName, name);
 
     public RaftLockProvider Connect(TimeSpan expiry) =>
-        RaftLockProvider.Connect(new() { Cluster = new("test"), Addresses = Addresses, RequestTimeout = MaxWait }, expiry);
+        RaftLockProvider.Connect(new() { Cluster = "test", Addresses = Addresses, RequestTimeout = MaxWait }, expiry);
 
     /// <summary>Gives all later hosts one certificate, which is its own authority and names all voters.</summary>
     public void UseTls()

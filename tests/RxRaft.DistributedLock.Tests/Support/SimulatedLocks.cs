@@ -29,7 +29,7 @@ internal sealed class SimulatedLocks : IDisposable
         Cluster.Events.OfType<SimulationEvent.Started>().Select(started => nodes[started.Node]).Subscribe(node =>
         {
             Metrics.Watch(node);
-            node.AppliedStates.Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
+            node.States.Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
         nodes.StartAndAwaitLeader();
     }

@@ -5,6 +5,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting;
 using RxRaft.Testing;
 
 namespace RxRaft.Client;
@@ -128,6 +130,26 @@ public sealed class ClientTlsTests
             File.WriteAllText(certificate, issued.ExportCertificatePem());
             File.WriteAllText(key, issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         }
+    }
+
+    [Fact]
+    public async Task Client_of_a_host_uses_the_configured_files()
+    {
+        await using var cluster = StartCluster();
+        var (file, issued) = (Path.GetTempFileName(), Issue("rxraft://test/client", Ours).Certificate);
+        var authority = Path.GetTempFileName();
+        await File.WriteAllLinesAsync(file, [issued.ExportCertificatePem(), issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()]);
+        await File.WriteAllTextAsync(authority, Ours.ExportCertificatePem());
+        var section = TestOptions.CreateSection(
+            ("Cluster", "test"), ("Addresses:0", $"{cluster.Addresses[new(1)]}"), ("RequestTimeout", $"{ServingCluster.MaxWait}"),
+            ("Tls:CertificatePath", file), ("Tls:PrivateKeyPath", file), ("Tls:CertificateAuthorityPath", authority));
+        using var host = ClientContract.CreateHost(services => services.AddRaftClient(section, KeyValueStateMachine.Instance));
+
+        var client = host.Services.GetRequiredService<IRaftClient<StringMap, KeyValueCommand, Option<string>>>();
+
+        Assert.Equal("xx", await client.ReadAsync(ServingCluster.Repeat, 2));
+        File.Delete(file);
+        File.Delete(authority);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         cluster.Start(S1, new OldShop(), OldShop.List);
         var client = cluster.Connect(new OldShop(hasStrictOptions ? JsonSerializerOptions.Strict : null));
         var observed = new ConcurrentQueue<int>();
-        var observation = client.Observe(OldShop.List, 0).Do(value => observed.Enqueue(value.Result[0].Count))
+        var observation = client.Observe(OldShop.List).Do(value => observed.Enqueue(value.Result[0].Count))
             .FirstAsync(value => value.Result[0].Count == 3).ToTask();
         await WaitUntil(() => !observed.IsEmpty);
 
@@ -39,8 +39,8 @@ public sealed class ClientVersionTests : IAsyncLifetime
 
         Assert.Equal(new(1, new OldShop.Aisle()), await client.ProposeAsync(new()));
         Assert.Equal(3, (await Observable.Repeat(new OldShop.Order(), 2).ProposeTo(client)).Count);
-        Assert.Equal(3, (await client.ReadAsync(OldShop.List, 0))[0].Count);
-        Assert.Equal(3, (await client.ReadStaleAsync(OldShop.List, 0)).Result[0].Count);
+        Assert.Equal(3, (await client.ReadAsync(OldShop.List))[0].Count);
+        Assert.Equal(3, (await client.ReadStaleAsync(OldShop.List)).Result[0].Count);
         Assert.Equal(3, (await client.ReadStateAsync()).Count);
         await observation.WaitAsync(MaxWait);
         Assert.Equal("new", (await cluster.Connect(new NewShop()).ReadStateAsync()).Note);
@@ -55,7 +55,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         var client = cluster.Connect(new OldShop());
 
         await AssertRejected(RejectionCause.ClientTooOld, client.ProposeAsync(new()));
-        await AssertRejected(RejectionCause.ClientTooOld, client.ReadStaleAsync(OldShop.List, 0));
+        await AssertRejected(RejectionCause.ClientTooOld, client.ReadStaleAsync(OldShop.List));
         await AssertRejected(RejectionCause.ClientTooOld, client.States.FirstAsync().ToTask());
         var results = Observable.Return(new OldShop.Order()).ProposeTo(client);
         var stream = await Assert.ThrowsAsync<CommandStreamException>(() => results.ToTask());
@@ -89,7 +89,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         await cluster.Connect(new NewShop()).ProposeAsync(new(NewShop.Kind.MoveToCellar));
         var client = cluster.Connect(new OldShop());
 
-        await AssertRejected(RejectionCause.QueryFailed, client.ReadAsync(OldShop.List, 0));
+        await AssertRejected(RejectionCause.QueryFailed, client.ReadAsync(OldShop.List));
         await AssertRejected(RejectionCause.QueryFailed, client.States.FirstAsync().ToTask());
         var lost = await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(new((OldShop.Kind)NewShop.Kind.MoveToCellar)));
 
@@ -127,7 +127,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [Fact]
     public async Task Argument_that_cannot_be_serialized_is_named()
     {
-        var query = new RemoteQuery<OldShop.Stock, Type, int>("type", (_, _) => 0);
+        var query = new RaftQuery<OldShop.Stock, Type, int>("type", (_, _) => 0);
 
         await Assert.ThrowsAsync<ArgumentException>("argument", () => cluster.Connect(new OldShop()).ReadAsync(query, typeof(int)));
     }

@@ -16,7 +16,7 @@ namespace RxRaft.Client;
 public sealed class RemoteClientTests
 {
     private static readonly NodeId S1 = new(1);
-    private static readonly RemoteQuery<StringMap, string, string?> GetValue = ServingCluster.Get;
+    private static readonly RaftQuery<StringMap, string, string?> GetValue = ServingCluster.Get;
 
     [Fact]
     public async Task Client_that_knows_only_a_follower_finds_the_leader_and_its_successor()
@@ -385,8 +385,8 @@ public sealed class RemoteClientTests
         await using var cluster = new ServingCluster(1).StartAll();
         var changes = new ConcurrentQueue<ConnectionChange>();
         var client = cluster.Connect(options => options with { OnConnectionChanged = changes.Enqueue, SilenceTimeout = MaxWait });
-        var unknown = new RemoteQuery<StringMap, int, int>("count", (store, _) => store.Count);
-        var withNumber = new RemoteQuery<StringMap, int, int>("get", (_, _) => 0);
+        var unknown = new RaftQuery<StringMap, int, int>("count", (store, _) => store.Count);
+        var withNumber = new RaftQuery<StringMap, int, int>("get", (_, _) => 0);
 
         await AssertRejected("has no query 'count'", client.ReadAsync(unknown, 0));
         await AssertRejected("has no query 'count'", client.Observe(unknown, 0).FirstAsync().ToTask());
@@ -440,7 +440,7 @@ public sealed class RemoteClientTests
     {
         await using var cluster = new ServingCluster(1) { ServesClients = servesClients }.StartAll();
 
-        Assert.Contains(error, await GetFirstProblem(cluster, options => options with { Cluster = new(name) }), StringComparison.Ordinal);
+        Assert.Contains(error, await GetFirstProblem(cluster, options => options with { Cluster = name }), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -512,7 +512,7 @@ public sealed class RemoteClientTests
     [InlineData("db-1:7000", "AllowPlaintext")]
     public void Invalid_address_is_named(string address, string error)
     {
-        var options = new RemoteClientOptions { Cluster = Name, Addresses = [address] };
+        var options = new RemoteClientOptions { Cluster = Name.Name, Addresses = [address] };
 
         var failure = Assert.Throws<ArgumentException>(() => RemoteClient.Connect(options, KeyValueStateMachine.Instance));
 

@@ -15,7 +15,7 @@ public sealed class RemoteFeedTests
 {
     private static readonly NodeId S1 = new(1);
 
-    private static readonly RemoteFilter<ImmutableList<string>, string, double, string> StartingWith = new(
+    private static readonly FeedFilter<ImmutableList<string>, string, double, string> StartingWith = new(
         "starting with", (lines, prefix) => lines.FindAll(line => line.StartsWith(prefix, StringComparison.Ordinal)),
         (line, _, prefix) => line.StartsWith(prefix, StringComparison.Ordinal));
 
@@ -119,7 +119,7 @@ public sealed class RemoteFeedTests
     {
         using var mayContinue = new ManualResetEventSlim();
         var calls = 0;
-        var blocking = new RemoteFilter<ImmutableList<string>, string, double, int>(
+        var blocking = new FeedFilter<ImmutableList<string>, string, double, int>(
             "blocking", (lines, _) => Interlocked.Increment(ref calls) > 1 || mayContinue.Wait(MaxWait) ? lines : [], (_, _, _) => true);
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Lines(), blocking);
@@ -172,7 +172,7 @@ public sealed class RemoteFeedTests
     public async Task Filter_that_skips_commands_for_longer_than_the_silence_timeout_catches_up()
     {
         using var never = new ManualResetEventSlim();
-        var slow = new RemoteFilter<ImmutableList<string>, string, double, int>(
+        var slow = new FeedFilter<ImmutableList<string>, string, double, int>(
             "slow", (lines, _) => lines, (line, _, _) => never.Wait(TimeSpan.FromMilliseconds(50)) || line == "last");
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Lines(), slow);
@@ -246,7 +246,7 @@ public sealed class RemoteFeedTests
         var client = cluster.Connect(new Lines());
         var start = (await client.Changes().FirstAsync()).Position;
         await client.ProposeAsync("a");
-        var unknown = new RemoteFilter<ImmutableList<string>, string, double, int>("unknown", (lines, _) => lines, (_, _, _) => true);
+        var unknown = new FeedFilter<ImmutableList<string>, string, double, int>("unknown", (lines, _) => lines, (_, _, _) => true);
 
         await AssertRejectedAsync(RejectionCause.InvalidRequest, client.Changes(unknown, 0));
         await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes(StartingWith, null!));
@@ -257,7 +257,7 @@ public sealed class RemoteFeedTests
     public async Task Subscriber_that_does_not_read_gets_a_few_messages_and_delays_nobody()
     {
         var filtered = 0;
-        var counting = new RemoteFilter<ImmutableList<string>, string, double, int>(
+        var counting = new FeedFilter<ImmutableList<string>, string, double, int>(
             "counting", (lines, _) => lines, (_, _, _) => Interlocked.Increment(ref filtered) > 0);
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Lines(), counting);
@@ -281,8 +281,8 @@ public sealed class RemoteFeedTests
     {
         using var mayContinue = new ManualResetEventSlim();
         using var blocked = new CountdownEvent(2);
-        var query = new RemoteQuery<ImmutableList<string>, bool, int>("count", (lines, blocks) => !blocks || Block() ? lines.Count : 0);
-        var filter = new RemoteFilter<ImmutableList<string>, string, double, int>("all", (lines, _) => lines, (_, _, _) => Block());
+        var query = new RaftQuery<ImmutableList<string>, bool, int>("count", (lines, blocks) => !blocks || Block() ? lines.Count : 0);
+        var filter = new FeedFilter<ImmutableList<string>, string, double, int>("all", (lines, _) => lines, (_, _, _) => Block());
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Lines(), query, filter);
         var client = cluster.Connect(new Lines(), options => options with { RequestTimeout = MaxWait / 4 });
@@ -311,7 +311,7 @@ public sealed class RemoteFeedTests
         using var mayContinue = new ManualResetEventSlim();
         await using var cluster = new ServingCluster(3);
         var calls = 0;
-        var blockingOnce = new RemoteFilter<ImmutableList<string>, string, double, int>(
+        var blockingOnce = new FeedFilter<ImmutableList<string>, string, double, int>(
             "blocking", (lines, _) => lines, (_, _, _) => Interlocked.Increment(ref calls) > 1 || mayContinue.Wait(MaxWait));
         foreach (var id in cluster.Addresses.Keys) cluster.Start(id, new Lines(), blockingOnce);
         var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(200) });
@@ -406,7 +406,7 @@ public sealed class RemoteFeedTests
     public async Task Large_command_is_decoded_once_at_the_node_and_once_at_a_client()
     {
         var filtered = new ConcurrentQueue<string>();
-        var spy = new RemoteFilter<ImmutableList<string>, string, double, int>("spy", (lines, _) => lines, (line, _, _) =>
+        var spy = new FeedFilter<ImmutableList<string>, string, double, int>("spy", (lines, _) => lines, (line, _, _) =>
         {
             filtered.Enqueue(line);
             return true;

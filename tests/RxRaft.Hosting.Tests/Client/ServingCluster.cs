@@ -13,9 +13,9 @@ internal sealed class ServingCluster : IAsyncDisposable
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     public static readonly ClusterId Name = new("test");
 
-    public static readonly RemoteQuery<StringMap, string, string?> Get =
+    public static readonly RaftQuery<StringMap, string, string?> Get =
         new("get", (store, key) => store.Find(key).Case as string);
-    public static readonly RemoteQuery<StringMap, int, string> Repeat = new("repeat", (_, count) => new('x', count));
+    public static readonly RaftQuery<StringMap, int, string> Repeat = new("repeat", (_, count) => new('x', count));
 
     private readonly Dictionary<NodeId, (RaftNode Node, TcpTransport Transport)> running = [];
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
@@ -50,7 +50,7 @@ internal sealed class ServingCluster : IAsyncDisposable
 
     public void Start(NodeId id) => Start(id, KeyValueStateMachine.Instance, Get, Repeat);
 
-    public void Start<TState, TCommand, TResult>(NodeId id, IStateMachine<TState, TCommand, TResult> program, params RemoteQuery[] queries)
+    public void Start<TState, TCommand, TResult>(NodeId id, IStateMachine<TState, TCommand, TResult> program, params RaftQuery[] queries)
     {
         var transport = TcpTransport.Start(ConfigureTransport(
             new(Name, id, Addresses[id]) { Peers = Addresses.ToDictionary(peer => peer.Key, EndPoint (peer) => peer.Value) }));
@@ -91,7 +91,7 @@ internal sealed class ServingCluster : IAsyncDisposable
         IStateMachine<TState, TCommand, TResult> program, Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
     {
         string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
-        var options = new RemoteClientOptions { Cluster = Name, Addresses = addresses, RequestTimeout = MaxWait };
+        var options = new RemoteClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };
         var client = RemoteClient.Connect(configure?.Invoke(options) ?? options, program);
         clients.Add(client);
         return client;

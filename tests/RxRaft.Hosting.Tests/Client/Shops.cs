@@ -7,7 +7,7 @@ namespace RxRaft.Client;
 internal sealed class OldShop(JsonSerializerOptions? options = null)
     : JsonStateMachine<OldShop.Stock, OldShop.Order, OldShop.Stock>(options)
 {
-    public static readonly RemoteQuery<Stock, int, Stock[]> List = new("list", (stock, _) => [stock]);
+    public static readonly RaftQuery<Stock, Stock[]> List = new("list", stock => [stock]);
 
     public enum Kind { Buy }
 
@@ -29,7 +29,7 @@ internal sealed class OldShop(JsonSerializerOptions? options = null)
 /// <summary>Level 2 adds members at two depths, a value of an enum in the command, and a derived type in the result.</summary>
 internal sealed class NewShop(int minLevel = 1, int minClientLevel = 1) : JsonStateMachine<NewShop.Stock, NewShop.Order, NewShop.Stock>
 {
-    public static readonly RemoteQuery<Stock, int, Stock[]> List = new("list", (stock, _) => [stock]);
+    public static readonly RaftQuery<Stock, Stock[]> List = new("list", stock => [stock]);
 
     public enum Kind { Buy, MoveToCellar }
 

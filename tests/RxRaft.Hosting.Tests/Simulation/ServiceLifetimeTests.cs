@@ -87,7 +87,7 @@ public sealed class ServiceLifetimeTests
         Task RunEverything(ServiceContext service)
         {
             Observable.Interval(Second, service.Scheduler).Subscribe(_ => service.Note("interval"));
-            service.Node.AppliedStates.Finally(() => service.Note("states ended")).Subscribe(_ => service.Note("state"));
+            service.Node.States.Finally(() => service.Note("states ended")).Subscribe(_ => service.Note("state"));
             service.Node.Leadership.Finally(() => service.Note("leadership ended")).Subscribe();
             service.Time.CreateTimer(_ => service.Note("timer"), null, Second, Second);
             service.Stop.Register(() => service.Note("cancelled"));
@@ -241,7 +241,7 @@ public sealed class ServiceLifetimeTests
     {
         using var test = new ServiceCluster(nodes: 1, background: service =>
         {
-            service.Node.AppliedStates.Where(applied => applied.State > 0).Subscribe(_ => throw new FormatException("out of paper"));
+            service.Node.States.Where(applied => applied.State > 0).Subscribe(_ => throw new FormatException("out of paper"));
             return service.Node.ProposeAsync(1);
         });
 

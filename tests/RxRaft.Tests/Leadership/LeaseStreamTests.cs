@@ -97,7 +97,7 @@ public sealed class LeaseStreamTests
             node.StatusChanges.Select(status => $"{status.Role} {status.Leader} {status.MatchIndexes.Count}"),
             node.Membership.Select(configuration => $"{configuration.Members.Count}"),
             node.Alarms.Select(alarms => $"{alarms.Count}"),
-            node.AppliedStates.Select(applied => $"{applied.State.Count}"),
+            node.LocalStates.Select(applied => $"{applied.State.Count}"),
             node.WhileLeader(_ => Observable.Never<string>()).StartWith("work"),
         ];
         var early = streams.Select(Record).ToList();

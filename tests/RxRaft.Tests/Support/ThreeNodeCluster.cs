@@ -144,13 +144,7 @@ internal sealed class ThreeNodeCluster
         return [.. commands.Distinct()];
     }
 
-    /// <summary>The latest applied state, as a new subscriber receives it.</summary>
-    public static (LogIndex Index, Arr<string> State) GetLatestState(RaftNode<Arr<string>, string, int> node)
-    {
-        var states = new List<(LogIndex, Arr<string>)>();
-        using var _ = node.AppliedStates.Subscribe(states.Add, _ => { });
-        return Assert.Single(states);
-    }
+    public static (LogIndex Index, Arr<string> State) GetLatestState(RaftNode<Arr<string>, string, int> node) => node.LatestState;
 
     private LossyTransport Connect(NodeId id) =>
         new(Network.Connect(id), other => isolatedNodes.Contains(id) || isolatedNodes.Contains(other), refusals, () => ReachesOthers(id));

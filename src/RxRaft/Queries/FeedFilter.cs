@@ -1,6 +1,6 @@
-using Google.Protobuf;
+using System.Buffers;
 
-namespace RxRaft.Client;
+namespace RxRaft;
 
 /// <summary>A named part of the feed, which a node selects before it sends anything. Nodes and clients share its definition.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
@@ -11,7 +11,7 @@ namespace RxRaft.Client;
 /// Pass it to <c>ServeClients</c>, like a query. Its functions run at a node, on a thread of RxRaft, and must not change their arguments.
 /// They delay the other subscriptions of the same client. If one throws, the subscription fails.
 /// </remarks>
-public sealed class RemoteFilter<TState, TCommand, TResult, TArgument> : RemoteQuery, IFeedFilter<TState, TCommand, TResult>
+public sealed class FeedFilter<TState, TCommand, TResult, TArgument> : RaftQuery, IFeedFilter<TState, TCommand, TResult>
 {
     private readonly Func<TState, TArgument, TState> selectState;
     private readonly Func<TCommand, TResult, TArgument, bool> includes;
@@ -21,7 +21,7 @@ public sealed class RemoteFilter<TState, TCommand, TResult, TArgument> : RemoteQ
     /// <param name="selectState">Returns the part of the state that a reset contains.</param>
     /// <param name="includes">Whether the subscriber gets a command. It should be true for all that change its part of the state.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
-    public RemoteFilter(string name, Func<TState, TArgument, TState> selectState, Func<TCommand, TResult, TArgument, bool> includes)
+    public FeedFilter(string name, Func<TState, TArgument, TState> selectState, Func<TCommand, TResult, TArgument, bool> includes)
         : base(name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -42,14 +42,14 @@ public sealed class RemoteFilter<TState, TCommand, TResult, TArgument> : RemoteQ
         return new(state => selectState(state, value), (command, result) => includes(command, result, value));
     }
 
-    internal override Func<object?, int, ByteString> Bind(ReadOnlyMemory<byte> argument) =>
+    internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument) =>
         throw new InvalidOperationException("This is the name of a filter, which only a feed can use");
 }
 
-/// <summary>A <see cref="RemoteFilter{TState, TCommand, TResult, TArgument}"/> of any types.</summary>
+/// <summary>A <see cref="FeedFilter{TState, TCommand, TResult, TArgument}"/> of any types.</summary>
 internal interface IFeedFilter;
 
-/// <summary>A <see cref="RemoteFilter{TState, TCommand, TResult, TArgument}"/> with any type of argument.</summary>
+/// <summary>A <see cref="FeedFilter{TState, TCommand, TResult, TArgument}"/> with any type of argument.</summary>
 internal interface IFeedFilter<TState, TCommand, TResult> : IFeedFilter
 {
     /// <summary>Reads an argument.</summary>

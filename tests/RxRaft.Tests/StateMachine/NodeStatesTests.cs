@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Tests;
 
 /// <summary>The states that a node publishes, and what happens if their observers throw.</summary>
-public sealed class AppliedStatesTests
+public sealed class NodeStatesTests
 {
     [Fact]
     public void Initial_state_has_index_0()
@@ -21,7 +21,7 @@ public sealed class AppliedStatesTests
     {
         var cluster = new ThreeNodeCluster();
         var statesPerNode = cluster.Nodes.Map(ObserveStates).Strict();
-        cluster.RunUntil(() => cluster.Followers.Count == 2, "a leader");
+        cluster.RunUntil(() => statesPerNode.ForAll(states => states.Count > 0), "all nodes are current");
 
         cluster.GetResult(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster[1].ProposeAsync($"{n}"))));
         cluster.AdvanceBy(100);
@@ -29,12 +29,12 @@ public sealed class AppliedStatesTests
         var commitIndex = (int)cluster.Leader.State.CommitIndex.Value;
         Assert.All(statesPerNode, states =>
         {
-            Assert.Equal(Enumerable.Range(0, commitIndex + 1).Select(index => (ulong)index), states.Select(state => state.Index.Value));
+            Assert.Equal(Enumerable.Range(commitIndex - 19, 20), states.Skip(1).Select(state => (int)state.Index.Value));
             Assert.All(states.Zip(states.Skip(1)), pair =>
                 Assert.Equal(pair.Item1.State, pair.Item2.State.Take(pair.Item1.State.Count)));
         });
-        Assert.Equal(statesPerNode[0], statesPerNode[1]);
-        Assert.Equal(statesPerNode[0], statesPerNode[2]);
+        Assert.Equal(statesPerNode[0][1..], statesPerNode[1][1..]);
+        Assert.Equal(statesPerNode[0][1..], statesPerNode[2][1..]);
     }
 
     [Fact]
@@ -46,10 +46,56 @@ public sealed class AppliedStatesTests
         var lastApplied = cluster.Leader.State.LastApplied;
 
         var states = ObserveStates(cluster.Leader);
+        cluster.AdvanceBy(1);
         Assert.Equal((lastApplied, Array("a", "b")), Assert.Single(states));
 
         cluster.GetResult(cluster.Leader.ProposeAsync("c"));
         Assert.Equal((lastApplied.Next, Array("a", "b", "c")), states[1]);
+    }
+
+    [Fact]
+    public async Task Restarted_node_does_not_replay_its_history()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var node = cluster.Follower;
+        cluster.GetResult(node.ProposeAsync("a"));
+        await node.DisposeAsync();
+        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
+
+        var states = ObserveStates(cluster.Start(node.Id));
+        cluster.AdvanceBy(1_000);
+
+        Assert.Equal(Array("a", "b"), Assert.Single(states).State);
+    }
+
+    [Fact]
+    public void Node_that_is_cut_off_delivers_nothing_and_waits_longer_than_a_request()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader(requestTimeout: TimeSpan.FromMilliseconds(200));
+        var node = cluster.Follower;
+        cluster.Isolate(node);
+        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+
+        var states = ObserveStates(node);
+        cluster.AdvanceBy(1_000);
+        Assert.Empty(states);
+
+        cluster.Reconnect(node);
+        cluster.AdvanceBy(1_000);
+        Assert.Equal(Array("a"), Assert.Single(states).State);
+    }
+
+    [Fact]
+    public void Observation_at_a_removed_node_is_rejected()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var (node, error) = (cluster.Leader, default(Exception));
+        cluster.GetResult(node.RemoveMemberAsync(node.Id));
+
+        node.States.Subscribe(_ => { }, failure => error = failure);
+        cluster.AdvanceBy(1_000);
+
+        Assert.Contains("no longer a member", Assert.IsType<RaftRequestException>(error).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -65,21 +111,20 @@ public sealed class AppliedStatesTests
     }
 
     [Fact]
-    public async Task States_complete_when_the_node_is_disposed_and_later_subscribers_get_the_last()
+    public async Task States_complete_when_the_node_is_disposed_also_before_the_first_value()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         cluster.GetResult(cluster.Leader.ProposeAsync("a"));
         var (node, completed) = (cluster.Leader, false);
-        using var subscription = node.AppliedStates.Subscribe(_ => { }, () => completed = true);
+        using var subscription = node.States.Subscribe(_ => { }, () => completed = true);
 
         await node.DisposeAsync();
 
         Assert.True(completed);
-        Assert.Equal(["a"], await node.AppliedStates.Select(applied => string.Join(' ', applied.State)).ToList());
     }
 
     [Fact]
-    public async Task First_observer_of_a_disposed_node_gets_the_last_state_and_the_end()
+    public async Task Observer_of_a_disposed_node_gets_only_the_end()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var node = cluster.Leader;
@@ -87,9 +132,9 @@ public sealed class AppliedStatesTests
         await node.DisposeAsync();
 
         var events = new List<string>();
-        node.AppliedStates.Subscribe(applied => events.AddRange(applied.State), () => events.Add("completed"));
+        node.States.Subscribe(applied => events.AddRange(applied.State), () => events.Add("completed"));
 
-        Assert.Equal(["a", "completed"], events);
+        Assert.Equal(["completed"], events);
     }
 
     [Fact]
@@ -97,7 +142,7 @@ public sealed class AppliedStatesTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (node, calls) = (cluster.Follower, 0);
-        using var faulty = node.AppliedStates.Where(applied => applied.State.Count > 0)
+        using var faulty = node.States.Where(applied => applied.State.Count > 0)
             .Subscribe(_ => throw new InvalidOperationException($"call {++calls}"));
         var states = ObserveStates(node);
 
@@ -109,8 +154,8 @@ public sealed class AppliedStatesTests
     }
 
     [Theory]
-    [InlineData(0, "Alarms AppliedStates Leadership Membership Role StatusChanges Transitions")]
-    [InlineData(1, "AppliedStates Leadership Role StatusChanges Transitions")]
+    [InlineData(0, "Alarms Leadership Membership Role States StatusChanges Transitions")]
+    [InlineData(1, "Leadership Role States StatusChanges Transitions")]
     public void Exception_of_each_observer_is_reported_once(int acceptedValues, string observables)
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
@@ -121,7 +166,7 @@ public sealed class AppliedStatesTests
         ThrowIn(node.Role);
         ThrowIn(node.Membership);
         ThrowIn(node.Alarms);
-        ThrowIn(node.AppliedStates);
+        ThrowIn(node.States);
         using var log = node.Transitions.Subscribe(step => failures.AddRange(step.Reasons.OfType<Reason.ObserverFailed>()));
 
         cluster.GetResult(cluster.Leader.TransferLeadershipAsync(node.Id));
@@ -164,8 +209,8 @@ public sealed class AppliedStatesTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var error = default(Exception);
-        using var withoutErrorHandler = cluster.Leader.AppliedStates.Subscribe(_ => { });
-        using var withErrorHandler = cluster.Leader.AppliedStates.Subscribe(_ => { }, failure => error = failure);
+        using var withoutErrorHandler = cluster.Leader.States.Subscribe(_ => { });
+        using var withErrorHandler = cluster.Leader.States.Subscribe(_ => { }, failure => error = failure);
 
         _ = cluster.Leader.ProposeAsync(ListStateMachine.HaltingCommand);
         cluster.AdvanceBy(100);
@@ -179,9 +224,9 @@ public sealed class AppliedStatesTests
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (node, completed) = (cluster.Follower, 0);
         using var faultyTransitions = node.Transitions.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
-        using var faultyStates = node.AppliedStates.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
+        using var faultyStates = node.States.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
         using var transitions = node.Transitions.Subscribe(_ => { }, () => completed++);
-        using var states = node.AppliedStates.Subscribe(_ => { }, () => completed++);
+        using var states = node.States.Subscribe(_ => { }, () => completed++);
 
         await node.DisposeAsync();
 
@@ -192,7 +237,7 @@ public sealed class AppliedStatesTests
     private static List<(LogIndex Index, Arr<string> State)> ObserveStates(RaftNode<Arr<string>, string, int> node)
     {
         var states = new List<(LogIndex, Arr<string>)>();
-        node.AppliedStates.Subscribe(states.Add, _ => { });
+        node.States.Subscribe(states.Add, _ => { });
         return states;
     }
 }

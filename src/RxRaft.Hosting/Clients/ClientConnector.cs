@@ -1,0 +1,31 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RxRaft.Client;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The only place where a host connects a remote client.</summary>
+internal static class ClientConnector
+{
+    /// <param name="services">Those of the application.</param>
+    /// <param name="options">Already validated.</param>
+    /// <param name="version">Describes this process as a client.</param>
+    /// <param name="logsCertificateProblems">False if a node in this process has the same files, and raises an alarm.</param>
+    public static RequestSender Connect(
+        IServiceProvider services, RemoteClientOptions options, ClientVersion version, bool logsCertificateProblems)
+    {
+        var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
+        var logged = options with
+        {
+            OnConnectionChanged = LogChange,
+            OnCertificateProblem = logsCertificateProblems ? problem => logger.ClientCertificateProblem(options.Cluster, problem) : null,
+        };
+        return new(logged, version);
+
+        void LogChange(ConnectionChange change)
+        {
+            if (change.Problem is { } problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
+            else logger.ClientConnected(options.Cluster, change.Address);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using System.Linq;
+using System.Reactive.Concurrency;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using RxRaft.Client;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Adds an <see cref="IRaftClient{TState, TCommand, TResult}"/> to the services of an application.</summary>
+internal static class ClientRegistration
+{
+    /// <exception cref="InvalidOperationException">There is one already. Its users would silently get another cluster.</exception>
+    public static void Add<TState, TCommand, TResult>(
+        IServiceCollection services, Func<IServiceProvider, IRaftClient<TState, TCommand, TResult>> create)
+    {
+        if (services.Any(service => !service.IsKeyedService && service.ServiceType == typeof(IRaftClient<TState, TCommand, TResult>)))
+            throw new InvalidOperationException(
+                $"The services already contain an IRaftClient<{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
+                + "for one state machine, call only one of AddRaft, AddRaftClient and AddRaftGroup, and only once");
+
+        services.AddSingleton(create);
+    }
+
+    /// <summary>Adds a remote client, as its class and as its interface.</summary>
+    public static void AddRemote<TState, TCommand, TResult>(
+        IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Func<IServiceProvider, RequestSender> connect)
+    {
+        Add(services, provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>());
+        services.AddSingleton(provider => new RemoteClient<TState, TCommand, TResult>(connect(provider), stateMachine));
+    }
+
+    /// <summary>Implements <c>AddRaftClient</c>.</summary>
+    public static void AddConfigured<TState, TCommand, TResult>(
+        IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Action<RaftClientOptions> configure)
+    {
+        // The options have a name, because an application may be a client of several clusters.
+        var name = $"{typeof(IRaftClient<TState, TCommand, TResult>)}";
+        AddRemote(services, stateMachine, Connect);
+        services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
+        services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, stateMachine.GetType().Name));
+        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
+
+        RequestSender Connect(IServiceProvider provider)
+        {
+            var options = provider.GetRequiredService<IOptionsMonitor<RaftClientOptions>>().Get(name).Resolve().Match(
+                valid => valid, problems => throw new OptionsValidationException(name, typeof(RaftClientOptions), problems));
+            return ClientConnector.Connect(provider, options, ClientVersion.Of(stateMachine), logsCertificateProblems: true);
+        }
+    }
+
+    private sealed class Validator(string optionsName, string stateMachine) : IValidateOptions<RaftClientOptions>
+    {
+        public ValidateOptionsResult Validate(string? name, RaftClientOptions options) => name != optionsName
+            ? ValidateOptionsResult.Skip
+            : options.Resolve().Match(
+                _ => ValidateOptionsResult.Success,
+                problems => ValidateOptionsResult.Fail(problems.Map(problem => $"Raft client of {stateMachine}: {problem}")));
+    }
+}

@@ -1,0 +1,149 @@
+using System.Collections.Generic;
+using System.Reactive.Linq;
+using System.Runtime.CompilerServices;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The client that <c>AddRaft</c> provides. It waits for its node, as a remote client waits for a connection.</summary>
+/// <remarks>The node itself cannot be injected into a hosted service, because the host creates them all before it starts one.</remarks>
+internal sealed class HostedNodeClient<TState, TCommand, TResult>(RaftHost host, RaftOptions options)
+    : IRaftClient<TState, TCommand, TResult>, IStreamContext
+{
+    public IObservable<(LogIndex Index, TState State)> States => Defer(node => node.States);
+
+    /// <remarks>Before the start, the source may run on the thread that is to start the node.</remarks>
+    public bool CanBlock => StartedNode is IStreamContext { CanBlock: true };
+
+    private IRaftClient<TState, TCommand, TResult>? StartedNode => (IRaftClient<TState, TCommand, TResult>?)host.Running?.Node;
+
+    private TimeSpan RequestTimeout => options.RequestTimeout == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : options.RequestTimeout;
+
+    public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
+        Run(node => node.ProposeAsync(command, cancellationToken), cancellationToken);
+
+    public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default) =>
+        Run(node => node.ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
+
+    public IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
+        RunStream(node => node.ProposeInOrder(commands));
+
+    public IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+        RunStream(node => node.ProposeStream(name, getRemaining));
+
+    public async Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default)
+    {
+        var node = StartedNode ?? await WaitForNodeAsync(cancellationToken).ContinueInline();
+        await node.ForgetStreamAsync(name, cancellationToken).ContinueInline();
+    }
+
+    public Task<T> ReadAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        Run(node => node.ReadAsync(query, argument, cancellationToken), cancellationToken);
+
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
+        Run(node => node.ReadStateAsync(cancellationToken), cancellationToken);
+
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        Run(node => node.ReadStaleAsync(query, argument, cancellationToken), cancellationToken);
+
+    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
+        Defer(node => node.Observe(query, argument));
+
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
+        Defer(node => node.Changes(after, allowReset));
+
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
+        bool allowReset = true) =>
+        Defer(node => node.Changes(filter, argument, after, allowReset));
+
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+        FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        ReadFeed(node => node.ReadChangesAsync(after, allowReset, cancellationToken), cancellationToken);
+
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
+        CancellationToken cancellationToken = default) =>
+        ReadFeed(node => node.ReadChangesAsync(filter, argument, after, allowReset, cancellationToken), cancellationToken);
+
+    public void ReportFailure(string stream, Exception failure)
+    {
+        if (StartedNode is IStreamContext node) node.ReportFailure(stream, failure);
+        else host.LogObserverFailure(stream, failure);
+    }
+
+    private Task<T> Run<T>(Func<IRaftClient<TState, TCommand, TResult>, Task<T>> request, CancellationToken cancellationToken)
+    {
+        return StartedNode is { } started ? request(started) : RunLaterAsync();
+
+        async Task<T> RunLaterAsync()
+        {
+            var node = await WaitForNodeAsync(cancellationToken).ContinueInline();
+            return await request(node).ContinueInline();
+        }
+    }
+
+    private IObservable<T> Defer<T>(
+        Func<IRaftClient<TState, TCommand, TResult>, IObservable<T>> observe, [CallerMemberName] string name = "") =>
+        StartedNode is { } started
+            ? observe(started)
+            : host.NodeStarted.Take(1).Cast<IRaftClient<TState, TCommand, TResult>>().Select(observe).Concat()
+                .Guard(failure => ReportFailure(name, failure));
+
+    private IAsyncEnumerable<TResult> RunStream(Func<IRaftClient<TState, TCommand, TResult>, IAsyncEnumerable<TResult>> run)
+    {
+        return StartedNode is { } started ? run(started) : RunLater();
+
+        async IAsyncEnumerable<TResult> RunLater([EnumeratorCancellation] CancellationToken cancellationToken = default)
+        {
+            var node = await WaitForNodeAsync(cancellationToken).ContinueInline();
+            await foreach (var result in run(node).WithCancellation(cancellationToken).ConfigureAwait(false)) yield return result;
+        }
+    }
+
+    private IAsyncEnumerable<T> ReadFeed<T>(
+        Func<IRaftClient<TState, TCommand, TResult>, IAsyncEnumerable<T>> read, CancellationToken cancellationToken)
+    {
+        return StartedNode is { } started ? read(started) : ReadLater(cancellationToken);
+
+        async IAsyncEnumerable<T> ReadLater([EnumeratorCancellation] CancellationToken token)
+        {
+            await WaitForStartOrDisposalAsync(Timeout.InfiniteTimeSpan, token).ContinueInline();
+            if (StartedNode is not { } node) yield break;
+
+            await foreach (var item in read(node).WithCancellation(token).ConfigureAwait(false)) yield return item;
+        }
+    }
+
+    private async Task WaitForStartOrDisposalAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        // The caller must not continue on the thread that starts the host.
+        var happened = new TaskCompletionSource();
+        using var subscription = host.NodeStarted.FirstOrDefaultAsync().Subscribe(node =>
+        {
+            if (node is null) happened.SetResult();
+            else node.Runtime.Threads.Observers.Run(happened.SetResult);
+        });
+        await happened.Task.WaitAsync(timeout, host.Time, cancellationToken).ContinueInline();
+    }
+
+    private async Task<IRaftClient<TState, TCommand, TResult>> WaitForNodeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await WaitForStartOrDisposalAsync(RequestTimeout, cancellationToken).ContinueInline();
+        }
+        catch (TimeoutException)
+        {
+            throw new RaftRequestException(new RequestOutcome.Unknown
+            {
+                TimeoutCause = "the node has not started: start the host, and call AddRaft before you add a service whose start needs it",
+            });
+        }
+
+        return StartedNode ?? throw new ObjectDisposedException(nameof(RaftNode), "The host was disposed before its node had started");
+    }
+}

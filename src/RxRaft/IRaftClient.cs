@@ -1,0 +1,160 @@
+using System.Collections.Generic;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Proposes commands to a replicated state machine, reads its state and observes it. Thread-safe.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <typeparam name="TCommand">The commands that clients propose.</typeparam>
+/// <typeparam name="TResult">The results that clients get.</typeparam>
+/// <remarks>
+/// §6. A node and a <c>RemoteClient</c> both implement it, so a service is written once. Inject it after <c>AddRaft</c> or
+/// <c>AddRaftClient</c>. Both serialize the arguments and results of queries. A node that calls <c>ServeClients</c> accepts only the
+/// queries and filters given there, also from its own process. For a remote client, each answer must fit into a frame, 4 MiB by default.
+/// </remarks>
+public interface IRaftClient<TState, TCommand, TResult>
+{
+    /// <summary>Observes the latest state, with the rules of <see cref="Observe"/>. An equal state may be repeated.</summary>
+    IObservable<(LogIndex Index, TState State)> States { get; }
+
+    /// <summary>Proposes a command and returns its result. Retries if necessary, and never applies the command twice.</summary>
+    /// <param name="command">The command for the state machine.</param>
+    /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
+    /// <exception cref="RaftRequestException">
+    /// The command was rejected. Or it is unknown whether it was applied, because <c>RequestTimeout</c> has
+    /// passed, a retry was rejected, or the cluster has dropped the session during the retries. The message says why.
+    /// </exception>
+    /// <exception cref="ResultLostException">
+    /// The command was applied, but its result cannot be serialized, does not fit into a frame, cannot be read by this client, or was not
+    /// kept for a repeated request.
+    /// </exception>
+    /// <exception cref="ArgumentException">The command cannot be serialized. Nothing was sent.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped. The command may have been applied.</exception>
+    /// <remarks>
+    /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are
+    /// applied in any order, even if one thread makes them. For commands in a given order, use <c>commands.ProposeTo(client)</c>.
+    /// </remarks>
+    Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default);
+
+    /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
+    /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
+    /// <param name="idempotencyKey">
+    /// Not empty. Another call may repeat the request if it begins within half of <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>
+    /// after the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
+    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
+    Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default);
+
+    /// <summary>Implements <c>commands.ProposeTo(client)</c>; <see cref="CommandStreamExtensions"/> has the rules.</summary>
+    IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands);
+
+    /// <summary>
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
+    /// once, even if the stream runs again after a failure or in another process.
+    /// </summary>
+    /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
+    /// <param name="getRemaining">
+    /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run, where
+    /// code after <c>await ProposeAsync</c> runs.
+    /// </param>
+    /// <returns>
+    /// One result for each command of this run. Each enumeration is a new run, with the rules of the overload for observables. It throws
+    /// an <see cref="OperationCanceledException"/> if it is cancelled.
+    /// </returns>
+    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
+    IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining);
+
+    /// <summary>Removes the name and the count of a stream, and ends its current run. A later run with this name begins at 0.</summary>
+    /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
+    /// <param name="cancellationToken">Ends the wait. The stream may still be forgotten, unless it runs again before.</param>
+    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
+    /// <exception cref="RaftRequestException">The request has timed out, or was rejected, as when a run has begun meanwhile.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
+    Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Runs a query linearizably: the state includes all commands that completed before the call, in any process.</summary>
+    /// <param name="query">A query that the nodes offer.</param>
+    /// <param name="argument">Its argument.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
+    /// <remarks>§6.4. Adds no entry to the log.</remarks>
+    Task<T> ReadAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads the whole state linearizably. For a state that is larger than a frame, a remote client needs a query.</summary>
+    /// <exception cref="RaftRequestException">The read has timed out, or the state is too large.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
+    Task<TState> ReadStateAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Runs a query on the state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
+    /// <returns>The index of the last entry in that state, and the result. A higher index means a newer state.</returns>
+    /// <exception cref="RaftRequestException">No node has answered in time, or the query is unknown, failed or too large.</exception>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
+    Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default);
+
+    /// <summary>Observes the latest result of a query: its current value, and then changes, each with the index of its state.</summary>
+    /// <returns>
+    /// A cold observable. It fails with a <see cref="RaftRequestException"/> if the query is rejected or a value cannot be read. It
+    /// completes when the node or client is disposed, and fails with the reason when the node in this process halts.
+    /// </returns>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <remarks>
+    /// §6.4. The first value is read linearizably, without a time limit. So values never go back in time, also across fail-overs and
+    /// restarts, unless the cluster is restored. Of changes in quick succession only the last may arrive. Without a leader nothing arrives,
+    /// so silence does not prove that a value is still current. Observers run outside the node, one value at a time, and may block. One
+    /// that throws is unsubscribed.
+    /// </remarks>
+    IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument);
+
+    /// <summary>Observes the feed: the state, and then every applied command with its result, in order, once and without a gap.</summary>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">
+    /// With false, the feed fails instead of any reset but that first one, with <see cref="RejectionCause.ResetRequired"/>.
+    /// </param>
+    /// <returns>
+    /// A cold observable, which completes when the client is disposed. It fails with a <see cref="RaftRequestException"/> if a node rejects
+    /// the client or the filter, or if a state or a command cannot be read. A result that cannot be sent or read is marked as missing.
+    /// A new subscription fails with <see cref="RejectionCause.TooManySubscribers"/> if all connected nodes, or this process, lack room.
+    /// It also fails, with the reason, when the node in this process halts.
+    /// </returns>
+    IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true);
+
+    /// <summary>Observes a part of the feed, which the node selects. Marks carry the position past the other commands.</summary>
+    /// <param name="filter">A filter that the nodes offer.</param>
+    /// <param name="argument">Its argument.</param>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <inheritdoc cref="Changes(FeedPosition?, bool)"/>
+    IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
+        bool allowReset = true);
+
+    /// <summary>Reads the feed with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
+    /// <returns>Each enumeration is a subscription like one of <see cref="Changes(FeedPosition?, bool)"/>, and ends as that does.</returns>
+    IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+        FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads a part of the feed, which the node selects, with <c>await foreach</c>.</summary>
+    /// <param name="filter">A filter that the nodes offer.</param>
+    /// <param name="argument">Its argument.</param>
+    /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
+    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <inheritdoc cref="ReadChangesAsync(FeedPosition?, bool, CancellationToken)"/>
+    IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
+        CancellationToken cancellationToken = default);
+}

@@ -1,0 +1,80 @@
+using System.Buffers;
+
+namespace RxRaft;
+
+/// <summary>A query or a filter: a function with a name, by which remote clients can call it.</summary>
+/// <remarks>
+/// Create a <see cref="RaftQuery{TState, TResult}"/>, a <see cref="RaftQuery{TState, TArgument, TResult}"/>, or a
+/// <see cref="FeedFilter{TState, TCommand, TResult, TArgument}"/>. Pass it to <c>ServeClients</c>, if the nodes call that.
+/// </remarks>
+public abstract class RaftQuery
+{
+    /// <summary>Sets the name. Only RxRaft derives from this class directly.</summary>
+    protected RaftQuery(string name) => Name = name;
+
+    /// <summary>The name that clients send.</summary>
+    public string Name { get; }
+
+    internal abstract Type StateType { get; }
+
+    /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
+    internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument);
+}
+
+/// <summary>A named function of the state. Nodes and clients share its definition; only the argument and the result are sent.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <typeparam name="TArgument">What the client sends. Use a tuple or a record for several values.</typeparam>
+/// <typeparam name="TResult">What the client gets.</typeparam>
+public class RaftQuery<TState, TArgument, TResult> : RaftQuery
+{
+    private readonly Func<TState, TArgument, TResult> read;
+
+    /// <summary>Defines a query.</summary>
+    /// <param name="name">Not empty, and unique among the queries of a node.</param>
+    /// <param name="read">
+    /// Computes the result. If it throws, the request is rejected. Runs at a node, on a thread of RxRaft. It delays the other queries
+    /// of the same client.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is empty.</exception>
+    public RaftQuery(string name, Func<TState, TArgument, TResult> read) : base(name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(read);
+        this.read = read;
+    }
+
+    /// <summary>Converts the argument. By default JSON.</summary>
+    public ISerializer<TArgument> ArgumentSerializer { get; init; } = new SystemTextJsonSerializer<TArgument>();
+
+    /// <summary>Converts the result. By default JSON.</summary>
+    public ISerializer<TResult> ResultSerializer { get; init; } = new SystemTextJsonSerializer<TResult>();
+
+    internal override Type StateType => typeof(TState);
+
+    internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument)
+    {
+        var value = ArgumentSerializer.Deserialize(argument);
+        return (state, writer) => ResultSerializer.Serialize(read((TState)state!, value), writer);
+    }
+}
+
+/// <summary>A named function of the state that has no argument.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <typeparam name="TResult">What the client gets.</typeparam>
+public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult>
+{
+    /// <inheritdoc cref="RaftQuery{TState, TArgument, TResult}(string, Func{TState, TArgument, TResult})"/>
+    public RaftQuery(string name, Func<TState, TResult> read) : base(name, (state, _) => read(state))
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        ArgumentSerializer = new NoArgument();
+    }
+
+    private sealed class NoArgument : ISerializer<Unit>
+    {
+        public void Serialize(Unit value, IBufferWriter<byte> writer) { }
+
+        public Unit Deserialize(ReadOnlyMemory<byte> bytes) =>
+            bytes.IsEmpty ? Unit.Default : throw new FormatException("The query has no argument");
+    }
+}

@@ -1,0 +1,75 @@
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+
+namespace RxRaft.Client;
+
+public sealed class ClientRegistrationTests
+{
+    private static readonly (string, string?)[] Valid = [("Cluster", "test"), ("Addresses:0", "127.0.0.1:1")];
+
+    [Theory]
+    [InlineData("Cluster", null, "Cluster is '': A cluster name must have")]
+    [InlineData("Addresses:0", null, "Addresses is empty")]
+    [InlineData("Addresses", "localhost:1", "Addresses is 'localhost:1': it must be a list")]
+    [InlineData("Addresses:1:Host", "db", "Addresses:1 has subsections")]
+    [InlineData("Addresses:0", "db:1", "The address 'db:1' is invalid: without Tls")]
+    [InlineData("Peers:1", "localhost:1", "Peers is not a known option")]
+    [InlineData("RequestTimeout", "1", "RequestTimeout is '1', which would mean days")]
+    [InlineData("SilenceTimeout", "0", "SilenceTimeout is 00:00:00")]
+    [InlineData("Tls:Certificate", "no.pem", "Tls:Certificate is not a known option")]
+    [InlineData("Tls:CertificatePath", "no.pem", "Tls:CertificatePath is 'no.pem': the file does not exist")]
+    public async Task Invalid_option_fails_the_start_and_names_its_client(string name, string? value, string error)
+    {
+        using var host = ClientContract.CreateHost(services => services
+            .AddRaftClient(TestOptions.CreateSection(Valid), KeyValueStateMachine.Instance)
+            .AddRaftClient(TestOptions.CreateSection([.. Valid, (name, value)]), ListStateMachine.Instance));
+
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+
+        Assert.StartsWith($"Raft client of ListStateMachine: {error}", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Node_and_client_for_one_state_machine_are_refused()
+    {
+        var services = new ServiceCollection().AddRaft(_ => { }, ListStateMachine.Instance).Services;
+
+        var failure = Assert.Throws<InvalidOperationException>(() => services.AddRaftClient(_ => { }, ListStateMachine.Instance));
+
+        Assert.Contains("call only one of", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Binder_of_the_framework_reads_the_cluster() =>
+        Assert.Equal("test", TestOptions.CreateSection(Valid).Get<RemoteClientOptions>()!.Cluster);
+
+    [Fact]
+    public void Binder_of_the_framework_does_not_drop_files_for_TLS_silently() => Assert.Throws<InvalidOperationException>(
+        () => TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]).Get<RemoteClientOptions>());
+
+    [Fact]
+    public async Task Service_whose_start_waits_for_a_later_node_gets_the_remedy()
+    {
+        var section = TestOptions.CreateSection(
+            ("Cluster", "test"), ("Id", "1"), ("Listen", "127.0.0.1:1"), ("Peers:1", "127.0.0.1:1"), ("RequestTimeout", "00:00:00.010"));
+        using var host = ClientContract.CreateHost(
+            services => services.AddHostedService<Announcer>().AddRaft(section, ListStateMachine.Instance));
+
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => host.StartAsync());
+
+        Assert.Contains("call AddRaft before", failure.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class Announcer(IRaftClient<Arr<string>, string, int> client) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => client.ProposeAsync("started", cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
