@@ -1,0 +1,76 @@
+using System.Collections.Generic;
+using System.Linq;
+using static RxRaft.StateMachineSample;
+
+namespace RxRaft;
+
+/// <summary>The load of a state machine, as a pure function of its samples. Times are in sample intervals.</summary>
+internal sealed record LoadHistory
+{
+    private const int WindowLength = 2 * Second;
+    private const int LateAfter = Second / 4;
+    private const int BlockedAfter = Second;
+    private const int StalledAfter = 2 * Second;
+    private const int MaxExpectedStall = 10 * 60 * Second;      // of work on the whole state
+    private const int MaxRecovery = 10 * Second;
+
+    /// <summary>A load that only the leader has, such as reads, would otherwise move the leadership every few seconds.</summary>
+    private const int SaturationMemory = 60 * Second;
+
+    public static readonly LoadHistory Idle = new();
+
+    public StateMachineSample Latest => Samples[0];
+
+    /// <summary>Whether the latest sample is the first one at which the current work counts as blocked.</summary>
+    public bool HasJustBlocked => TimeWithoutProgress == BlockedAfter;
+
+    /// <summary>The newest first: the window, and the earlier samples that show which of its work is late.</summary>
+    private StateMachineSample[] Samples { get; init; } = [.. Enumerable.Repeat(Initial, WindowLength + LateAfter)];
+
+    private long TimeWithoutProgress { get; init; }
+
+    private long BlockedUntil { get; init; }
+
+    private long SaturatedUntil { get; init; }
+
+    private IEnumerable<StateMachineSample> Window => Samples.Take(WindowLength);
+
+    private int BusyCount => Window.Count(sample => sample.IsBusy);
+
+    private int LateCount => Window.Where((sample, age) => sample.Position.CompletedCount < Samples[age + LateAfter].QueuedCount).Count();
+
+    private bool IsBlocked => TimeWithoutProgress >= BlockedAfter;
+
+    private bool IsSaturated => Latest.IsBusy && !IsBlocked && BusyCount >= WindowLength * 7 / 8 && LateCount >= WindowLength / 4;
+
+    private StateMachineLoad Load =>
+        Latest.Time < BlockedUntil ? StateMachineLoad.Blocked
+        : Latest.Time < SaturatedUntil ? StateMachineLoad.Saturated
+        : BusyCount >= WindowLength / 4 ? StateMachineLoad.Busy
+        : StateMachineLoad.Low;
+
+    public LoadHistory Add(StateMachineSample sample) => SlideWindow(sample).RememberBlocking().RememberSaturation();
+
+    /// <param name="blockedWork">The work that ran when <see cref="HasJustBlocked"/> was last true.</param>
+    public StateMachineStatus GetStatus(StalledWork? blockedWork)
+    {
+        var stall = TimeWithoutProgress >= StalledAfter ? blockedWork : null;
+        if (stall is not null && TimeWithoutProgress >= MaxExpectedStall) stall = stall with { IsExpected = false };
+        return new(Load, IsSaturated, Optional(stall));
+    }
+
+    private LoadHistory SlideWindow(StateMachineSample sample) => this with
+    {
+        Samples = [sample, .. Samples.AsSpan(..^1)],
+        TimeWithoutProgress = sample.IsBusy && sample.Position == Latest.Position ? TimeWithoutProgress + 1 : 0,
+    };
+
+    /// <remarks>A command that is slow everywhere ends first at some node. That must not make this node a better leader.</remarks>
+    private LoadHistory RememberBlocking()
+    {
+        var recoveryEnd = Latest.Time + Math.Min(TimeWithoutProgress, MaxRecovery);
+        return IsBlocked ? this with { BlockedUntil = Math.Max(BlockedUntil, recoveryEnd) } : this;
+    }
+
+    private LoadHistory RememberSaturation() => IsSaturated ? this with { SaturatedUntil = Latest.Time + SaturationMemory } : this;
+}
