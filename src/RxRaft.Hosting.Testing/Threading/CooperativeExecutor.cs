@@ -5,9 +5,9 @@ namespace RxRaft.Testing;
 
 /// <summary>Runs the code of all processes of one cluster one piece at a time, in an order that depends only on that code.</summary>
 /// <remarks>
-/// A <i>turn</i> is one such piece: an action of the virtual scheduler, or a work item of the thread pool. The worker that takes an item
-/// of a process is held back. When the action has ended, the thread of the simulation releases these items in the order in which they were
-/// queued, and waits for each. So they run at the same virtual instant. Real timers and other threads cannot be ordered: they are failures.
+/// Only the owner of the <see cref="Turn"/> runs. The test lends it to an action of a process. A worker of the thread pool that takes an
+/// item of that process is held back. When the action has ended, the test lends the turn to each of these items, in the order in which they
+/// were queued. So they run at the same virtual instant. Real timers and other threads cannot be ordered: they are failures.
 /// </remarks>
 internal sealed class CooperativeExecutor : IDisposable
 {
@@ -16,54 +16,47 @@ internal sealed class CooperativeExecutor : IDisposable
 
     private const int MaxItemsPerInstant = 100_000;
 
-    /// <summary>An item may never reach a worker: its thread takes a task back if it cancels it, or waits for it.</summary>
-    private static readonly TimeSpan TakenBackLimit = TimeSpan.FromSeconds(2);
-
-    /// <summary>Flows with all asynchronous code, and so tells which process, or the test of which cluster, it belongs to.</summary>
-    private static readonly AsyncLocal<Owner?> CurrentOwner = new(OnOwnerChanged);
-
-    [ThreadStatic] private static Turn? turnOfThread;
-    [ThreadStatic] private static PoolWorkItem? testItemOfThread;       // until it shows whether it wakes a process
+    /// <summary>The real time in which a work item of the test must show whether it wakes a process. It may run for ever.</summary>
+    private static readonly TimeSpan TestItemLimit = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentQueue<PoolWorkItem> items = new();
     private readonly Func<string, string, Exception?, Exception> createFailure;
-    private readonly Owner test;
-    private volatile Turn? activeTurn;
-    private volatile Thread testThread = Thread.CurrentThread;
+    private readonly CodeOrigin test;
+    private volatile Turn turn = new Turn.OfTest(Thread.CurrentThread);
     private volatile bool hasEnded;
-    private volatile int finishedItems;
     private Exception? failure;
     private bool isFailureThrown;
-    private bool isDisposed;
 
     /// <param name="createFailure">Creates the exception for a property, a description and a cause. Called on any thread.</param>
     public CooperativeExecutor(Func<string, string, Exception?, Exception> createFailure)
     {
-        RuntimeEvents.Acquire();
         this.createFailure = createFailure;
-        test = new(this, Process: null);
+        test = new CodeOrigin.OfTest(this);
+        RuntimeEvents.Add(this);
     }
 
     /// <summary>The real time after which a turn counts as blocked.</summary>
     public TimeSpan BlockingLimit { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <remarks>
-    /// A worker's turn ends with its item, before the simulation notices. A worker that retires then queues its local items a second time.
-    /// </remarks>
-    private static Turn? CurrentTurn =>
-        turnOfThread is { Item: not { IsFinished: true } } turn && turn.Process.Executor.activeTurn == turn ? turn : null;
+    /// <summary>Whether it no longer keeps the order: it is disposed, or a process has blocked it.</summary>
+    public bool HasEnded => hasEnded;
 
-    private bool IsInTurn => CurrentTurn?.Process.Executor == this;
+    /// <summary>The process for which the calling thread has the turn; null if there is none.</summary>
+    public VirtualProcess? CallingProcess => turn switch
+    {
+        Turn.OfAction(var process, var thread) when thread == Thread.CurrentThread => process,
+        Turn.OfWorkItem(var process, var item) when item == PoolWorkItem.Current => process,
+        _ => null,
+    };
 
     /// <summary>Runs code of a process, and then all that it has queued to the thread pool.</summary>
     /// <exception cref="PropertyViolationException">There is a failure that was not thrown before.</exception>
     public void Run(VirtualProcess process, Action action)
     {
         Settle();
-        var (outerTurn, outerActiveTurn, outerOwner) = (turnOfThread, activeTurn, CurrentOwner.Value);
-        var outerContext = SynchronizationContext.Current;
-        turnOfThread = activeTurn = new(process);
-        CurrentOwner.Value = new(this, process);
+        var (outerTurn, outerOrigin, outerContext) = (turn, CodeOrigin.Current, SynchronizationContext.Current);
+        turn = new Turn.OfAction(process, Thread.CurrentThread);
+        CodeOrigin.Current = new CodeOrigin.OfProcess(process);
         SynchronizationContext.SetSynchronizationContext(process.Context);
         try
         {
@@ -72,8 +65,8 @@ internal sealed class CooperativeExecutor : IDisposable
         finally
         {
             SynchronizationContext.SetSynchronizationContext(outerContext);
-            CurrentOwner.Value = outerOwner;
-            (turnOfThread, activeTurn) = (outerTurn, outerActiveTurn);
+            CodeOrigin.Current = outerOrigin;
+            turn = outerTurn;
             Settle();
         }
     }
@@ -81,26 +74,26 @@ internal sealed class CooperativeExecutor : IDisposable
     /// <summary>Runs code as part of the test, so that the threads that it starts belong to no process.</summary>
     public T RunAsTest<T>(Func<T> function)
     {
-        var outerOwner = CurrentOwner.Value;
-        CurrentOwner.Value = test;
+        var outerOrigin = CodeOrigin.Current;
+        CodeOrigin.Current = test;
         try
         {
             return function();
         }
         finally
         {
-            CurrentOwner.Value = outerOwner;
+            CodeOrigin.Current = outerOrigin;
         }
     }
 
     /// <summary>Runs the queued work items, and throws a new failure. Within a turn it does nothing: the end of the turn does it.</summary>
     public void Settle()
     {
-        if (IsInTurn) return;
+        if (CallingProcess is not null) return;
 
-        IgnoreTestItemOfThread();
-        testThread = Thread.CurrentThread;
-        CurrentOwner.Value = test;
+        PoolWorkItem.CurrentOfTest?.Ignore();       // else the test would wait for itself
+        turn = new Turn.OfTest(Thread.CurrentThread);
+        CodeOrigin.Current = test;
         for (var count = 1; items.TryDequeue(out var item); count++)
         {
             RunItem(item);
@@ -119,72 +112,64 @@ internal sealed class CooperativeExecutor : IDisposable
         Interlocked.CompareExchange(ref failure, createFailure(property, detail, cause), null);
 
     /// <summary>Returns whether the calling thread may give work to a process. If not, that is a failure.</summary>
-    public bool Admit(VirtualProcess process) => Admit(process, CurrentOwner.Value);
+    public bool Admit(VirtualProcess process) => Admit(process, CodeOrigin.Current);
 
     public void Dispose()
     {
-        if (isDisposed) return;
-
-        isDisposed = true;
         ReleaseAll();
-        RuntimeEvents.Release();
+        RuntimeEvents.Remove(this);
     }
 
-    /// <summary>Called on the thread that queues a work item, for every item of the whole process.</summary>
-    public static void OnWorkItemQueued(long id)
+    /// <summary>Called on the thread that queues a work item for a process or for the test.</summary>
+    /// <inheritdoc cref="PoolWorkItem(long, int?, CooperativeExecutor, VirtualProcess?)" path="/param"/>
+    public void OnWorkItemQueued(long id, int? taskId)
     {
-        var process = CurrentTurn?.Process;
-        if ((process?.Executor ?? CurrentOwner.Value?.Executor) is not { hasEnded: false } executor) return;
+        if (hasEnded) return;
 
-        var item = new PoolWorkItem(id, executor, process);
-        executor.items.Enqueue(item);
-        if (executor.hasEnded) item.Ignore();
+        var item = new PoolWorkItem(id, taskId, this, CallingProcess);
+        items.Enqueue(item);
+        if (hasEnded) item.Ignore();
     }
 
-    /// <summary>Called on the worker that has taken a work item, before the item runs.</summary>
-    public static void OnWorkItemStarting(long id)
+    /// <summary>Holds back the calling worker until its item has the turn.</summary>
+    public void WaitForTurn(PoolWorkItem item, VirtualProcess process)
     {
-        var item = PoolWorkItem.Take(id);
-        turnOfThread = null;
-        testItemOfThread = item is { Process: null } ? item : null;
-        if (item?.Process is { } process) item.Executor.WaitForTurn(item, process);
-    }
-
-    /// <summary>Called on the thread that starts a timer of the system.</summary>
-    public static void OnRealTimerStarted()
-    {
-        if ((CurrentOwner.Value is { } owner ? owner.Process : CurrentTurn?.Process) is not { Executor.hasEnded: false } process) return;
-
-        process.Executor.Fail(VirtualTime, $"{process.Node} has started a timer in real time. Inject TimeProvider or IScheduler and "
-            + "pass it on, as in Task.Delay(delay, time), new CancellationTokenSource(delay, time) or "
-            + $"Observable.Interval(period, scheduler). It was started{DescribeCaller()}");
-    }
-
-    /// <summary>Called whenever a thread begins or resumes code that belongs to another owner than the code before.</summary>
-    private static void OnOwnerChanged(AsyncLocalValueChangedArgs<Owner?> change)
-    {
-        if (!change.ThreadContextChanged || change.CurrentValue is not { } owner) return;
-
-        if (owner.Process is not { Executor: { hasEnded: false } executor } process)
+        for (var before = turn; !item.Hold(BlockingLimit); before = turn)
         {
-            IgnoreTestItemOfThread();
-            return;
+            if (!ReferenceEquals(before, turn) || Debugger.IsAttached) continue;
+
+            EndBlocked(before switch
+            {
+                Turn.OfAction action => action.Process,
+                Turn.OfWorkItem work => work.Process,
+                _ => process,
+            });
         }
 
-        if (process != CurrentTurn?.Process && !process.IsRunnable)
+        if (CallingProcess == process) SynchronizationContext.SetSynchronizationContext(process.Context);
+    }
+
+    /// <summary>Called on the thread on which a process starts a timer of the system.</summary>
+    public void OnRealTimerStarted(VirtualProcess process)
+    {
+        if (hasEnded) return;
+
+        Fail(VirtualTime, $"{process.Node} has started a timer in real time. Inject TimeProvider or IScheduler and pass it on, as in "
+            + "Task.Delay(delay, time), new CancellationTokenSource(delay, time) or Observable.Interval(period, scheduler). Get an "
+            + $"HttpClient from AddHttpClient, and set its Timeout only there. The timer was started{DescribeCaller()}");
+    }
+
+    /// <summary>Called on a thread that begins or resumes code of a process, after code of another origin.</summary>
+    public void OnResumed(VirtualProcess process, CodeOrigin? caller)
+    {
+        if (process != CallingProcess && !process.IsRunnable)
         {
-            executor.Fail(VirtualTime, $"code of {process.Node} was resumed although the node is dead or paused. It has waited with "
+            Fail(VirtualTime, $"code of {process.Node} was resumed although the node is dead or paused. It has waited with "
                 + "ConfigureAwait(false), or with a callback, for an object that it shares with the test or with other nodes. "
                 + $"Await such an object directly, or give each start of a node its own. It was resumed{DescribeCaller()}");
         }
 
-        if (executor.Admit(process, change.PreviousValue)) SynchronizationContext.SetSynchronizationContext(process.Context);
-    }
-
-    private static void IgnoreTestItemOfThread()
-    {
-        testItemOfThread?.Ignore();
-        testItemOfThread = null;
+        if (Admit(process, caller)) SynchronizationContext.SetSynchronizationContext(process.Context);
     }
 
     private static string DescribeCaller() => string.Concat(new StackTrace(fNeedFileInfo: true).ToString().Split(Environment.NewLine)
@@ -193,17 +178,17 @@ internal sealed class CooperativeExecutor : IDisposable
         .SkipWhile(line => line.Contains("RxRaft.Testing.", StringComparison.Ordinal))
         .Take(12).Select(line => Environment.NewLine + line));
 
-    /// <param name="caller">The owner of the code that wakes the process.</param>
-    private bool Admit(VirtualProcess process, Owner? caller)
+    /// <param name="caller">The origin of the code that wakes the process.</param>
+    private bool Admit(VirtualProcess process, CodeOrigin? caller)
     {
-        if (testItemOfThread is { } item && item.Executor == this)
+        if (PoolWorkItem.CurrentOfTest is { } item && item.Executor == this)
         {
-            testItemOfThread = null;
             item.Process = process;
             WaitForTurn(item, process);
         }
 
-        if (IsInTurn || (activeTurn is null && (caller?.Executor == this || Thread.CurrentThread == testThread))) return true;
+        if (CallingProcess is not null) return true;
+        if (turn is Turn.OfTest(var thread) && (thread == Thread.CurrentThread || caller?.Executor == this)) return true;
 
         Fail(VirtualTime, $"code of {process.Node} was started or woken by a thread outside the simulation. Replace real I/O by a fake, "
             + "use Task.Run instead of a thread of its own, and give Rx the injected IScheduler. If the test itself has woken it, do "
@@ -211,46 +196,22 @@ internal sealed class CooperativeExecutor : IDisposable
         return false;
     }
 
-    /// <summary>Holds back the calling worker, and then makes it part of the turn.</summary>
-    private void WaitForTurn(PoolWorkItem item, VirtualProcess process)
-    {
-        for (var before = finishedItems; !item.Hold(BlockingLimit); before = finishedItems)
-            if (before == finishedItems && !Debugger.IsAttached) EndBlocked(activeTurn?.Process ?? process);
-        if (hasEnded || item.IsFinished) return;
-
-        turnOfThread = activeTurn;
-        SynchronizationContext.SetSynchronizationContext(process.Context);
-    }
-
+    /// <summary>Lends the turn to a work item, if it runs code of a process.</summary>
     private void RunItem(PoolWorkItem item)
     {
         var queuedBy = item.Process;
-        var hasPoolBeenEmpty = false;
-        var hasArrived = PoolWaits.WaitForWorker(HasArrived, TakenBackLimit);
-        if (!hasArrived && queuedBy is not null)
-        {
-            // If the pool has been empty, the item is either gone or in the hands of a slow worker.
-            hasArrived = PoolWaits.WaitForWorker(() => HasArrived() || (hasPoolBeenEmpty && !item.IsTaken), BlockingLimit);
-            if (!hasArrived) EndBlocked(queuedBy);
-        }
-
-        if (!item.IsHeld || hasEnded)
+        var hasArrived = PoolWaits.WaitForWorker(() => item.IsHeld || item.IsFinished, queuedBy is null ? TestItemLimit : BlockingLimit);
+        if (!hasArrived && queuedBy is not null) EndBlocked(queuedBy);
+        if (hasEnded || !item.IsHeld || item.Process is not { } process)
         {
             item.Ignore();
             return;
         }
 
-        activeTurn = new(item.Process!, item);
+        turn = new Turn.OfWorkItem(process, item);
         item.Release();
-        if (!PoolWaits.Wait(() => item.IsFinished, BlockingLimit)) EndBlocked(item.Process!);
-        activeTurn = null;
-        finishedItems++;
-
-        bool HasArrived()
-        {
-            hasPoolBeenEmpty = hasPoolBeenEmpty || ThreadPool.PendingWorkItemCount == 0;
-            return item.IsHeld || item.IsFinished;
-        }
+        if (!PoolWaits.Wait(() => item.IsFinished, BlockingLimit)) EndBlocked(process);
+        turn = new Turn.OfTest(Thread.CurrentThread);
     }
 
     private void EndBlocked(VirtualProcess process) =>
@@ -267,16 +228,5 @@ internal sealed class CooperativeExecutor : IDisposable
     {
         hasEnded = true;
         while (items.TryDequeue(out var item)) item.Ignore();
-    }
-
-    /// <param name="Process">Null for the code of the test.</param>
-    private sealed record Owner(CooperativeExecutor Executor, VirtualProcess? Process);
-
-    private sealed class Turn(VirtualProcess process, PoolWorkItem? item = null)
-    {
-        /// <summary>Null for an action of the scheduler.</summary>
-        public PoolWorkItem? Item => item;
-
-        public VirtualProcess Process => process;
     }
 }

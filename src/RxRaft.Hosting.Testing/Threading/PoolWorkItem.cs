@@ -8,7 +8,10 @@ internal sealed class PoolWorkItem
 
     private static volatile int queuedCount;
 
+    [ThreadStatic] private static PoolWorkItem? lastTaken;
+
     private readonly long id;
+    private readonly int? taskId;
     private readonly object gate = new();
     private readonly string workerName;
     private volatile Thread? worker;
@@ -17,11 +20,12 @@ internal sealed class PoolWorkItem
     private bool isReleased;
 
     /// <param name="id">The runtime's id: a hash code, so two items have the same one with a chance of 1 in 67 million.</param>
+    /// <param name="taskId">The <see cref="Task.Id"/>, if the item is a task.</param>
     /// <param name="executor">The simulation.</param>
     /// <param name="process">The process that has queued it; null if the test has.</param>
-    public PoolWorkItem(long id, CooperativeExecutor executor, VirtualProcess? process)
+    public PoolWorkItem(long id, int? taskId, CooperativeExecutor executor, VirtualProcess? process)
     {
-        (this.id, Executor, Process) = (id, executor, process);
+        (this.id, this.taskId, Executor, Process) = (id, taskId, executor, process);
         workerName = $"Simulated {process?.Node.ToString() ?? "test"}";
         lock (Queued)
         {
@@ -30,12 +34,17 @@ internal sealed class PoolWorkItem
         }
     }
 
+    /// <summary>The item that the calling thread runs; null if it runs none of a simulation.</summary>
+    /// <remarks>Null as soon as the item has ended, because a worker that retires then queues its local items a second time.</remarks>
+    public static PoolWorkItem? Current => lastTaken is { IsFinished: false } item ? item : null;
+
+    /// <summary>The <see cref="Current"/> item, if the test has queued it and it has not woken a process so far.</summary>
+    public static PoolWorkItem? CurrentOfTest => Current is { Process: null } item ? item : null;
+
     public CooperativeExecutor Executor { get; }
 
     /// <summary>The process whose code it runs. For an item of the test it is null, until the item turns out to wake a process.</summary>
     public VirtualProcess? Process { get; set; }
-
-    public bool IsTaken => worker is not null;
 
     /// <summary>Whether its worker has come to <see cref="Hold"/>.</summary>
     public bool IsHeld => isHeld;
@@ -47,11 +56,20 @@ internal sealed class PoolWorkItem
     /// <summary>Returns the item that the calling worker is about to run; null if it belongs to no simulation.</summary>
     public static PoolWorkItem? Take(long id)
     {
+        lastTaken = null;
         if (queuedCount == 0 || Remove(item => item.id == id) is not { } taken) return null;
 
         Thread.CurrentThread.Name = taken.workerName;
         taken.worker = Thread.CurrentThread;
+        lastTaken = taken;
         return taken;
+    }
+
+    /// <summary>Ends the wait for the item of a task that has ended, if no worker has taken it.</summary>
+    /// <remarks>A worker takes a task back from its own queue if it cancels it, or waits for it. The pool has no event for that.</remarks>
+    public static void OnTaskEnded(int taskId)
+    {
+        if (queuedCount > 0) Remove(item => item.taskId == taskId)?.Ignore();
     }
 
     /// <summary>Blocks the calling worker until <see cref="Release"/>.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
@@ -67,6 +68,17 @@ public sealed class VirtualTimeTests
         ["CancellationTokenSource"] = () => Task.FromResult(new CancellationTokenSource(TimeSpan.FromHours(1))),
         ["Within Task.Run"] = () => Task.Run(() => new TaskCompletionSource().Task.WaitAsync(TimeSpan.FromHours(1))),
     };
+
+    private static readonly Dictionary<string, Func<ServiceContext, IObservable<int>>> CancelledCalls = new()
+    {
+        ["Propose"] = service => Observable.FromAsync(token => service.Node.ProposeAsync(1, token)),
+        ["Delay"] = service => Observable.FromAsync(token => (service with { Stop = token }).Sleep(1)).Select(_ => 0),
+        ["SelectMany"] = service => Observable.Return(1).SelectMany((amount, token) => service.Node.ProposeAsync(amount, token)),
+        ["Create"] = service => Observable.Create<int>(async (target, token) => target.OnNext(await service.Node.ProposeAsync(1, token))),
+        ["DeferAsync"] = service => Observable.DeferAsync(async token => Observable.Return(await service.Node.ProposeAsync(1, token))),
+    };
+
+    public static TheoryData<string> CancelledCallNames => [.. CancelledCalls.Keys];
 
     public static TheoryData<string> WaitNames => [.. Waits.Keys];
 
@@ -193,7 +205,38 @@ public sealed class VirtualTimeTests
         Assert.Contains("code of S1 was resumed although", Assert.Throws<PropertyViolationException>(test.Dispose).Message);
     }
 
-    [Fact, Trait(Category.Name, Category.Slow)]
+    /// <remarks>Only a worker of the pool takes tasks back, and only if no other worker is faster: so this repeats on a worker.</remarks>
+    [Theory, MemberData(nameof(CancelledCallNames))]
+    public Task Cancelled_call_costs_no_real_time(string name) => Task.Run(() =>
+    {
+        using var test = new ServiceCluster(nodes: 1, leader: async service =>
+        {
+            await Observable.Interval(TimeSpan.FromTicks(1), service.Scheduler).Take(300)
+                .Select(_ => CancelledCalls[name](service)).Switch();
+            service.Note("done");
+            await service.Sleep(60);
+        });
+        test.Cluster.Start();
+        var start = Stopwatch.GetTimestamp();
+
+        Assert.Equal(["done"], test.Advance(4).Texts);
+        Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.Zero, 15 * Second);
+    });
+
+    [Fact]
+    public void Work_that_a_synchronous_continuation_queues_keeps_its_order()
+    {
+        using var test = new ServiceCluster(nodes: 1, background: service => Task.WhenAll(Enumerable.Range(0, 20).Select(n =>
+            Task.CompletedTask.ContinueWith(
+                _ => ThreadPool.QueueUserWorkItem(_ => service.Note($"{n}")),
+                service.Stop, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default))));
+
+        test.Cluster.Start();
+
+        Assert.Equal(Enumerable.Range(0, 20).Select(n => $"{n}"), test.Texts);
+    }
+
+    [Fact]
     public void Task_that_is_cancelled_before_a_worker_takes_it_is_no_failure()
     {
         using var test = new ServiceCluster(nodes: 1, background: async service =>
