@@ -88,7 +88,9 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         services.AddSingleton<INodeEnvironment>(this).AddSingleton<IHostLifetime, NoSignals>();
         services.PostConfigure<RaftOptions>(ReplaceDeployment);
         services.PostConfigure<HostOptions>(ReplaceTimeouts);
+        services.ConfigureOptions(new SimulatedHttpClients(process));
         builder.Logging.AddProvider(log).AddFilter<SimulatedLog>(category: null, LogLevel.Information);
+        builder.Logging.AddFilter<SimulatedLog>(SimulatedHttpClients.LogCategory, LogLevel.Warning);
         var built = builder.Build();
         var isShared = services.Any(service => service.ServiceType == typeof(IMeterFactory) && service.ImplementationInstance is not null);
         meters = isShared ? null : built.Services.GetRequiredService<IMeterFactory>();
