@@ -1,4 +1,4 @@
-namespace RxRaft.Protocol;
+namespace RxRaft.Testing;
 
 /// <summary>A field with different values in two states of a node.</summary>
 /// <param name="Path">The path of the field in the state, such as <c>Role.Leader.Followers[S2].MatchIndex</c>.</param>

@@ -1,6 +1,4 @@
-using RxRaft.Testing;
-
-namespace RxRaft.Protocol;
+namespace RxRaft.Testing;
 
 /// <summary>The first step of a journal in which two versions of the algorithm differ, for the same state and input.</summary>
 /// <param name="Number">The number of the step, counted from the start of the node.</param>

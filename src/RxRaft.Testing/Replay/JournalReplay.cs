@@ -1,9 +1,8 @@
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
-using RxRaft.Testing;
 
-namespace RxRaft.Protocol;
+namespace RxRaft.Testing;
 
 /// <summary>Replays the journal of a node: runs the algorithm again on the recorded inputs.</summary>
 [Experimental("RXRAFT001")]

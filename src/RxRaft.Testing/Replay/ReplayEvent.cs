@@ -1,4 +1,4 @@
-namespace RxRaft.Protocol;
+namespace RxRaft.Testing;
 
 /// <summary>An event in the replay of a journal: see <see cref="JournalReplay"/>.</summary>
 /// <param name="Number">The number of the last step so far, counted from the start of the node; 0 at the start.</param>

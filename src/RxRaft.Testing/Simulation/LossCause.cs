@@ -1,10 +1,9 @@
-namespace RxRaft.Protocol;
+namespace RxRaft.Testing;
 
 /// <summary>The cause of a lost message.</summary>
-[Experimental("RXRAFT001")]
 public enum LossCause
 {
-    /// <summary>A random loss: see <see cref="Testing.NetworkFaults.LossProbability"/>.</summary>
+    /// <summary>A random loss: see <see cref="NetworkFaults.LossProbability"/>.</summary>
     RandomLoss,
 
     /// <summary>The link was cut when the message was sent, or when it should have arrived.</summary>

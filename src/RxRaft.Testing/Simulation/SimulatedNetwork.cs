@@ -35,7 +35,7 @@ public sealed class SimulatedNetwork
     public NetworkFaults Faults { get; set; }
 
     /// <summary>Counters of all messages since the cluster was created.</summary>
-    internal NetworkTraffic Traffic { get; private set; }
+    public NetworkTraffic Traffic { get; private set; }
 
     /// <summary>Returns whether messages pass from one node to another at the moment.</summary>
     public bool IsLinkUp(NodeId from, NodeId to) =>

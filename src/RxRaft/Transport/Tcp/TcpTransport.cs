@@ -108,7 +108,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public TransportCounters Counters => monitor.Counters;
 
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
-    internal IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
+    public IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
         NodeMap.From(peers.All.Select(peer => (peer.Id, peer.SendQueueSize))).ToValueDictionary();
 
     /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
