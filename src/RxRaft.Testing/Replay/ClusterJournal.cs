@@ -8,7 +8,7 @@ namespace RxRaft.Testing;
 /// <summary>Records all nodes of a simulated cluster, and its crashes, pauses and cut links, as one file for the playground.</summary>
 /// <remarks>
 /// The cluster must use the algorithm that <see cref="WrapAlgorithm"/> returns. Call <see cref="Attach"/> before the cluster starts.
-/// Recording does not change the run. journal.proto describes the format, and <see cref="JournalIndex"/> reads it, without the state
+/// Recording does not change the run. journal.proto describes the format, and the playground reads it, without the state
 /// machine. Use it on the thread of the simulation.
 /// </remarks>
 public sealed class ClusterJournal

@@ -1,4 +1,5 @@
 using System.Reactive.Concurrency;
+using RxRaft.Samples;
 
 namespace RxRaft.Benchmarks;
 

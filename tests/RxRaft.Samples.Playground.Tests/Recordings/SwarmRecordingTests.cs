@@ -55,7 +55,7 @@ public sealed class SwarmRecordingTests
         var seen = new List<Moment>();
 
         // Which seed has a pause changes with the protocol, so further ones run until every status was seen.
-        foreach (var seed in new SeedRange(1, 20).Seeds.TakeWhile(seed => seed <= 4 || CountStatuses() < 3))
+        for (var seed = 1UL; seed <= 20 && (seed <= 4 || CountStatuses() < 3); seed++)
         {
             var (journal, expected) = (new ClusterJournal(), new List<(SimulationEvent.Stepped Step, int Running, int CutLinks)>());
             var afterPauses = new List<int>();

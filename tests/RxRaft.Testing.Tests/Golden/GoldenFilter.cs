@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using RxRaft.Samples.Playground;
 
 namespace RxRaft.Tests;
 

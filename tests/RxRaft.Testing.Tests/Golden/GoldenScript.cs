@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using RxRaft.Samples.Playground;
 
 namespace RxRaft.Tests;
 

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
+using RxRaft.Samples.Playground;
 
 namespace RxRaft.Tests;
 

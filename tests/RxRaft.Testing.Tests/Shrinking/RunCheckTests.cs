@@ -1,4 +1,5 @@
 using System.Linq;
+using RxRaft.Verification;
 
 namespace RxRaft.Tests;
 

@@ -1,5 +1,6 @@
 using System.Linq;
 using RxRaft.Tests;
+using RxRaft.Verification;
 
 namespace RxRaft.Testing;
 

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
+using RxRaft.Verification;
 
 namespace RxRaft.Tests;
 

@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
-using System.Collections.Generic;
 using System.IO;
-using System.Linq;
+using RxRaft.Recording;
+using RxRaft.Storage;
+using static LanguageExt.Prelude;
 using Journals = RxRaft.Proto.Journals;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>The index of one file of a journal, or of a <see cref="ClusterJournal"/>: for viewers that jump to any step.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Collections.Generic;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>Checks the step in which a timer's command enters a log: at which node, and when, by the true time.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>A timer. When it fires, it adds an item to the outbox.</summary>
 /// <param name="Id">That of the command that has set it.</param>

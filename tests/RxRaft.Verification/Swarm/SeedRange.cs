@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Globalization;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>A range of consecutive seeds.</summary>
 /// <param name="First">The first seed, inclusive.</param>

@@ -1,4 +1,4 @@
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>A step of an <see cref="IndexedRun"/> with its result.</summary>
 /// <param name="StateBefore">The state before the step; null at position 0.</param>

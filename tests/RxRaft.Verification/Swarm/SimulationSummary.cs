@@ -1,4 +1,4 @@
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>Summarizes the results of many simulated runs.</summary>
 /// <param name="CompletedRuns">The number of completed runs, passed or failed.</param>

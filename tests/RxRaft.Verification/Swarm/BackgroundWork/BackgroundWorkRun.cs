@@ -1,6 +1,6 @@
 using System.Reactive.Concurrency;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>One run that checks timers and the outbox under the faults of a seed's <see cref="SwarmPlan"/>. Use it once.</summary>
 /// <remarks>

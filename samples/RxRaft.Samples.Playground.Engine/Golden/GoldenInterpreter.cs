@@ -1,7 +1,9 @@
-using System.Collections.Generic;
 using System.Threading.Tasks;
+using LanguageExt;
+using static LanguageExt.Prelude;
+using StringMap = LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>Executes the commands that act on a simulated cluster, for the golden tests and the playground.</summary>
 /// <remarks>The README next to the golden files describes the commands. A command that is rejected has no effect.</remarks>

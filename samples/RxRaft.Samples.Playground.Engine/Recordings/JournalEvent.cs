@@ -1,4 +1,6 @@
-namespace RxRaft.Testing;
+using LanguageExt;
+
+namespace RxRaft.Samples.Playground;
 
 /// <summary>An event in a <see cref="ClusterJournal"/> that is not a step.</summary>
 /// <param name="Kind">What has happened.</param>

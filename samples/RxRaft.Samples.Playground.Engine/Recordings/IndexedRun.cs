@@ -1,8 +1,8 @@
-using System.Collections.Generic;
-using System.Linq;
+using RxRaft.Recording;
+using static LanguageExt.Prelude;
 using Journals = RxRaft.Proto.Journals;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>A checkpoint of a node and the steps after it, which are replayed on demand from the nearest known state.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>Pauses the state machines of some nodes, so that their backlog of committed entries grows.</summary>
 /// <param name="step">The algorithm.</param>

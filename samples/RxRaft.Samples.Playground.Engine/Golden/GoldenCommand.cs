@@ -1,8 +1,8 @@
-using System.Collections.Generic;
 using System.Globalization;
-using System.Linq;
+using LanguageExt;
+using static LanguageExt.Prelude;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>One command line: a name, arguments, and options such as <c>seed=1</c>. Reading an argument or option removes it.</summary>
 internal sealed class GoldenCommand

@@ -3,7 +3,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>Executes many independent simulated runs in parallel.</summary>
 internal sealed class SimulationRunner

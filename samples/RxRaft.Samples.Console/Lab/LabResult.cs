@@ -1,4 +1,4 @@
-namespace RxRaft.Testing;
+namespace RxRaft.Samples;
 
 /// <summary>The result of one test of the <see cref="MitRaftLab"/>.</summary>
 /// <param name="TestName">The name of the test.</param>

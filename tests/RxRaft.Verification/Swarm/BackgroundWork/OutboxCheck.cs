@@ -5,7 +5,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Verification;
 
 /// <summary>Runs the outbox of each node with a slow and unreliable receiver, and checks each call of that receiver.</summary>
 /// <param name="random">Chooses the settings, and the duration and the outcome of each call.</param>

@@ -1,6 +1,6 @@
 using System.Reactive.Concurrency;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>Virtual time, in ticks of 100 ns, that can advance by single actions.</summary>
 /// <remarks>As with Rx's <c>TestScheduler</c>, an action runs at least one tick after it was scheduled.</remarks>

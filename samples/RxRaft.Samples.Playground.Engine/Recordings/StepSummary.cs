@@ -1,7 +1,7 @@
 using System.IO;
 using Journals = RxRaft.Proto.Journals;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>The fields of a step's record that an index needs.</summary>
 /// <remarks>The generated parser would allocate the whole message with its proposals, for each of millions of steps.</remarks>

@@ -1,6 +1,6 @@
-using System.Linq;
+using static LanguageExt.Prelude;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>Reads the options of the commands <c>cluster</c> and <c>storage</c>.</summary>
 internal static class GoldenOptions

@@ -1,7 +1,7 @@
-using System.Collections.Generic;
-using System.Linq;
+using LanguageExt;
+using static LanguageExt.Prelude;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>A block of a golden file: commands, the line <c>----</c>, and the expected output.</summary>
 /// <param name="Comments">Comment lines, which begin with <c>#</c>, and empty lines before the commands.</param>

@@ -1,6 +1,6 @@
 using System.Reactive.Concurrency;
 
-namespace RxRaft.Testing;
+namespace RxRaft.Samples;
 
 /// <summary>The three election tests of the MIT 6.824 Raft lab, part 2A, in virtual time.</summary>
 /// <remarks>
@@ -105,7 +105,7 @@ internal sealed class MitRaftLab
         cluster.Network.IsolateNode(third);
         cluster.Network.IsolateNode(other);
         cluster.RunFor(QuietPeriod);
-        Require(cluster.Leaders.Count == 0, $"{TextFormat.Nodes(cluster.Leaders)} leads without a quorum");
+        Require(cluster.Leaders.Count == 0, $"{string.Join(' ', cluster.Leaders)} leads without a quorum");
 
         var connected = cluster.Nodes.Find(node => node != third && node != other).IfNone(other);
         cluster.Network.ReconnectNode(other);
@@ -143,7 +143,7 @@ internal sealed class MitRaftLab
             if (latest.Case is NodeId leader) return leader;
         }
 
-        throw new LabFailureException($"no leader among {TextFormat.Nodes(connected)} at {Transcript.FormatTime(cluster.Now)}");
+        throw new LabFailureException($"no leader among {string.Join(' ', connected)} at {cluster.Now}");
     }
 
     private Term GetAgreedTerm()

@@ -1,4 +1,4 @@
-namespace RxRaft.Testing;
+namespace RxRaft.Samples.Playground;
 
 /// <summary>The conditions of the command <c>run until</c>.</summary>
 internal static class GoldenCondition

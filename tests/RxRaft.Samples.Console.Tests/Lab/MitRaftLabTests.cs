@@ -1,24 +1,26 @@
 using System.Linq;
 using Microsoft.Reactive.Testing;
 
-namespace RxRaft.Tests;
+namespace RxRaft.Samples;
 
 public sealed class MitRaftLabTests
 {
+    public static TheoryData<string> Networks => new("reliable", "unreliable");
+
     [Theory]
-    [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
+    [MemberData(nameof(Networks))]
     public void Initial_election(string network) => AssertEachSeedPasses(network, MitRaftLab.RunInitialElection);
 
     [Theory]
-    [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
+    [MemberData(nameof(Networks))]
     [Trait(Category.Name, Category.Slow)]
     public void Election_after_network_failure(string network) => AssertEachSeedPasses(network, MitRaftLab.RunElectionAfterNetworkFailure);
 
     [Theory]
-    [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
+    [MemberData(nameof(Networks))]
     [Trait(Category.Name, Category.Slow)]
     public void Thousand_rounds_of_multiple_elections(string network) =>
-        AssertPassed(MitRaftLab.RunMultipleElections(1_000, seed: 1, Campaign.GetNetworkFaults(network), new TestScheduler()));
+        AssertPassed(MitRaftLab.RunMultipleElections(1_000, seed: 1, GetNetworkFaults(network), new TestScheduler()));
 
     [Fact]
     public void Initial_election_needs_no_more_traffic_than_the_published_run() =>
@@ -33,9 +35,11 @@ public sealed class MitRaftLabTests
     public void Multiple_elections_need_no_more_traffic_than_the_published_run() => AssertTraffic(
         (seed, faults, scheduler) => MitRaftLab.RunMultipleElections(10, seed, faults, scheduler), seconds: 5.6, rpcs: 504, bytes: 99_661);
 
+    private static NetworkFaults GetNetworkFaults(string network) => network == "reliable" ? NetworkFaults.None : NetworkFaults.Unreliable;
+
     private static void AssertEachSeedPasses(string network, Func<ulong, NetworkFaults, TestScheduler, LabResult> runTest)
     {
-        for (var seed = 1UL; seed <= 200; seed++) AssertPassed(runTest(seed, Campaign.GetNetworkFaults(network), new TestScheduler()));
+        for (var seed = 1UL; seed <= 200; seed++) AssertPassed(runTest(seed, GetNetworkFaults(network), new TestScheduler()));
     }
 
     private static void AssertPassed(LabResult result) => Assert.True(result.Passed, result.Failure.IfNone(""));
