@@ -8,38 +8,6 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Accepts a node's inputs from any thread, and processes them one at a time.</summary>
-/// <remarks>Everything that runs in the queue runs exclusively, so the node needs no locks.</remarks>
-internal interface IInputQueue
-{
-    /// <summary>
-    /// Emits at the end of a batch of inputs: when no more inputs wait, or when the time slice of the thread is over. Queued writes then
-    /// start, and buffered messages are sent.
-    /// </summary>
-    IObservable<Unit> BatchCompleted { get; }
-
-    /// <summary>Emits all inputs, one at a time, each with its time. Starts when the queue is opened.</summary>
-    /// <param name="inputSources">The sources of all inputs.</param>
-    /// <param name="now">
-    /// The node's clock. An input's time may be earlier than the time of its processing, but never earlier than its arrival.
-    /// </param>
-    IObservable<Input> ProcessInputs(InputSources inputSources, Func<MonotonicTime> now);
-
-    /// <summary>Runs an action while no input is processed: at once if the queue is idle, otherwise after the waiting inputs.</summary>
-    void RunExclusively(Action action);
-
-    /// <summary>Starts the processing. The first batch starts the effects that the node needs when it boots.</summary>
-    /// <returns>Dispose it to stop accepting inputs.</returns>
-    IDisposable Open();
-}
-
-/// <summary>The sources of a node's inputs.</summary>
-/// <param name="Local">Inputs from the node's own storage, timer and state machine, and the proposals and reads of its clients.</param>
-/// <param name="Messages">Messages from other nodes, in groups that arrived together.</param>
-/// <param name="OperatorRequests">Requests of operators at this node, such as a change of membership.</param>
-internal sealed record InputSources(
-    Seq<IObservable<Input>> Local, IObservable<Seq<Input.Receive>> Messages, IObservable<Input> OperatorRequests);
-
 /// <summary>The input queue of a node on real threads. The thread that delivers an input also processes it, if the queue is idle.</summary>
 /// <remarks>
 /// A thread enqueues its input. If no thread drains the queue, this thread does, including the inputs that others add meanwhile. If another

@@ -1,0 +1,71 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>The deadlines, retry pauses and closing of a channel, for all kinds of requests. Thread-safe.</summary>
+internal interface IRequestChannel
+{
+    /// <summary>Cancelled when the node has stopped, or the remote client was disposed. Callbacks may run within a step.</summary>
+    CancellationToken Closed { get; }
+
+    /// <summary>Runs the code of a client where it delays neither the node nor other clients.</summary>
+    void RunContinuation(IThreadPoolWorkItem continuation);
+
+    /// <summary>Returns the deadline of a request that begins now. Deadlines can be compared, but their unit is the channel's.</summary>
+    long CreateDeadline();
+
+    bool HasPassed(long deadline);
+
+    /// <summary>Creates the outcome of a request that times out now, with the cause.</summary>
+    RequestOutcome CreateTimeout();
+
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    /// <exception cref="ObjectDisposedException">The channel is closed.</exception>
+    void ThrowIfClosed(CancellationToken cancellationToken);
+
+    /// <summary>Waits until another attempt is worthwhile.</summary>
+    /// <param name="deadline">That of the request.</param>
+    /// <param name="failures">The number of attempts of this request that have failed, at least 1.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">No attempt can succeed any more, because the node was removed from the cluster.</exception>
+    Task Pause(long deadline, int failures, CancellationToken cancellationToken);
+}
+
+/// <summary>The retries that are the same for all channels.</summary>
+internal static class RequestChannelExtensions
+{
+    /// <summary>Repeats a request that does no harm if it is executed twice, such as a read, until it succeeds.</summary>
+    /// <param name="channel">Limits the time.</param>
+    /// <param name="attempt">Makes one attempt, which ends at the given deadline.</param>
+    /// <param name="cancellationToken">Ends the retries.</param>
+    /// <exception cref="RaftRequestException">The request was rejected, or has timed out.</exception>
+    public static async Task<T> Repeat<T>(
+        this IRequestChannel channel, Func<long, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken)
+    {
+        var deadline = channel.CreateDeadline();
+        for (var failures = 1; ; failures++)
+        {
+            channel.ThrowIfClosed(cancellationToken);
+            CommandOutcome<T> outcome = await attempt(deadline).ContinueInline();
+            if (outcome.IsApplied || outcome.Other is RequestOutcome<T>.Rejected) return outcome.GetResult();
+
+            await channel.WaitBeforeRetry(deadline, failures, cancellationToken).ContinueInline();
+        }
+    }
+
+    /// <inheritdoc cref="IRequestChannel.Pause"/>
+    /// <exception cref="RaftRequestException">The deadline has passed, or the node was removed.</exception>
+    public static async Task WaitBeforeRetry(this IRequestChannel channel, long deadline, int failures, CancellationToken cancellationToken)
+    {
+        channel.ThrowIfPassed(deadline);
+        await channel.Pause(deadline, failures, cancellationToken).ContinueInline();
+        channel.ThrowIfPassed(deadline);
+    }
+
+    /// <exception cref="RaftRequestException">The deadline has passed.</exception>
+    public static void ThrowIfPassed(this IRequestChannel channel, long deadline)
+    {
+        if (channel.HasPassed(deadline)) throw new RaftRequestException(channel.CreateTimeout());
+    }
+}

@@ -1,0 +1,24 @@
+using System.IO;
+
+namespace RxRaft;
+
+/// <summary>Work for a node's state machine. Work items are processed in order.</summary>
+internal abstract record StateMachineWorkItem
+{
+    private StateMachineWorkItem() { }
+
+    /// <summary>Applies committed entries, and answers the requests among them that were made at this node.</summary>
+    public sealed record Apply(LogEntries Entries) : StateMachineWorkItem;
+
+    /// <summary>Completes reads with the current state.</summary>
+    public sealed record Read(Seq<RequestId> Requests) : StateMachineWorkItem;
+
+    /// <summary>Asks the current state for its timers, because one may be due.</summary>
+    public sealed record CheckTimers : StateMachineWorkItem;
+
+    /// <summary>Writes the current state into a snapshot, without delaying the next work items.</summary>
+    public sealed record TakeSnapshot(LogPosition Last, ClusterConfiguration Configuration) : StateMachineWorkItem;
+
+    /// <summary>Replaces the state with that of a snapshot, and disposes of the stream with its bytes.</summary>
+    public sealed record Restore(Snapshot Snapshot, Stream Bytes) : StateMachineWorkItem;
+}
