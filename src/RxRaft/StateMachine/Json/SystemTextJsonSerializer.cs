@@ -33,8 +33,6 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
         ? MissingMembers.Reject(OptionsWithoutRequirements)
         : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialStates());
 
-    private JsonTemplate[] Templates => field ??= JsonTemplate.CreateAll(Options.GetTypeInfo(typeof(T)));
-
     /// <summary>Creates a serializer for states, as <see cref="JsonStateMachine{TState, TCommand, TResult}"/> uses it.</summary>
     /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
     /// <remarks>
@@ -53,9 +51,6 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
     public void Serialize(T value, IBufferWriter<byte> writer)
     {
-        foreach (var template in Templates)
-            if (template.TryWrite(value, writer)) return;
-
         // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer);
         JsonSerializer.Serialize(json, value, Options);
@@ -67,14 +62,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null. Or they lack a
     /// member that is always written, is not nullable, and has no default value in the constructor.
     /// </exception>
-    public T Deserialize(ReadOnlyMemory<byte> bytes)
-    {
-        var json = bytes.Span;
-        foreach (var template in Templates)
-            if (template.TryRead(json, out var value)) return (T)value!;
-
-        return Read(bytes, static (data, options) => JsonSerializer.Deserialize<T>(data.Span, options)!);
-    }
+    public T Deserialize(ReadOnlyMemory<byte> bytes) =>
+        Read(bytes, static (data, options) => JsonSerializer.Deserialize<T>(data.Span, options)!);
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
