@@ -141,8 +141,6 @@ public static class Raft
         Role.Leader leader when state.HasLostQuorum(leader) && MembershipRollback.IsAllowed(state, leader) =>
             MembershipRollback.RollBack(state, leader).Then(OnTick),    // steps down unless the old quorum has answered
         Role.Leader leader when state.HasLostQuorum(leader) => LeaderLifecycle.StepDownWithoutQuorum(state, leader),
-        Role.Leader leader when state.Now < leader.HeartbeatDeadline && state.Now < state.GetQuorumDeadline(leader) =>
-            Replication.SendPendingEntries(state),                      // only deferred replication is due
         Role.Leader leader => LeaderLifecycle.OnHeartbeatDue(state, leader).Then(StateChecks.StartCheckIfDue),
         Role.PreCandidate when state.Now < state.ElectionDeadline =>
             PreVotePhase.StartElectionIfWon(state).Then(EarlyElection.RequestPreVotes),

@@ -96,19 +96,6 @@ public sealed record ProtocolSettings(
     public bool LeaseReads { get; init; }
 
     /// <summary>
-    /// The commit time below which replication to some followers is deferred. While commits are faster than
-    /// this, the leader sends new entries at once only to as many followers as a quorum needs. The other followers get them
-    /// 16 at a time, or when nothing has been committed for twice this time. 0 sends all entries to all followers at once. Default: 1 ms.
-    /// </summary>
-    /// <remarks>
-    /// On a fast network, each message and each fsync costs more than the entry in it. On a slow network, response times vary
-    /// more, and it is better to use the first replies that arrive. Disadvantages: if a follower or the leader's disk stalls, commits wait
-    /// about twice this time for another follower. The state of a deferred follower can be 32 times this time behind. And if the leader
-    /// fails, such a follower may lack the last entries, and only a node that has them can become leader.
-    /// </remarks>
-    public TimeSpan DeferredReplicationThreshold { get; init; } = TimeSpan.FromMilliseconds(1);
-
-    /// <summary>
     /// The default settings, with or without a host: election timeouts of 1 to 2 s, which tolerate packet loss and busy computers, a
     /// heartbeat every 100 ms, a clock drift of at most 5 %, and a seed drawn at the start.
     /// </summary>
@@ -185,9 +172,7 @@ public sealed record ProtocolSettings(
             (SessionLifetime <= TimeSpan.Zero || SessionLifetime > MaxAllowedTimeout,
                 $"{Describe(nameof(SessionLifetime), SessionLifetime)}: it must be above 0 ms and at most one day"),
             (StateCheckInterval < TimeSpan.Zero,
-                $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"),
-            (DeferredReplicationThreshold < TimeSpan.Zero || DeferredReplicationThreshold > MaxAllowedTimeout,
-                $"{Describe(nameof(DeferredReplicationThreshold), DeferredReplicationThreshold)}: it must be from 0 ms to one day"))
+                $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"))
             .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>

@@ -91,13 +91,6 @@ public abstract record Role
         /// </summary>
         public (LogIndex DurableIndex, TimeSpan StallDuration) StorageProgress { get; init; }
 
-        /// <summary>Before this time, entries may be deferred for followers that no quorum needs. Quick commits move it.</summary>
-        /// <remarks>See <see cref="ProtocolSettings.DeferredReplicationThreshold"/>.</remarks>
-        public MonotonicTime DeferralDeadline { get; init; }
-
-        /// <summary>Whether entries are deferred, so that the leader needs a tick at the <see cref="DeferralDeadline"/>.</summary>
-        public bool HasDeferredEntries { get; init; }
-
         /// <summary>The time of the latest <see cref="Input.LinkBusy"/> for each follower that has had one.</summary>
         public NodeMap<MonotonicTime> LinksBusyAt { get; init; } = [];
 

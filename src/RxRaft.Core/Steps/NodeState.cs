@@ -152,7 +152,7 @@ public sealed record NodeState(
         Role.PreCandidate preCandidate => MonotonicTime.Min(ElectionDeadline, preCandidate.RetryDeadline),
         Role.Candidate candidate => MonotonicTime.Min(ElectionDeadline, candidate.RetryDeadline),
         Role.Leader leader => MonotonicTime.Min(
-            MonotonicTime.Min(leader.HasDeferredEntries ? leader.DeferralDeadline : MonotonicTime.Never, Failover.AwaitedLeases.Deadline),
+            Failover.AwaitedLeases.Deadline,
             MonotonicTime.Min(leader.HeartbeatDeadline, GetQuorumDeadline(leader))),
         _ => throw Unreachable.Case(Role),
     };

@@ -56,7 +56,6 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
                 Limits = settings.Limits with { MaxSessions = ChooseMaxSessions(seed) },
                 SessionLifetime = ChooseSessionLifetime(seed),
                 MinTerm = ChooseMinTerm(seed),
-                DeferredReplicationThreshold = ChooseDeferredReplicationThreshold(seed),
             },
             CustomizeSettings = ChooseSettingsCustomization(seed),
         };
@@ -106,8 +105,6 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + (PreferredLeaderDelay is { } delay ? TextFormat.Invariant($", preferred leaders after {delay.TotalMilliseconds:0} ms") : "")
             + (settings.LeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
-            + (settings.DeferredReplicationThreshold == TimeSpan.Zero ? "" : TextFormat.Invariant(
-                $", deferred replication below {settings.DeferredReplicationThreshold.TotalMilliseconds:0} ms"))
             + (hasSmallLimits ? ", small limits" : "")
             + (settings.Limits.MaxSessions == DefaultMaxSessions
                 ? "" : TextFormat.Invariant($", {settings.Limits.MaxSessions} sessions"))
@@ -348,19 +345,6 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         return random.NextBool(0.33)
             ? random.NextBetween(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2))
             : ProtocolSettings.Paper.SessionLifetime;
-    }
-
-    /// <summary>
-    /// Chooses the threshold for deferred replication. In half of the plans it is 1 to 100 ms, so that simulated commits can be
-    /// quick enough for it. Otherwise it is zero.
-    /// </summary>
-    /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
-    private static TimeSpan ChooseDeferredReplicationThreshold(ulong seed)
-    {
-        var random = new SeededRandom(seed ^ 0x7481F7);
-        return random.NextBool(0.5)
-            ? random.NextBetween(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(100))
-            : TimeSpan.Zero;
     }
 
     /// <summary>

@@ -51,9 +51,7 @@ public class ProtocolSettingsTests
     {
         var (limits, snapshots) = (Defaults.Limits, Defaults.Snapshots);
 
-        Assert.Equal(
-            (0.05, true, false, Ms(1)),
-            (Defaults.ClockDriftBound, Defaults.ForwardProposals, Defaults.LeaseReads, Defaults.DeferredReplicationThreshold));
+        Assert.Equal((0.05, true, false), (Defaults.ClockDriftBound, Defaults.ForwardProposals, Defaults.LeaseReads));
         Assert.Equal((50_000, 16_777_216L, 1_000), (snapshots.Entries, snapshots.Bytes, snapshots.TrailingEntries));
         Assert.Equal(
             (262_144, 64, 4_194_304L, 1_048_576),
@@ -72,23 +70,11 @@ public class ProtocolSettingsTests
         {
             MaxElectionTimeout = TimeSpan.FromDays(1),
             ClockDriftBound = 0,
-            DeferredReplicationThreshold = TimeSpan.Zero,
             Snapshots = new() { Entries = 1, Bytes = 1, TrailingEntries = 0 },
         };
 
         Assert.Empty(settings.FindProblems(S1, ClusterOf(1)));
     }
-
-    [Fact]
-    public void Deferred_replication_threshold_above_one_day_is_reported() => Assert.EndsWith(
-        "it must be from 0 ms to one day",
-        Assert.Single((Defaults with { DeferredReplicationThreshold = TimeSpan.MaxValue }).FindProblems()));
-
-    [Fact]
-    public void Negative_deferred_replication_threshold_is_reported() =>
-        Assert.Equal(
-            "DeferredReplicationThreshold is -0.1 ms: it must be from 0 ms to one day",
-            Assert.Single((Defaults with { DeferredReplicationThreshold = Ms(-0.1) }).FindProblems()));
 
     [Theory]
     [InlineData(0, 300, 50, "MinElectionTimeout is 0.0 ms: it must be above 0 ms")]

@@ -110,8 +110,6 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
             PendingRounds = [],
             LastQuorumContact = ReferenceTime,
             IsConfirmed = false,
-            DeferralDeadline = MonotonicTime.Zero,                  // deferred entries are only delayed messages
-            HasDeferredEntries = false,
             StorageProgress = default,                          // the storage never stalls: writes are durable at once
             HeartbeatDeadline = heartbeatDeadline,
             Requests = leader.Requests with

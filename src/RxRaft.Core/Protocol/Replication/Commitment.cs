@@ -25,7 +25,7 @@ internal static class Commitment
         if (replicated <= state.CommitIndex) return state.ToTransition();
         if (state.Log.PositionAt(replicated).Term != state.CurrentTerm) return state.ToTransition();
 
-        return DeferredReplication.OnCommitAdvanced(state with { CommitIndex = replicated }, leader)
+        return (state with { CommitIndex = replicated })
             .WithReason(new Reason.CommitAdvanced(replicated))
             .Then(Membership.AdvanceChange)
             .Then(LinearizableReads.StartRoundForQueuedReads);        // reads may have waited for the term's first commit

@@ -45,7 +45,7 @@ internal static class Replication
 
         return leader.AnyFollower(state, NeedsAppend)
             ? StartRound(state, leader, NeedsAppend).Then(SendPendingEntries)
-            : DeferredReplication.RecordDeferredEntries(state, leader);
+            : state.ToTransition();
     }
 
     /// <summary>Records that clients of a follower wait until the follower's commit index has reached an index.</summary>
@@ -94,10 +94,6 @@ internal static class Replication
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(from, reply, cause));
     }
 
-    /// <summary>Whether there are entries that the leader has not sent to the follower, and may send now.</summary>
-    public static bool CanSendEntries(NodeState state, FollowerProgress.Replicate follower) =>
-        follower.NextIndex <= state.Log.LastIndex && HasInflightCapacity(state.Settings.Limits, follower);
-
     private static bool IsAnyFollower(NodeState state, FollowerProgress progress) => true;
 
     private static bool IsNewMember(NodeState state, FollowerProgress progress) =>
@@ -107,7 +103,7 @@ internal static class Replication
     {
         if (progress is not FollowerProgress.Replicate follower) return false;
 
-        var needsEntries = CanSendEntries(state, follower) && !DeferredReplication.CanDefer(state, follower);
+        var needsEntries = follower.NextIndex <= state.Log.LastIndex && HasInflightCapacity(state.Settings.Limits, follower);
         var needsCommitIndex = follower.InflightAppends.IsEmpty && follower.SentCommitIndex < state.CommitIndex
                                && follower.SentCommitIndex < follower.AwaitedCommitIndex;
         return needsEntries || needsCommitIndex;

@@ -128,8 +128,7 @@ public class SnapshotInstallationClusterTests
     /// <summary>A cluster of three, in which one follower was down while entries were written, and has just restarted.</summary>
     private static (TestCluster Cluster, NodeId Leader, NodeId Lagging) CreateClusterWithLaggingFollower(int missingEntries)
     {
-        // Without deferred replication, the other follower has all entries.
-        var cluster = new TestCluster(SmallSnapshots with { DeferredReplicationThreshold = TimeSpan.Zero }, S1, S2, S3);
+        var cluster = new TestCluster(SmallSnapshots, S1, S2, S3);
         var leader = cluster.ElectLeader();
         var lagging = leader == S3 ? S2 : S3;
         cluster.Stop(lagging);
