@@ -9,11 +9,7 @@ namespace RxRaft.Transport;
 /// <param name="stream">The connection. Nothing else reads from it.</param>
 /// <param name="sender">The node that sends the messages.</param>
 /// <param name="maxFrameBytes">Maximum size of a frame.</param>
-/// <param name="receiveSpin">
-/// Spins before each read. Null with TLS: there the stream may hold data that the socket no longer reports as available.
-/// </param>
-internal sealed class FrameReader(
-    Stream stream, NodeId sender, int maxFrameBytes, ReceiveSpin? receiveSpin = null) : IDisposable
+internal sealed class FrameReader(Stream stream, NodeId sender, int maxFrameBytes) : IDisposable
 {
     private const int ReadSize = 64 << 10;
 
@@ -62,7 +58,6 @@ internal sealed class FrameReader(
         (received, FramesRead, MessagesSkipped, BytesRead) = ([], 0, 0, 0);
         if (!hasBufferedFrames)
         {
-            receiveSpin?.Wait();
             BytesRead = stream.Read(pipe.Writer.GetMemory(ReadSize).Span);
             if (BytesRead == 0) return false;
 

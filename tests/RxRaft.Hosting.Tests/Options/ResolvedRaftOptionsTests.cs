@@ -60,8 +60,7 @@ public sealed class ResolvedRaftOptionsTests
             ("Transport:UnresponsivePeerTimeout", "00:00:07"),
             ("Transport:KeepAliveInterval", "00:00:00.070"),
             ("Transport:MinReconnectDelay", "00:00:02"),
-            ("Transport:MaxReconnectDelay", "00:00:03"),
-            ("Transport:ReceiveSpinTime", "00:00:00"));
+            ("Transport:MaxReconnectDelay", "00:00:03"));
 
         Assert.Equal(
             ProtocolSettings.Default with
@@ -93,7 +92,6 @@ public sealed class ResolvedRaftOptionsTests
                 KeepAliveInterval = TimeSpan.FromMilliseconds(70),
                 MinReconnectDelay = TimeSpan.FromSeconds(2),
                 MaxReconnectDelay = TimeSpan.FromSeconds(3),
-                ReceiveSpinTime = TimeSpan.Zero,
             },
             resolved.Transport);
         Assert.Equal((1_024, 1_000), (Limits.Default.MaxSessions, SnapshotPolicy.Default.TrailingEntries));     // not modified

@@ -108,10 +108,7 @@ internal sealed class InboundConnection(
             }
 
             var from = PerformHandshake(hello, stream);
-            var receiveSpin = tls is null && options.ReceiveSpinTime > TimeSpan.Zero
-                ? new ReceiveSpin(() => socket.Available > 0, options.ReceiveSpinTime, TimeProvider.System, ReceiveSpin.SharedSlots)
-                : null;
-            reader = new FrameReader(stream, from, options.MaxFrameBytes, receiveSpin) { Operators = owner.Operators };
+            reader = new FrameReader(stream, from, options.MaxFrameBytes) { Operators = owner.Operators };
         }
         catch (Exception failure)
         {

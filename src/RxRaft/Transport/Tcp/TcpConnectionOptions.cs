@@ -79,13 +79,6 @@ public record TcpConnectionOptions
     /// </summary>
     public TimeSpan MaxReconnectDelay { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// Maximum time for which a reading thread spins until the next message arrives, before it sleeps. It spins only where
-    /// messages usually arrive sooner. 0 to 1 ms, where 0 disables spinning; default: 60 µs.
-    /// </summary>
-    /// <remarks>Spinning threads use at most half of the cores of this process. Has no effect with TLS.</remarks>
-    public TimeSpan ReceiveSpinTime { get; init; } = TimeSpan.FromMicroseconds(60);
-
     /// <summary>An error message for each of these options that is invalid, with its value.</summary>
     private protected Seq<string> ConnectionProblems =>
         Seq<(bool IsInvalid, string Message)>(
@@ -100,9 +93,7 @@ public record TcpConnectionOptions
                 $"{nameof(MaxReconnectDelay)} is {MaxReconnectDelay}: it must not be below ")
                 + TextFormat.Invariant($"{nameof(MinReconnectDelay)}, {MinReconnectDelay}")),
             (KeepAliveInterval < TimeSpan.FromMilliseconds(1) || KeepAliveInterval > TimeSpan.FromHours(1), TextFormat.Invariant(
-                $"{nameof(KeepAliveInterval)} is {KeepAliveInterval}: it must be at least one millisecond and at most one hour")),
-            (ReceiveSpinTime < TimeSpan.Zero || ReceiveSpinTime > TimeSpan.FromMilliseconds(1), TextFormat.Invariant(
-                $"{nameof(ReceiveSpinTime)} is {ReceiveSpinTime}: it must be at least 0 and at most one millisecond")))
+                $"{nameof(KeepAliveInterval)} is {KeepAliveInterval}: it must be at least one millisecond and at most one hour")))
         .Filter(problem => problem.IsInvalid).Map(problem => problem.Message)
         .Concat(Seq((nameof(HandshakeTimeout), HandshakeTimeout), (nameof(FrameTimeout), FrameTimeout),
             (nameof(UnresponsivePeerTimeout), UnresponsivePeerTimeout), (nameof(MinReconnectDelay), MinReconnectDelay),
