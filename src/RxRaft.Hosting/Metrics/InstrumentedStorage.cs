@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
 using System.IO;
+using System.Reactive.Linq;
 using System.Threading;
 
 namespace RxRaft.Hosting;
@@ -15,7 +16,6 @@ namespace RxRaft.Hosting;
 internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> duration, TimeProvider time, NodeHistory? history = null)
     : IStorage
 {
-    private readonly TimeProvider time = time;
     private long writeStartedAt;
     private long meanTicks;
 
@@ -39,7 +39,7 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     public PersistentState Recover() => storage.Recover();
 
     /// <inheritdoc/>
-    public IObservable<Unit> Persist(Effect.Persist change) => new TimedWrite(this, storage.Persist(change));
+    public IObservable<Unit> Persist(Effect.Persist change) => MeasureWrite(storage.Persist(change));
 
     /// <inheritdoc/>
     public IObservable<Unit> WriteSnapshotChunk(Effect.WriteSnapshotChunk chunk) => storage.WriteSnapshotChunk(chunk);
@@ -52,37 +52,22 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     /// <inheritdoc/>
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => storage.OpenSnapshot(snapshot);
 
+    private IObservable<Unit> MeasureWrite(IObservable<Unit> write) => Observable.Defer(() =>
+    {
+        Interlocked.Exchange(ref writeStartedAt, time.GetTimestamp());
+        return write.Do(onNext: _ => OnDurable(), onError: _ => Interlocked.Exchange(ref writeStartedAt, 0));
+    });
+
+    private void OnDurable()
+    {
+        var startedAt = Interlocked.Exchange(ref writeStartedAt, 0);
+        if (startedAt != 0) RecordDuration(time.GetElapsedTime(startedAt));
+    }
+
     private void RecordDuration(TimeSpan elapsed)
     {
         Volatile.Write(ref meanTicks, meanTicks == 0 ? elapsed.Ticks : meanTicks + (elapsed.Ticks - meanTicks) / 16);
         history?.Writes?.Record(elapsed);
         if (duration.Enabled) ExceptionSafeTelemetry.Invoke(() => duration.Record(elapsed.TotalSeconds));
-    }
-
-    private sealed class TimedWrite(InstrumentedStorage storage, IObservable<Unit> write) : IObservable<Unit>
-    {
-        public IDisposable Subscribe(IObserver<Unit> observer)
-        {
-            Interlocked.Exchange(ref storage.writeStartedAt, storage.time.GetTimestamp());
-            return write.Subscribe(new TimingObserver(storage, observer));
-        }
-    }
-
-    private sealed class TimingObserver(InstrumentedStorage storage, IObserver<Unit> observer) : IObserver<Unit>
-    {
-        public void OnNext(Unit value)
-        {
-            var startedAt = Interlocked.Exchange(ref storage.writeStartedAt, 0);
-            if (startedAt != 0) storage.RecordDuration(storage.time.GetElapsedTime(startedAt));
-            observer.OnNext(value);
-        }
-
-        public void OnCompleted() => observer.OnCompleted();
-
-        public void OnError(Exception error)
-        {
-            Interlocked.Exchange(ref storage.writeStartedAt, 0);
-            observer.OnError(error);
-        }
     }
 }

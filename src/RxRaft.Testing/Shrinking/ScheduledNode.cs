@@ -208,13 +208,11 @@ internal sealed class ScheduledNode(
         switch (effect)
         {
             case Effect.Persist write:
-                return new CompletionObservable<Input>(
-                    Observable.Create<Unit>(completion =>
-                    {
-                        pendingWrite = (write, completion);
-                        return System.Reactive.Disposables.Disposable.Empty;
-                    }),
-                    new Input.Persisted(write.CurrentTerm, write.VotedFor, write.LastLog)).Where(PassOrDelay);
+                return EffectInterpreter.ConfirmWrite(write, Observable.Create<Unit>(completion =>
+                {
+                    pendingWrite = (write, completion);
+                    return System.Reactive.Disposables.Disposable.Empty;
+                })).Where(PassOrDelay);
             case Effect.Send(var to, var message): sendMessage(messageOrigins[new(effect)], to, message); break;
             case Effect.SendSnapshotChunk chunk: SendSnapshotChunk(chunk, messageOrigins[new(effect)]); break;
             case Effect.WriteSnapshotChunk chunk: snapshotStore = snapshotStore.Add(chunk); break;

@@ -21,8 +21,7 @@ internal sealed class EffectInterpreter(
     /// </summary>
     public IObservable<Input> Perform(Effect effect) => effect switch
     {
-        Effect.Persist change => new CompletionObservable<Input>(
-            storage.Persist(change), new Input.Persisted(change.CurrentTerm, change.VotedFor, change.LastLog)),
+        Effect.Persist change => ConfirmWrite(change, storage.Persist(change)),
 
         Effect.Send(var to, var message) => Send(to, message),
         Effect.SendSnapshotChunk chunk => SendChunk(chunk),
@@ -36,6 +35,13 @@ internal sealed class EffectInterpreter(
         Effect.Answer(var request, var outcome) => AnswerRequest(request, outcome),
         _ => throw Unreachable.Case(effect),
     };
+
+    /// <summary>Emits <see cref="Input.Persisted"/> and completes at the first value of a write. Fails if it has no value.</summary>
+    public static IObservable<Input> ConfirmWrite(Effect.Persist change, IObservable<Unit> write) => write
+        .Any()
+        .Select(Input (isDurable) => isDurable
+            ? new Input.Persisted(change.CurrentTerm, change.VotedFor, change.LastLog)
+            : throw new InvalidOperationException("IStorage.Persist completed without a value: emit one when the write is durable"));
 
     /// <summary>Sends a message. It is dropped if the transport does not know the receiver yet: for Raft, that is a lost message.</summary>
     private IObservable<Input> Send(NodeId to, RaftMessage message)
@@ -79,42 +85,5 @@ internal sealed class EffectInterpreter(
     {
         requests.Answer(request, outcome);
         return Completed;
-    }
-}
-
-/// <summary>Emits a given value, and completes, when an operation is done.</summary>
-/// <param name="operation">
-/// The operation. It is done when it emits its first value. Completing without a value is an error.
-/// </param>
-/// <param name="result">The value to emit.</param>
-internal sealed class CompletionObservable<T>(IObservable<Unit> operation, T result) : IObservable<T>
-{
-    public IDisposable Subscribe(IObserver<T> observer) => operation.Subscribe(new CompletionObserver(observer, result));
-
-    private sealed class CompletionObserver(IObserver<T> observer, T result) : IObserver<Unit>
-    {
-        private bool ended;
-
-        public void OnNext(Unit value)
-        {
-            if (ended) return;
-
-            ended = true;
-            observer.OnNext(result);
-            observer.OnCompleted();
-        }
-
-        public void OnError(Exception error)
-        {
-            if (ended) return;
-
-            ended = true;
-            observer.OnError(error);
-        }
-
-        public void OnCompleted()
-        {
-            if (!ended) OnError(new InvalidOperationException("The operation completed without a value, so it was not done"));
-        }
     }
 }

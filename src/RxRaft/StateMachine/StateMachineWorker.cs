@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
 
@@ -98,7 +97,7 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
         var (applied, failedCommands, stateToCheck) = applier.Apply(workItem.Entries);
         if (applier.HasStopped) Drop(workItem);
 
-        IObservable<Input> results = new SingleValueObservable<Input>(applied);
+        var results = Observable.Return<Input>(applied);
         if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
         if (stateToCheck.Case is ReplicatedState<TState, TResult> state && digests.Enqueue(state).Case is IObservable<Input> digest)
             results = results.Concat(digest);
@@ -118,16 +117,5 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
             : workItem is StateMachineWorkItem.Read(var reads) ? reads : [];
         foreach (var request in dropped) requests.Answer(request, new RequestOutcome.Unknown());
         return Observable.Empty<Input>();
-    }
-}
-
-/// <summary>Emits one value, which exists already, to each subscriber at once. Cheaper than Rx's Return.</summary>
-internal sealed class SingleValueObservable<T>(T value) : IObservable<T>
-{
-    public IDisposable Subscribe(IObserver<T> observer)
-    {
-        observer.OnNext(value);
-        observer.OnCompleted();
-        return Disposable.Empty;
     }
 }

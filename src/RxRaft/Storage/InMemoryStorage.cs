@@ -25,11 +25,8 @@ public sealed class InMemoryStorage : IStorage
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public IObservable<Unit> Persist(Effect.Persist change) => new ImmediateObservable<Unit>(() =>
-    {
-        lock (gate) durable = (durable.State.Apply(change), durable.Snapshots.Apply(change));
-        return Unit.Default;
-    });
+    public IObservable<Unit> Persist(Effect.Persist change) =>
+        Update(current => (current.State.Apply(change), current.Snapshots.Apply(change)));
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
@@ -58,10 +55,10 @@ public sealed class InMemoryStorage : IStorage
         get { lock (gate) return durable; }
     }
 
-    private ImmediateObservable<Unit> Update(
-        Func<(PersistentState State, InMemorySnapshots Snapshots), (PersistentState, InMemorySnapshots)> update) => new(() =>
+    private IObservable<Unit> Update(
+        Func<(PersistentState State, InMemorySnapshots Snapshots), (PersistentState, InMemorySnapshots)> update) => Observable.Defer(() =>
     {
         lock (gate) durable = update(durable);
-        return Unit.Default;
+        return Observable.Return(Unit.Default);
     });
 }

@@ -219,7 +219,7 @@ public sealed class EffectRunnerTests
             return () => unsubscribed = true;
         });
         using var runner = EffectRunner
-            .RunEffects(steps, _ => new CompletionObservable<Input>(write, new Input.Tick()), inputQueue).Subscribe();
+            .RunEffects(steps, effect => EffectInterpreter.ConfirmWrite((Effect.Persist)effect, write), inputQueue).Subscribe();
 
         Step(Write(1));
         inputQueue.CompleteBatch();
