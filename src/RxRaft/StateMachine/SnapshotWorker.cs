@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
-using System.Runtime;
 
 namespace RxRaft;
 
@@ -13,8 +12,6 @@ namespace RxRaft;
 internal sealed class SnapshotWorker<TState, TCommand, TResult>(
     SnapshotVerifier<TState, TCommand, TResult> verifier, IStorage storage, IScheduler scheduler)
 {
-    private const int MinSnapshotBytesForGC = 4 << 20;
-
     /// <summary>A result that is dropped from one snapshot is dropped from the next ones too, until it expires.</summary>
     private readonly ReportLimit dropLimit = new(maxReportsPerPeriod: 1, TimeSpan.FromMinutes(10));
 
@@ -30,25 +27,9 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
         return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => dropped = Write(state, last, writer)))
             .Do(_ => verifier.VerifyUnchanged(state.State, sample))
             .Do(snapshot => Verify(state.State, snapshot))
-            .Do(CollectGarbageSoon)
             .StartOn(scheduler)
             .ToInput()
             .SelectMany(result => Report(dropped, last.Index).Add(result));
-    }
-
-    /// <summary>Collects the young generations after a large snapshot. It is queued, so that the old state is garbage by then.</summary>
-    /// <remarks>
-    /// Each change of an immutable state leaves garbage in generation 1, and the server collector of .NET 10 lets that grow to several
-    /// times the state. Without this, a million accounts needed a third more memory, and pauses of 2 s could cost the leadership.
-    /// </remarks>
-    private void CollectGarbageSoon(Snapshot snapshot)
-    {
-        if (snapshot.Size < MinSnapshotBytesForGC) return;
-
-        scheduler.Schedule(static () =>
-        {
-            if (GCSettings.LatencyMode is not GCLatencyMode.NoGCRegion) GC.Collect(generation: 1);
-        });
     }
 
     private Seq<Input> Report(Option<DroppedResults> dropped, LogIndex index) =>

@@ -122,23 +122,6 @@ public sealed class StateMachineWorkerTests
         static LogEntry Check(ulong index) => new(new(new Term(1), new LogIndex(index)), Payload.CheckState.Instance);
     }
 
-    [Fact]
-    public void Large_snapshot_is_followed_by_a_collection_of_the_young_generations()
-    {
-        var (background, machine, collections) = (new HistoricalScheduler(), ListStateMachine.Instance, int.MaxValue);
-        var last = Command(2, 1, new string('a', 4 << 20));
-        new StateMachineWorker<Arr<string>, string, int>(
-                machine, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background)
-            .Run(workItems).OfType<Input.SnapshotTaken>()
-            .Subscribe(_ => collections = GC.CollectionCount(generation: 1));
-
-        workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession.Append(last))));
-        workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(last.Position, ClusterConfiguration.Of(1)));
-        background.Start();
-
-        Assert.True(GC.CollectionCount(generation: 1) > collections);
-    }
-
     private static IEnumerable<LogEntry> OpenSession =>
         [new LogEntry(new(new Term(1), new LogIndex(1)), new Payload.OpenSession(new(SessionId.None, 1), MaxSessions: 4))];
 
