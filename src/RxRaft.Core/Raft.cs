@@ -45,16 +45,7 @@ public static class Raft
             Require(input.At >= state.Now, "time never goes backwards");
 
             var now = input.At == state.Now ? state : state with { Now = input.At };
-            var transition = ApplyInput(now, input).Then(Proposals.AnswerAbandonedRequests, state);
-            if (Identification.IsDue(transition.State, state)) transition = transition.Then(Identification.AfterStep, state);
-            if (!transition.State.LeaderId.IsSameAs(state.LeaderId)) transition = transition.Then(LeaderPreference.OnLeaderChanged);
-            if (Compaction.MayStartOverdueSnapshot(now, input)) transition = transition.Then(Compaction.TakeSnapshotIfDue);
-            if (transition.State.Compaction.SnapshotInProgress.IsSome && !now.IsEarlyTick(input))
-                transition = transition.Then(Compaction.LimitDuration);
-            if (SnapshotRepair.IsDamaged(transition.State) && !now.IsEarlyTick(input))
-                transition = transition.Then(SnapshotRepair.RepairFromMemory);
-            if (!transition.State.Compaction.Requests.IsEmpty) transition = transition.Then(SnapshotRequests.AdvanceRequests, input);
-            if (WallClocks.IsComparisonDue(transition.State) && !now.IsEarlyTick(input)) transition = transition.Then(WallClocks.Compare);
+            var transition = now.IsEarlyTick(input) ? now.ToTransition() : ApplyRules(now, input);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
         }
@@ -85,6 +76,16 @@ public static class Raft
             ElectionDeadline: MonotonicTime.Zero, Round.Zero, CompactionState.Idle, ForwardedRequests.Empty,
             Randomness.For(settings.Seed ?? 0, self), settings, identity);
     }
+
+    /// <summary>Applies the rule for an input, and then the rules that any change of the state or the time can trigger.</summary>
+    private static Transition ApplyRules(NodeState before, Input input) => ApplyInput(before, input)
+        .Then(Proposals.AnswerAbandonedRequests, before)
+        .Then(Identification.AfterStep, before)
+        .Then(LeaderPreference.AfterStep, before)
+        .Then(Compaction.AfterStep, before)
+        .Then(SnapshotRepair.AfterStep)
+        .Then(SnapshotRequests.AfterStep, input)
+        .Then(WallClocks.AfterStep);
 
     private static Transition ApplyInput(NodeState state, Input input) => input switch
     {

@@ -32,8 +32,9 @@ internal static class LeaderPreference
 
     /// <summary>Records that the node has lost its leader, or has got one, which may be the node itself.</summary>
     /// <remarks>Followers count failures, too, because any of them may be the next leader.</remarks>
-    public static Transition OnLeaderChanged(NodeState state)
+    public static Transition AfterStep(NodeState state, NodeState before)
     {
+        if (state.LeaderId.IsSameAs(before.LeaderId)) return state.ToTransition();
         if (state.LeaderId.Case is not NodeId leader) return state.ClearAlarm(AlarmKind.NoLeaderWork);
 
         var preference = state.Preference;

@@ -23,12 +23,15 @@ internal static class WallClocks
     public static Transition OnStart(Transition boot, Option<TimeSpan> start) =>
         boot with { State = boot.State with { Clock = boot.State.Clock with { WallClockStart = start } } };
 
-    /// <summary>Whether to <see cref="Compare"/> now. That needs no timer, because heartbeats and elections cause enough steps.</summary>
-    public static bool IsComparisonDue(NodeState state) =>
-        state.Now >= state.Clock.NextComparison && state.Clock.WallClockStart.IsSome && !state.IsBlank;
+    /// <summary>Compares the clocks when that is due. It needs no timer, because heartbeats and elections cause enough steps.</summary>
+    public static Transition AfterStep(NodeState state)
+    {
+        var isDue = state.Now >= state.Clock.NextComparison && state.Clock.WallClockStart.IsSome && !state.IsBlank;
+        return isDue ? Compare(state) : state.ToTransition();
+    }
 
     /// <summary>Judges the readings that the node has, and asks for new ones.</summary>
-    public static Transition Compare(NodeState state)
+    private static Transition Compare(NodeState state)
     {
         var judged = SelectClusterClock(state);
         var disagreement = DescribeDisagreement(judged);

@@ -79,14 +79,13 @@ internal static class Identification
         RaiseAlarm(state, peer, SenderRejectionCause.OtherCluster)
             .Then(now => (now with { Identity = now.Identity with { AlarmEnd = now.Now + ForeignPeerAlarmTime } }).ToTransition());
 
-    /// <summary>Whether a step has reached a deadline of the <see cref="IdentityState"/>, or has changed the configuration.</summary>
-    public static bool IsDue(NodeState state, NodeState before) =>
-        state.Now >= state.Identity.NextDeadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex;
-
-    /// <summary>Does what <see cref="IsDue"/>.</summary>
+    /// <summary>Acts on the deadlines of the <see cref="IdentityState"/>, and on a new configuration.</summary>
     public static Transition AfterStep(NodeState state, NodeState before)
     {
         var identity = state.Identity;
+        var isDue = state.Now >= identity.NextDeadline || state.Log.ConfigurationIndex != before.Log.ConfigurationIndex;
+        if (!isDue) return state.ToTransition();
+
         var transition = Discovery.ContinueIfDue(AgreedTimeouts.ExpirePromise(state, identity), before).Then(RestoredCluster.UpdateAlarm);
         return state.Now < identity.AlarmEnd ? transition : transition.Then(EndAlarm);
     }

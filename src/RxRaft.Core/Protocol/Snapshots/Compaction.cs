@@ -54,9 +54,21 @@ internal static class Compaction
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
         && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Settings.Snapshots.LogLimit;
 
+    /// <summary>Starts a snapshot that is due after a failure or a new feature level, and limits the duration of a running one.</summary>
+    /// <remarks>
+    /// Such a snapshot must not wait for applied entries: an idle node, or one with a full disk, gets none. It needs no deadline of its
+    /// own, because every node takes a step at least once in an election timeout.
+    /// </remarks>
+    public static Transition AfterStep(NodeState state, NodeState before)
+    {
+        var mayBeOverdue = before.Compaction.Retry.IsSome || IsAboveSnapshotLevel(before, before.Configuration);
+        return mayBeOverdue ? TakeSnapshotIfDue(state).Then(LimitDuration) : LimitDuration(state);
+    }
+
     /// <summary>Raises the alarm for a running snapshot that takes too long. A serializer that hangs also ends all digests.</summary>
-    public static Transition LimitDuration(NodeState state) =>
-        MustEntriesWait(state) ? LimitWait(state)
+    private static Transition LimitDuration(NodeState state) =>
+        state.Compaction.SnapshotInProgress.IsNone ? state.ToTransition()
+        : MustEntriesWait(state) ? LimitWait(state)
         : state.Now - state.Compaction.StartTime <= MaxSnapshotDuration || state.HasAlarm(AlarmKind.SnapshotFailed) ? state.ToTransition()
         : state.RaiseAlarm(AlarmKind.SnapshotFailed, TextFormat.Invariant(
             $"A snapshot has not ended after {MaxSnapshotDuration.TotalMinutes} min: check the disk and the serializer"));
@@ -68,14 +80,6 @@ internal static class Compaction
         : state.Now - start <= MaxSnapshotWait ? state.ToTransition()
         : state.RaiseAlarm(AlarmKind.SnapshotFailed, TextFormat.Invariant(
             $"The log has been full for {MaxSnapshotWait.TotalSeconds} s, but a snapshot runs: check the disk, or raise MaxLogBytes"));
-
-    /// <summary>Whether a snapshot has failed or the feature level has risen, and this step may start the next snapshot.</summary>
-    /// <remarks>
-    /// It must not wait for applied entries: an idle node, or one with a full disk, gets none. It needs no deadline of its own, because
-    /// every node takes a step at least once in an election timeout.
-    /// </remarks>
-    public static bool MayStartOverdueSnapshot(NodeState state, Input input) =>
-        (state.Compaction.Retry.IsSome || IsAboveSnapshotLevel(state, state.Configuration)) && !state.IsEarlyTick(input);
 
     private static Transition CompactLog(NodeState state, Snapshot snapshot)
     {

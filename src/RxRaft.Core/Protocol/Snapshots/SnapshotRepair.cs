@@ -38,9 +38,9 @@ internal static class SnapshotRepair
             ? state.CommitIndex.Next
             : LogIndex.Zero;
 
-    /// <summary>Takes the next step of a repair from memory. Called after each step while the snapshot is damaged.</summary>
-    public static Transition RepairFromMemory(NodeState state) =>
-        AwaitsLeader(state) ? state.ToTransition() : PrepareSnapshot(state, state.Snapshot.LastIncluded.Index.Next);
+    /// <summary>Continues to repair a damaged snapshot from the state in memory.</summary>
+    public static Transition AfterStep(NodeState state) =>
+        IsDamaged(state) && !AwaitsLeader(state) ? PrepareSnapshot(state, state.Snapshot.LastIncluded.Index.Next) : state.ToTransition();
 
     /// <summary>Sends a snapshot that includes an index to a follower that has asked for it, as soon as there is one.</summary>
     /// <remarks>A leader whose state differs from that of the majority sends none: the follower's state may be right.</remarks>

@@ -11,8 +11,10 @@ internal static class SnapshotRequests
             : WithRequests(state, state.Compaction.Requests.Add((request, state.CommitIndex))).ToTransition();
 
     /// <summary>Answers the requests that a step has decided, and starts a snapshot for the others.</summary>
-    public static Transition AdvanceRequests(NodeState state, Input input)
+    public static Transition AfterStep(NodeState state, Input input)
     {
+        if (state.Compaction.Requests.IsEmpty) return state.ToTransition();
+
         var (requests, included) = (state.Compaction.Requests, state.Snapshot.LastIncluded.Index);
         var done = requests.Filter(pending => pending.Index <= included).Map(pending => pending.Request).Strict();
         return WithRequests(state, requests.Filter(pending => pending.Index > included).Strict())
