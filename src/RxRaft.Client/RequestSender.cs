@@ -136,11 +136,11 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
         + TextFormat.Invariant($"(its MaxFeatureLevel is {version.MaxFeatureLevel}): {failure.Message}");
 
-    private CommandOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
+    private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         try
         {
-            return new(decode(reply), Other: null);
+            return new RequestOutcome<T>.Applied(decode(reply));
         }
         catch (Exception failure)
         {
@@ -151,7 +151,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         }
     }
 
-    private CommandOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
+    private RequestOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         lastCause = reply.HasRetry ? reply.Retry : reply.HasUnknown ? reply.Unknown : null;
         if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckIdentity(identity);
@@ -185,10 +185,10 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             return result;
         }
 
-        public override void OnOutcome(CommandOutcome<T> outcome)
+        public override void OnOutcome(RequestOutcome<T> outcome)
         {
             if (outcome.HasResult) completion.SetResult(outcome.GetResult());
-            else if (outcome.Other is RequestOutcome<T>.Rejected) OnFailure(outcome.ToException());
+            else if (outcome is RequestOutcome<T>.Rejected) OnFailure(outcome.ToException());
             else _ = RetryAsync();
         }
 
@@ -250,7 +250,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
 
         public void Execute()
         {
-            CommandOutcome<T> outcome;
+            RequestOutcome<T> outcome;
             try
             {
                 outcome = answer is null ? EndWithoutReply() : sender.ToOutcome(request, answer, decode);
@@ -274,7 +274,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             else sender.RunContinuation(this);
         }
 
-        private CommandOutcome<T> EndWithoutReply()
+        private RequestOutcome<T> EndWithoutReply()
         {
             sender.ThrowIfClosed(caller.CancellationToken);
             sender.lastCause = null;

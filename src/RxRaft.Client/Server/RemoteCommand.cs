@@ -6,10 +6,10 @@ namespace RxRaft.Client;
 internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
 {
     private readonly ReplyTarget target;
-    private readonly Func<CommandOutcome<TResult>, Reply> createReply;
+    private readonly Func<RequestOutcome<TResult>, Reply> createReply;
     private TaskCompletionSource<RequestOutcome<TResult>>? observer;
 
-    public RemoteCommand(RequestId request, ReplyTarget target, Func<CommandOutcome<TResult>, Reply> createReply) =>
+    public RemoteCommand(RequestId request, ReplyTarget target, Func<RequestOutcome<TResult>, Reply> createReply) =>
         (Request, this.target, this.createReply) = (request, target, createReply);
 
     /// <summary>Null if the attempt is not measured.</summary>
@@ -18,11 +18,11 @@ internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
     /// <summary>Returns the outcome for metrics. Call it before the attempt.</summary>
     public Task<RequestOutcome<TResult>> ObserveAttempt() => (observer = new()).Task;
 
-    public override void OnOutcome(CommandOutcome<TResult> outcome)
+    public override void OnOutcome(RequestOutcome<TResult> outcome)
     {
         LastOutcome = outcome;
         Latency?.Stop();
-        observer?.SetResult(outcome.ToOutcome());
+        observer?.SetResult(outcome);
         target.Send(CreateReply);
     }
 

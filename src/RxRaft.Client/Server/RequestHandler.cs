@@ -11,7 +11,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly TcpTransport transport;
     private readonly Dictionary<string, RaftQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
-    private readonly Func<CommandOutcome<TResult>, Reply> createCommandReply;
+    private readonly Func<RequestOutcome<TResult>, Reply> createCommandReply;
     private readonly ChangeSignal statusChanged = new();
     private readonly Lock gate = new();
     private Task nextState = Task.CompletedTask;
@@ -19,7 +19,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RaftQuery> queries)
     {
         (this.node, this.transport, this.queries) = (node, transport, queries);
-        createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome.ToOutcome());
+        createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome);
         var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 

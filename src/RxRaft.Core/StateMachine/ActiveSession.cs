@@ -10,12 +10,11 @@ namespace RxRaft.Protocol;
 internal sealed class ActiveSession<TResult>
 {
     // In ascending order, and above all merged results.
-    private readonly List<(ulong Sequence, CommandOutcome<TResult> Outcome)> newResults = [];
+    private readonly List<(ulong Sequence, RequestOutcome<TResult> Outcome)> newResults = [];
     private SessionResults<TResult> mergedResults;
     private LogIndex lastUsedIndex;
     private TimeSpan lastUsedTime;
     private TimeSpan lifetime;
-    private int featureLevel;
     private ulong lastSequence;
     private Option<ulong> nextSequence;
     private StreamName? stream;
@@ -37,8 +36,7 @@ internal sealed class ActiveSession<TResult>
 
     /// <param name="id">The id of the session.</param>
     /// <param name="session">A session whose lifetime has begun.</param>
-    /// <param name="level">The feature level of all commands until the next call.</param>
-    public void Load(SessionId id, Session<TResult> session, int level)
+    public void Load(SessionId id, Session<TResult> session)
     {
         (Id, lastUsedIndex, mergedResults, FirstUnanswered) =
             (id, session.LastUsedIndex, session.Results, session.Results.FirstUnanswered);
@@ -47,11 +45,10 @@ internal sealed class ActiveSession<TResult>
         lastUsedTime = session.LastUsedTime.IfNone(TimeSpan.Zero);
         lifetime = session.Lifetime;
         stream = session.Stream;
-        featureLevel = level;
         newResults.Clear();
     }
 
-    public void Clear() => Load(SessionId.None, default, level: 0);
+    public void Clear() => Load(SessionId.None, default);
 
     /// <summary>Restarts the lifetime for a command, unless the session has expired.</summary>
     /// <param name="before">
@@ -77,14 +74,14 @@ internal sealed class ActiveSession<TResult>
     /// <param name="sequence">The number of a command that has no result yet.</param>
     /// <param name="firstUnanswered">Its <see cref="Payload.Command.FirstUnanswered"/>.</param>
     /// <param name="outcome">Not stored if the sequence number is below <see cref="FirstUnanswered"/>.</param>
-    public void Add(LogIndex index, ulong sequence, ulong firstUnanswered, CommandOutcome<TResult> outcome)
+    public void Add(LogIndex index, ulong sequence, ulong firstUnanswered, RequestOutcome<TResult> outcome)
     {
         lastUsedIndex = index;
         if (firstUnanswered > FirstUnanswered) FirstUnanswered = firstUnanswered;
         if (nextSequence.IsSome && outcome.IsApplied) nextSequence = sequence + 1;      // a failure leaves a gap for ever
 
         if (sequence < FirstUnanswered) return;
-        if (sequence < lastSequence) AddOutOfOrder(sequence, outcome.ToStored(featureLevel));
+        if (sequence < lastSequence) AddOutOfOrder(sequence, outcome);
         else newResults.Add((lastSequence = sequence, outcome));
 
         // A result may be large, so answered ones must not pile up. To wait for half of them keeps the cost of the removal constant.
@@ -108,8 +105,7 @@ internal sealed class ActiveSession<TResult>
         RemoveAnswered();
         if (newResults.Count == 0) return mergedResults;
 
-        var kept = new (ulong, RequestOutcome<TResult>)[newResults.Count];
-        for (var i = 0; i < kept.Length; i++) kept[i] = (newResults[i].Sequence, newResults[i].Outcome.ToStored(featureLevel));
+        var kept = newResults.ToArray();
         newResults.Clear();
         return mergedResults = mergedResults.Add(kept.AsSeq());
     }

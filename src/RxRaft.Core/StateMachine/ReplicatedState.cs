@@ -70,25 +70,6 @@ public static class ReplicatedState
     public static Option<RequestOutcome<TResult>> Apply<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
     {
-        var outcome = stateMachine.ApplyEntry(builder, entry);
-        return outcome.IsNone ? None : outcome.ToOutcome();
-    }
-
-    /// <summary>Applies the next entry, which is the packed command with this number, and changes the builder.</summary>
-    internal static CommandOutcome<TResult> ApplyPacked<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
-        Term term, Payload.Command first, PackedCommands packed, int number)
-    {
-        (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
-        builder.AdvanceClock(TimeSpan.Zero);
-        var request = PackedCommands.GetRequest(first, number);
-        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number]);
-    }
-
-    /// <summary>Applies the next entry and changes the builder.</summary>
-    internal static CommandOutcome<TResult> ApplyEntry<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
-    {
         Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
 
         (builder.LastApplied, builder.Term) = (entry.Index, entry.Term);
@@ -100,9 +81,20 @@ public static class ReplicatedState
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.ClaimStream claim => ClaimStream(builder, claim),
             Payload.Configure configure => ApplyMetadata(stateMachine, builder, configure.Configuration.Metadata),
-            Payload.Noop or Payload.CheckState or Payload.ClockTick => CommandOutcome<TResult>.None,
+            Payload.Noop or Payload.CheckState or Payload.ClockTick => None,
             _ => throw Unreachable.Case(entry.Payload),
         };
+    }
+
+    /// <summary>Applies the next entry, which is the packed command with this number, and changes the builder.</summary>
+    internal static Option<RequestOutcome<TResult>> ApplyPacked<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+        Term term, Payload.Command first, PackedCommands packed, int number)
+    {
+        (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
+        builder.AdvanceClock(TimeSpan.Zero);
+        var request = PackedCommands.GetRequest(first, number);
+        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number]);
     }
 
     /// <exception cref="NotSupportedException">The state machine does not have the rules of this level.</exception>
@@ -124,13 +116,13 @@ public static class ReplicatedState
         if (command.WallClock != 0) builder.WallClock = new(command.WallClock * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
     }
 
-    private static CommandOutcome<TResult> ApplyMetadata<TState, TCommand, TResult>(
+    private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
         SetFeatureLevel(stateMachine, builder, metadata.FeatureLevel);
         if (metadata.RestoreIndex == builder.LastApplied)
             builder.State = stateMachine.ApplyRestore(builder.State, isCopy: metadata.IsPaused(ClusterPauses.Outbox), builder.Context);
-        return CommandOutcome<TResult>.None;
+        return None;
     }
 
     private static void SetFeatureLevel<TState, TCommand, TResult>(
@@ -142,24 +134,24 @@ public static class ReplicatedState
         // The initial state of a program is already one of its lowest level.
         for (var next = Math.Max(builder.FeatureLevel, stateMachine.MinFeatureLevel) + 1; next <= level; next++)
             builder.State = stateMachine.UpgradeState(builder.State, next);
-        builder.SetFeatureLevel(level);
+        builder.FeatureLevel = level;
     }
 
-    private static CommandOutcome<TResult> OpenSession<TState, TResult>(
+    private static Option<RequestOutcome<TResult>> OpenSession<TState, TResult>(
         ReplicatedStateBuilder<TState, TResult> builder, Payload.OpenSession openSession)
     {
         builder.OpenSession(openSession);
-        return CommandOutcome<TResult>.None;
+        return None;
     }
 
-    private static CommandOutcome<TResult> ClaimStream<TState, TResult>(
+    private static Option<RequestOutcome<TResult>> ClaimStream<TState, TResult>(
         ReplicatedStateBuilder<TState, TResult> builder, Payload.ClaimStream claim)
     {
         builder.ClaimStream(claim);
-        return CommandOutcome<TResult>.None;
+        return None;
     }
 
-    private static CommandOutcome<TResult> ApplyOnce<TState, TCommand, TResult>(
+    private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
         RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command)
     {
@@ -168,7 +160,7 @@ public static class ReplicatedState
         if (request.HasSession)
         {
             if ((session = builder.FindSession(id)) is null) return new RequestOutcome<TResult>.SessionExpired(id);
-            if (sequence < session.FirstUnanswered) return CommandOutcome<TResult>.None;    // the client has already received the answer
+            if (sequence < session.FirstUnanswered) return None;    // the client has already received the answer
             if (session.Find(sequence) is { } previous) return previous;
 
             // Not final, because the network may have delivered another copy of this attempt, which arrives in the right order.
@@ -186,7 +178,7 @@ public static class ReplicatedState
         return outcome;
     }
 
-    private static CommandOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
+    private static RequestOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
         IdempotencyKey key, ReadOnlyMemory<byte> command)
     {
@@ -211,7 +203,7 @@ public static class ReplicatedState
     private static bool IsTooLate<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, IdempotencyKey key, TimeSpan sentAt) =>
         builder.Keys.MayHaveForgotten(key.Hash, callStart: sentAt - key.CallAge);
 
-    private static CommandOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
+    private static RequestOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
         ReadOnlyMemory<byte> bytes)
     {
@@ -222,7 +214,7 @@ public static class ReplicatedState
         {
             (builder.State, var result) = stateMachine.Apply(builder.State, command, builder.Context);
             builder.LastCommand = builder.LastApplied;
-            return new(result, Other: null);
+            return new RequestOutcome<TResult>.Applied(result) { FeatureLevel = builder.FeatureLevel };
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
         {

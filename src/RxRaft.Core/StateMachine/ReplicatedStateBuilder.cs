@@ -40,7 +40,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         KeyedResults = Keys.ToImmutable(),
     };
 
-    internal int FeatureLevel { get; private set; }
+    internal int FeatureLevel { get; set; }
 
     /// <summary>That of the entry that is being applied. It is not part of the state.</summary>
     internal Term Term { get; set; }
@@ -73,12 +73,6 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         Keys.RemoveExpired(ElapsedTime);
     }
 
-    internal void SetFeatureLevel(int level)
-    {
-        UnloadActiveSession();      // its results belong to the old level
-        FeatureLevel = level;
-    }
-
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>
     internal void OpenSession(Payload.OpenSession request)
     {
@@ -102,7 +96,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         if (session.IsNone) return null;
 
         sessions = MergeActiveSession();
-        activeSession.Load(id, session.IfNone(default(Session<TResult>)), FeatureLevel);
+        activeSession.Load(id, session.IfNone(default(Session<TResult>)));
         return activeSession;
     }
 

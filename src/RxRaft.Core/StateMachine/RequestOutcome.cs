@@ -122,6 +122,20 @@ public abstract record RequestOutcome<TResult>
     /// <param name="Session">The expired session.</param>
     public sealed record SessionExpired(SessionId Session) : RequestOutcome<TResult>;
 
+    internal bool HasResult => this is Applied;
+
+    /// <summary>Whether the command was applied. A node may lose a result, so no replicated decision may depend on having it.</summary>
+    internal bool IsApplied => this is Applied or ResultLost;
+
+    /// <summary>Whether another attempt in the same session may have another outcome.</summary>
+    internal bool IsRetryable => this is NotLeader or Busy or Unknown;
+
+    /// <summary>Whether this attempt was certainly not applied, and never will be.</summary>
+    internal bool HadNoEffect => this is NotLeader or Busy or Rejected or SessionExpired;
+
+    /// <summary>Returns the part of the outcome that a snapshot can store.</summary>
+    internal RequestOutcome<TResult> WithoutException() => this is Failed failed ? failed with { Exception = null } : this;
+
     /// <summary>Returns the same outcome with a converted result.</summary>
     internal RequestOutcome<TOther> Map<TOther>(Func<TResult, TOther> convert) => this switch
     {

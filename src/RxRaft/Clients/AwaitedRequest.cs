@@ -11,7 +11,7 @@ internal class AwaitedRequest<T> : PendingRequest<T>
 
     public Task<RequestOutcome<T>> Task => completion.Task;
 
-    public override void OnOutcome(CommandOutcome<T> outcome) => completion.SetResult(outcome.ToOutcome());
+    public override void OnOutcome(RequestOutcome<T> outcome) => completion.SetResult(outcome);
 
     public override void OnFailure(Exception failure) => completion.SetFailure(failure);
 }

@@ -27,9 +27,9 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
     public void BeginAttempt() => attemptsWithEffect++;
 
     /// <summary>Records the outcome of an attempt. An attempt for which this is not called may have had an effect.</summary>
-    public void EndAttempt(CommandOutcome<TResult> outcome)
+    public void EndAttempt(RequestOutcome<TResult> outcome)
     {
-        if (outcome.Other is RequestOutcome<TResult>.SessionExpired) Session!.HasExpired = true;
+        if (outcome is RequestOutcome<TResult>.SessionExpired) Session!.HasExpired = true;
         if (outcome.HadNoEffect) attemptsWithEffect--;
     }
 

@@ -9,15 +9,11 @@ internal static class CommandOutcomes
     /// <exception cref="CommandFailedException">The state machine threw an exception.</exception>
     /// <exception cref="ResultLostException">The command was applied, but its result is not available.</exception>
     /// <exception cref="RaftRequestException">The request was rejected, or its session has expired.</exception>
-    public static T GetResult<T>(this CommandOutcome<T> outcome) => outcome.Other switch
-    {
-        null => outcome.Result,
-        RequestOutcome<T>.Applied(var result) => result,
-        _ => throw outcome.ToException(),
-    };
+    public static T GetResult<T>(this RequestOutcome<T> outcome) =>
+        outcome is RequestOutcome<T>.Applied(var result) ? result : throw outcome.ToException();
 
     /// <summary>Creates the exception for a final outcome without a result.</summary>
-    public static Exception ToException<T>(this CommandOutcome<T> outcome) => outcome.Other switch
+    public static Exception ToException<T>(this RequestOutcome<T> outcome) => outcome switch
     {
         RequestOutcome<T>.ResultLost(var reason) => new ResultLostException(reason),
         RequestOutcome<T>.Failed failed => new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),

@@ -47,8 +47,8 @@ internal static class RequestChannelExtensions
         for (var failures = 1; ; failures++)
         {
             channel.ThrowIfClosed(cancellationToken);
-            CommandOutcome<T> outcome = await attempt(deadline).ContinueInline();
-            if (outcome.IsApplied || outcome.Other is RequestOutcome<T>.Rejected) return outcome.GetResult();
+            var outcome = await attempt(deadline).ContinueInline();
+            if (outcome.IsApplied || outcome is RequestOutcome<T>.Rejected) return outcome.GetResult();
 
             await channel.WaitBeforeRetry(deadline, failures, cancellationToken).ContinueInline();
         }

@@ -24,10 +24,10 @@ internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> 
             failure = exception;        // an exception of the caller's own function goes to the caller
         }
 
-        Answer(new CommandOutcome<T>(result, Other: null));
+        Answer(new RequestOutcome<T>.Applied(result));
     }
 
-    public override void OnOutcome(CommandOutcome<T> outcome)
+    public override void OnOutcome(RequestOutcome<T> outcome)
     {
         if (failure is null) base.OnOutcome(outcome);
         else OnFailure(failure);

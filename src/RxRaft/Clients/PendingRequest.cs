@@ -21,6 +21,8 @@ internal interface IPendingRequest
 /// </remarks>
 internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
 {
+    private static readonly RequestOutcome<T>.Unknown Unanswered = new();
+
     private PendingRequests? requests;
     private CancellationTokenRegistration cancellation;
 
@@ -32,7 +34,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     public CancellationToken CancellationToken { get; set; }
 
     /// <summary>The answer of the attempt, until the client continues with it.</summary>
-    protected CommandOutcome<T> LastOutcome { get; set; }
+    protected RequestOutcome<T> LastOutcome { get; set; } = Unanswered;
 
     /// <summary>Call it before the attempt is added to the pending requests, and <see cref="CancelIfRequested"/> afterwards.</summary>
     public void BeginWait(PendingRequests table)
@@ -43,7 +45,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     }
 
     /// <summary>Continues with the outcome of the attempt, on this thread.</summary>
-    public void EndWait(CommandOutcome<T> attemptOutcome)
+    public void EndWait(RequestOutcome<T> attemptOutcome)
     {
         IgnoreCancellation();
         OnOutcome(attemptOutcome);
@@ -58,7 +60,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     public void Answer(RequestOutcome outcome) => Answer(RequestOutcome<T>.From(outcome));
 
     /// <summary>Called once for an attempt, by the thread that removed it from the pending requests.</summary>
-    public void Answer(CommandOutcome<T> outcome) => OnAnswered(outcome, requests!);
+    public void Answer(RequestOutcome<T> outcome) => OnAnswered(outcome, requests!);
 
     void IThreadPoolWorkItem.Execute()
     {
@@ -67,13 +69,13 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     }
 
     /// <summary>Ends an attempt with its outcome. Runs the client's code, and never throws.</summary>
-    public abstract void OnOutcome(CommandOutcome<T> outcome);
+    public abstract void OnOutcome(RequestOutcome<T> outcome);
 
     /// <summary>Ends an attempt that has no outcome, such as a cancelled one. Runs the client's code, and never throws.</summary>
     public abstract void OnFailure(Exception failure);
 
     /// <summary>Queues the client's code. Runs within a step or on the thread that applies commands.</summary>
-    protected virtual void OnAnswered(CommandOutcome<T> answer, PendingRequests table)
+    protected virtual void OnAnswered(RequestOutcome<T> answer, PendingRequests table)
     {
         LastOutcome = answer;
         table.RunContinuation(this);

@@ -75,7 +75,7 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// <remarks>
     /// Ignores a pending request with another result type: the outcome is for a request from before a restart that had the same id.
     /// </remarks>
-    public void Answer<T>(RequestId request, CommandOutcome<T> outcome) => Remove<PendingRequest<T>>(request)?.Answer(outcome);
+    public void Answer<T>(RequestId request, RequestOutcome<T> outcome) => Remove<PendingRequest<T>>(request)?.Answer(outcome);
 
     /// <summary>Answers the requests whose deadline is at or before a tick.</summary>
     public void AnswerOverdue(long tick, Func<RequestOutcome> createOutcome)

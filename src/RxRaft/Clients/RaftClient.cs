@@ -127,7 +127,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         /// <summary>Read it before the first attempt.</summary>
         public Task<TResult> Result => poolCompletion?.Task ?? completion.Task;
 
-        public override void OnOutcome(CommandOutcome<TResult> outcome)
+        public override void OnOutcome(RequestOutcome<TResult> outcome)
         {
             if (outcome.HasResult)
             {
@@ -140,7 +140,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
 
             // A new session does not know what the expired one has applied.
             EndAttempt(outcome);
-            var needsNewSession = outcome.Other is RequestOutcome<TResult>.SessionExpired && !MayBeApplied;
+            var needsNewSession = outcome is RequestOutcome<TResult>.SessionExpired && !MayBeApplied;
             if (needsNewSession) LeaveSession();
             if (needsNewSession || outcome.IsRetryable) _ = client.Retry(this, ++failures);
             else OnFailure(outcome.ToException());
@@ -163,12 +163,12 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
 
         public Task<RequestOutcome<TResult>> Outcome => completion.Task;
 
-        public override void OnOutcome(CommandOutcome<TResult> outcome)
+        public override void OnOutcome(RequestOutcome<TResult> outcome)
         {
             if (outcome.HasResult) client.MarkSessionUsed(this);
             EndAttempt(outcome);
             LeaveSession();
-            completion.SetResult(outcome.ToOutcome());
+            completion.SetResult(outcome);
         }
 
         public override void OnFailure(Exception failure)

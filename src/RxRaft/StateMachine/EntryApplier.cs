@@ -101,30 +101,32 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         var outcome = ApplyEntry(run, offset);
         if (stopped is not null) return;
 
-        if (hasKey) keyMemory.OnApplied(replicatedState.Keys, outcome, replicatedState.ElapsedTime);
+        if (hasKey && outcome.Case is RequestOutcome<TResult> keyed)
+            keyMemory.OnApplied(replicatedState.Keys, keyed, replicatedState.ElapsedTime);
         if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
         progress.ElapsedTime = replicatedState.ElapsedTime;
         AppliedCommand<TResult>? command = null;
-        if (replicatedState.LastCommand == replicatedState.LastApplied) command = new(index, run.GetCommandBytes(offset), outcome.Result);
+        if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<TResult>.Applied(var result))
+            command = new(index, run.GetCommandBytes(offset), result);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
     }
 
-    private CommandOutcome<TResult> ApplyEntry(EntryRun run, int offset)
+    private Option<RequestOutcome<TResult>> ApplyEntry(EntryRun run, int offset)
     {
         try
         {
             var outcome = offset == 0
-                ? stateMachine.ApplyEntry(replicatedState, run.First)
+                ? stateMachine.Apply(replicatedState, run.First)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
-            if (outcome.Other is RequestOutcome<TResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
+            if (outcome.Case is RequestOutcome<TResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
             stopped = ApplyReports.ForEntry(stateMachine.CommandSerializer, run[offset], failure);
-            return CommandOutcome<TResult>.None;
+            return None;
         }
     }
 
@@ -135,20 +137,20 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
     }
 
-    private void AnswerRequest(EntryRun run, int offset, CommandOutcome<TResult> outcome)
+    private void AnswerRequest(EntryRun run, int offset, Option<RequestOutcome<TResult>> outcome)
     {
         var entry = run.First;
         progress.OnStarted(StateMachineActivity.Answering, entry.Index + offset);
         switch (entry.Payload)
         {
-            case Payload.Command first when !outcome.IsNone:
-                requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), outcome);
+            case Payload.Command first when outcome.Case is RequestOutcome<TResult> answer:
+                requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), answer);
                 break;
             case Payload.ClaimStream claim:
                 requests.Answer<long>(claim.Request, replicatedState.LastClaim);
                 break;
             case Payload.OpenSession openSession:
-                requests.Answer(openSession.Request, new CommandOutcome<SessionId>(new(entry.Index.Value), Other: null));
+                requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(new(entry.Index.Value)));
                 break;
         }
     }

@@ -23,7 +23,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, StateMachineProgress pro
     private int reportedCount;
 
     /// <summary>Counts the key of the command that was just applied, if it is new.</summary>
-    public void OnApplied(KeyTable<TResult> keys, CommandOutcome<TResult> outcome, TimeSpan elapsedTime)
+    public void OnApplied(KeyTable<TResult> keys, RequestOutcome<TResult> outcome, TimeSpan elapsedTime)
     {
         if (keys.AddedCount != addedCount) Add(Measure(outcome));
         addedCount = keys.AddedCount;
@@ -42,7 +42,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, StateMachineProgress pro
         sizes.Clear();
         (outcomeBytes, addedCount) = (0, keys.AddedCount);
         foreach (var queue in keys.ToImmutable().Queues)
-            for (var i = 0; i < queue.Count; i++) Add(Measure(queue[i].Outcome));
+            for (var i = 0; i < queue.Count; i++) Add(Measure(queue[i].Outcome.Expand(queue.FeatureLevel)));
         ReportCapacity(keys, elapsedTime);
     }
 
@@ -61,12 +61,13 @@ internal sealed class KeyMemory<TResult>(long maxBytes, StateMachineProgress pro
         int GetCapacity() => (int)Math.Clamp((double)maxBytes / bytes * keys.Count, 1, int.MaxValue);
     }
 
-    private int Measure(CommandOutcome<TResult> outcome)
+    private int Measure(RequestOutcome<TResult> outcome)
     {
-        if (outcome.Other is not null) return (int)objects.Measure(outcome.WithoutException().Other, isInline: false, int.MaxValue);
+        if (outcome is not RequestOutcome<TResult>.Applied(var result))
+            return (int)objects.Measure(outcome.WithoutException(), isInline: false, int.MaxValue);
 
         return RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()
-            ? (int)objects.Measure(outcome.Result, typeof(TResult).IsValueType, int.MaxValue)
+            ? (int)objects.Measure(result, typeof(TResult).IsValueType, int.MaxValue)
             : 0;
     }
 

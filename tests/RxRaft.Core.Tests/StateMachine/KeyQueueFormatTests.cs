@@ -34,7 +34,7 @@ public class KeyQueueFormatTests
     public void Dropped_result_is_reported_by_each_snapshot()
     {
         Add(ChunkLength, resultLength: 10);
-        unreadable = queue.ToImmutable()[7].Outcome.Result;
+        unreadable = ((RequestOutcome<string?>.Applied)queue.ToImmutable()[7].Outcome.Expand(featureLevel: 1)).Result;
 
         Write(out var first);
         Write(out var second);
@@ -58,7 +58,7 @@ public class KeyQueueFormatTests
         {
             var time = queue.Count == 0 ? Ms(5) : queue.ToImmutable()[queue.Count - 1].AppliedAt + Ms(i % 100 == 0 ? 1 : 0);
             var result = random.GetString("0123456789", resultLength);
-            queue.Add(new((ulong)random.NextInt64(), (ulong)random.NextInt64(), time, new(result, Other: null)));
+            queue.Add(new((ulong)random.NextInt64(), (ulong)random.NextInt64(), time, new(new RequestOutcome<string?>.Applied(result))));
         }
     }
 

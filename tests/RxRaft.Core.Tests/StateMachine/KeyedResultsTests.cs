@@ -76,7 +76,7 @@ public class KeyedResultsTests
         for (var i = 0UL; i < 400_000; i++)
         {
             Assert.Null(table.Find(i));
-            table.Add(new(i, Ms(1_000), 1), TimeSpan.Zero, featureLevel: 1, new(0, null));
+            table.Add(new(i, Ms(1_000), 1), TimeSpan.Zero, featureLevel: 1, new RequestOutcome<int>.Applied(0));
             Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30));      // it takes 0.1 s
         }
     }
@@ -99,7 +99,7 @@ public class KeyedResultsTests
             Assert.Equal(isKnown, table.Find(key.Hash) is not null);
             if (isKnown) continue;
 
-            table.Add(key, now, featureLevel: 1, new(i, Other: null));
+            table.Add(key, now, featureLevel: 1, new RequestOutcome<int>.Applied(i));
             model[key.Hash] = now + key.Lifetime;
         }
 

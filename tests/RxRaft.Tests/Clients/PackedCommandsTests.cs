@@ -101,10 +101,10 @@ public sealed class PackedCommandsTests
             new Payload.Command(new(SessionId.None, (ulong)i), 1, "1"u8.ToArray()) { Key = new(key, TimeSpan.FromHours(1), 10) })])
             .Select(proposal => ((Payload.Command)proposal.Payload, proposal.Packed!)));
 
-        machine.ApplyEntry(builder, new(new(new(1), new(1)), first));
-        var results = Enumerable.Range(0, packed.Count).Select(i => machine.ApplyPacked(builder, new(1), first, packed, i).GetResult());
+        machine.Apply(builder, new(new(new(1), new(1)), first));
+        var results = Enumerable.Range(0, packed.Count).Select(i => machine.ApplyPacked(builder, new(1), first, packed, i));
 
-        Assert.Equal([2, 1, 2, 3], results.ToList());
+        Assert.Equal([2, 1, 2, 3], results.Somes().Select(outcome => outcome.GetResult()).ToList());
     }
 
     [Theory, MemberData(nameof(Seeds))]

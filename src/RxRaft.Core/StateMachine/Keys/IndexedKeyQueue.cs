@@ -44,7 +44,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public bool HasExpiredKey(TimeSpan now) => Count > 0 && GetKey(first).AppliedAt + lifetime < now;
 
-    public CommandOutcome<TResult>? Find(ulong upper, ulong lower)
+    public CompactOutcome<TResult>? Find(ulong upper, ulong lower)
     {
         if (IsIndexFull || NewIndexLength < index.Length / 8) RebuildIndex();
 

@@ -62,7 +62,7 @@ internal static class KeyQueueFormat<TResult>
         for (; count < keys.Length && headers.WrittenCount + results.WrittenCount < GroupBytes; count++)
         {
             WriteNumber(headers, (ulong)(keys[count].AppliedAt - previous).Ticks);
-            outcomes.Write(headers, results, keys[count].Outcome.ToStored(featureLevel));
+            outcomes.Write(headers, results, keys[count].Outcome.Expand(featureLevel));
             previous = keys[count].AppliedAt;
         }
 
@@ -113,8 +113,7 @@ internal static class KeyQueueFormat<TResult>
         {
             time += new TimeSpan((long)ReadNumber(ref headers));
             var outcome = outcomes.Read(ref headers, results: ref group);
-            var compact = outcome is RequestOutcome<TResult>.Applied(var result) ? new CommandOutcome<TResult>(result, null) : outcome;
-            queue.Add(new(Upper: ReadFixed(ref bytes), Lower: ReadFixed(ref bytes), time, compact));
+            queue.Add(new(Upper: ReadFixed(ref bytes), Lower: ReadFixed(ref bytes), time, new(outcome)));
         }
 
         Require(headers.End && group.End, "a group has one outcome for each key");

@@ -23,7 +23,7 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     public RequestOutcome<TResult>? Find(UInt128 key)
     {
         foreach (var queue in queues)
-            if (queue.Find((ulong)(key >> 64), unchecked((ulong)key)) is { } found) return found.ToStored(queue.FeatureLevel);
+            if (queue.Find((ulong)(key >> 64), unchecked((ulong)key)) is { } found) return found.Expand(queue.FeatureLevel);
 
         return null;
     }
@@ -40,9 +40,9 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
         return last;
     }
 
-    public void Add(IdempotencyKey key, TimeSpan now, int featureLevel, CommandOutcome<TResult> outcome)
+    public void Add(IdempotencyKey key, TimeSpan now, int featureLevel, RequestOutcome<TResult> outcome)
     {
-        GetQueue(key.Lifetime, featureLevel).Add(new((ulong)(key.Hash >> 64), unchecked((ulong)key.Hash), now, outcome));
+        GetQueue(key.Lifetime, featureLevel).Add(new((ulong)(key.Hash >> 64), unchecked((ulong)key.Hash), now, new(outcome)));
         Count++;
         AddedCount++;
     }

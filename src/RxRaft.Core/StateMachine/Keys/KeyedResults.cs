@@ -23,4 +23,21 @@ internal sealed record KeyQueue<TResult>(TimeSpan Lifetime, int FeatureLevel, Ke
 /// <param name="Upper">The upper half of the <see cref="IdempotencyKey.Hash"/>. A whole one would be aligned, which wastes space.</param>
 /// <param name="Lower">The lower half.</param>
 /// <param name="AppliedAt">The elapsed time of its command.</param>
-internal readonly record struct KeyedResult<TResult>(ulong Upper, ulong Lower, TimeSpan AppliedAt, CommandOutcome<TResult> Outcome);
+internal readonly record struct KeyedResult<TResult>(ulong Upper, ulong Lower, TimeSpan AppliedAt, CompactOutcome<TResult> Outcome);
+
+/// <summary>Stores an outcome. A result is kept without the object around it, which would add 32 bytes to each key.</summary>
+internal readonly record struct CompactOutcome<TResult>
+{
+    private readonly TResult? result;
+    private readonly RequestOutcome<TResult>? outcomeWithoutResult;
+
+    public CompactOutcome(RequestOutcome<TResult> outcome)
+    {
+        if (outcome is RequestOutcome<TResult>.Applied applied) result = applied.Result;
+        else outcomeWithoutResult = outcome;
+    }
+
+    /// <param name="featureLevel">The level at which the command was applied.</param>
+    public RequestOutcome<TResult> Expand(int featureLevel) =>
+        outcomeWithoutResult ?? new RequestOutcome<TResult>.Applied(result!) { FeatureLevel = featureLevel };
+}

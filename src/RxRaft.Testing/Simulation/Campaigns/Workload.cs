@@ -121,7 +121,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
         var call = HasSingleAttempts && random.NextBool(0.3) ? Calls.TryPropose(target, command) : Calls.Propose(target, command);
         var outcome = await call.ContinueInline();
         EndOperation(client, outcome);
-        CommandCheck?.AddRequest(command, isCertain: IsApplied(outcome), isPossible: !HadNoEffect(outcome));
+        CommandCheck?.AddRequest(command, isCertain: outcome.IsApplied, isPossible: !HadNoEffect(outcome));
     }
 
     /// <summary>Sends one request several times, to any nodes, whether or not the earlier calls have ended. It is one operation.</summary>
@@ -139,7 +139,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
         foreach (var call in calls) await call.ContinueInline();
         var isPossible = !outcomes.All(HadNoEffect) && !outcomes.Any(outcome => outcome is RequestOutcome<TResult>.Failed);
         if (!outcomes.Any(HasResult)) EndWithoutResult(client, isPossible);
-        CommandCheck?.AddRequest(command, isCertain: outcomes.Any(IsApplied), isPossible);
+        CommandCheck?.AddRequest(command, isCertain: outcomes.Any(outcome => outcome.IsApplied), isPossible);
 
         async Task Call(NodeId target)
         {
@@ -153,10 +153,8 @@ internal sealed class Workload<TState, TCommand, TResult>(
 
     private static bool HasResult(RequestOutcome<TResult> outcome) => outcome is RequestOutcome<TResult>.Applied;
 
-    private static bool IsApplied(RequestOutcome<TResult> outcome) => new CommandOutcome<TResult>(default!, outcome).IsApplied;
-
     private static bool HadNoEffect(RequestOutcome<TResult> outcome) =>
-        outcome is RequestOutcome<TResult>.Failed || new CommandOutcome<TResult>(default!, outcome).HadNoEffect;
+        outcome is RequestOutcome<TResult>.Failed || outcome.HadNoEffect;
 
     private void EndOperation(int client, RequestOutcome<TResult> outcome)
     {

@@ -118,7 +118,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     }
 
     /// <summary>After a lost result the stream finishes the commands in flight, so that it can say exactly how many were applied.</summary>
-    private void SkipResult(CommandOutcome<TResult> outcome)
+    private void SkipResult(RequestOutcome<TResult> outcome)
     {
         lostResult ??= outcome.ToException();
         window.RemoveOldest();
@@ -170,7 +170,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
 
     private static Exception CreateExpired(ClientSession session)
     {
-        CommandOutcome<TResult> expired = new RequestOutcome<TResult>.SessionExpired(session.Id);
+        RequestOutcome<TResult> expired = new RequestOutcome<TResult>.SessionExpired(session.Id);
         return expired.ToException();
     }
 
@@ -192,9 +192,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     /// <summary>Waits until the oldest command can be sent again, or throws if its outcome is final.</summary>
     /// <param name="outcome">Its outcome, which does not say that it was applied.</param>
     /// <param name="earlierFailures">The number of its earlier attempts since the last result.</param>
-    private Task PrepareRetry(CommandOutcome<TResult> outcome, int earlierFailures)
+    private Task PrepareRetry(RequestOutcome<TResult> outcome, int earlierFailures)
     {
-        if (outcome.Other is RequestOutcome<TResult>.SessionExpired && window.CountUncertain() == 0)
+        if (outcome is RequestOutcome<TResult>.SessionExpired && window.CountUncertain() == 0)
         {
             LeaveSession();
             streams.IdleSessions.Clear();       // the others were idle for longer

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Threading;
 
@@ -54,10 +55,10 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
 
     /// <summary>Gets the oldest command's outcome, if it has one. Then call <see cref="RemoveOldest"/> or <see cref="GoBack"/>.</summary>
     /// <exception cref="Exception">The exception with which its attempt has ended.</exception>
-    public bool TryGetOutcome(out CommandOutcome<TResult> outcome)
+    public bool TryGetOutcome([NotNullWhen(true)] out RequestOutcome<TResult>? outcome)
     {
         var hasEnded = sent.TryPeek(out var oldest) && oldest.HasEnded;
-        outcome = hasEnded ? oldest!.GetOutcome() : default;
+        outcome = hasEnded ? oldest!.GetOutcome() : null;
         return hasEnded;
     }
 

@@ -20,7 +20,7 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
     public bool HasEnded => hasEnded;
 
     /// <summary>Returns the outcome of the attempt that has ended, or throws its exception.</summary>
-    public CommandOutcome<TResult> GetOutcome()
+    public RequestOutcome<TResult> GetOutcome()
     {
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
         return LastOutcome;
@@ -37,7 +37,7 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
     /// <summary>Returns the outcome for metrics. Call it before the attempt.</summary>
     public Task<RequestOutcome<TResult>> ObserveAttempt() => (observer = new()).Task;
 
-    public override void OnOutcome(CommandOutcome<TResult> outcome)
+    public override void OnOutcome(RequestOutcome<TResult> outcome)
     {
         End(outcome);
         answers.Changed.Raise();
@@ -49,16 +49,16 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
         OnOutcome(new RequestOutcome<TResult>.Unknown());
     }
 
-    protected override void OnAnswered(CommandOutcome<TResult> answer, PendingRequests table)
+    protected override void OnAnswered(RequestOutcome<TResult> answer, PendingRequests table)
     {
         IgnoreCancellation();
         End(answer);
         answers.Add(table);
     }
 
-    private void End(CommandOutcome<TResult> attemptOutcome)
+    private void End(RequestOutcome<TResult> attemptOutcome)
     {
-        observer?.SetResult(attemptOutcome.ToOutcome());
+        observer?.SetResult(attemptOutcome);
         LastOutcome = attemptOutcome;
         hasEnded = true;
     }
