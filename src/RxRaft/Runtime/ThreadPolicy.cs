@@ -17,8 +17,7 @@ namespace RxRaft;
 /// requests of many clients       the continuation thread, as one step      after 5 ms the node's thread takes them
 /// the state machine              the reader that caused the work,          a new thread reads the connection,
 ///                                otherwise the state machine's thread      and no reader is borrowed for 100 ms
-/// a single client after await    the reader that ran the state machine     the same
-/// many clients after await       the continuation thread                   the other clients move to the thread pool
+/// clients after await            the continuation thread                   the other clients move to the thread pool
 /// timers; snapshots              a thread each
 /// the leader's work              the thread pool
 /// callbacks of its token         a new thread
@@ -116,7 +115,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public void CancelLeaderWork(CancellationTokenSource source) => LostTokens.Cancel([source]);
 
-    /// <summary>Runs the state machine, and then the code of a single client, on a reader that is no longer within a step.</summary>
+    /// <summary>Runs the state machine on a reader that is no longer within a step.</summary>
     /// <returns>False if another thread has taken over its connection.</returns>
     public bool RunOnReader(ReaderThread reader)
     {
@@ -129,9 +128,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         watch.Start();
         var startedAt = Stopwatch.GetTimestamp();
         do stateMachine.RunNext(); while (stateMachine.NeedsThread && Stopwatch.GetElapsedTime(startedAt) < ReaderTimeSlice);
-        var client = HasSingleClient && !isStopped && continuations.TryDequeue(out var next) ? next : null;
         WakeThreads();
-        client?.Execute();
 
         Interlocked.Increment(ref readerProgress);
         return Interlocked.CompareExchange(ref borrowedReader, null, reader) == reader;

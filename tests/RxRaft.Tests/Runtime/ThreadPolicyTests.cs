@@ -137,26 +137,22 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
         Assert.Equal(60_000, count);
     }
 
-    [Theory]
-    [InlineData(1, Reader)]
-    [InlineData(2, ContinuationThread)]
-    public async Task Only_a_single_client_continues_on_the_reader(int clients, string thread)
+    [Fact]
+    public async Task Client_that_a_reader_answers_continues_on_the_continuation_thread()
     {
         var probe = new Probe();
-        requests.WaitingClients.Add(clients);
+        requests.WaitingClients.Add(1);
 
         await ApplyOnReader(() => policy.RunContinuation(probe));
 
-        Assert.Equal(thread, await probe.ThreadName);
+        Assert.Equal(ContinuationThread, await probe.ThreadName);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Reader_is_replaced_when_two_checks_find_it_in_the_same_work(bool isClient)
+    [Fact]
+    public async Task Reader_is_replaced_when_two_checks_find_it_in_the_same_work()
     {
         using var slow = new BlockingWork();
-        var keepsReading = ApplyOnReader(isClient ? () => Continue(slow.Run) : slow.Run);
+        var keepsReading = ApplyOnReader(slow.Run);
         slow.WaitUntilStarted();
 
         checks.Run(1);
@@ -172,31 +168,19 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     public async Task No_reader_is_borrowed_for_100_ms_after_a_stall()
     {
         using var slow = new BlockingWork();
-        _ = ApplyOnReader(() => Continue(slow.Run));
+        var stalled = ApplyOnReader(slow.Run);
         slow.WaitUntilStarted();
         var during = new Probe();
 
-        checks.Run(2 + 19);
+        checks.Run(2);
+        slow.Release();
+        await stalled;
+        checks.Run(19);
         await ApplyOnReader(during.Execute);
         Assert.Equal(StateMachineThread, await during.ThreadName);
 
         checks.Run(1);
         await EventuallyRunsOn(Reader, probe => ApplyOnReader(probe.Execute));
-        slow.Release();
-    }
-
-    [Fact]
-    public async Task Client_that_blocks_a_reader_can_wait_for_its_next_answer()
-    {
-        using var answered = new ManualResetEventSlim();
-
-        await ApplyOnReader(() => Continue(() =>
-        {
-            policy.StateMachine.Schedule(() => Continue(answered.Set));
-            Assert.True(answered.Wait(Timeout));
-        }));
-
-        Assert.True(answered.IsSet);
     }
 
     [Fact]
@@ -288,11 +272,13 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_on_a_reader_can_wait_until_the_node_has_stopped()
+    public async Task Client_can_wait_until_the_node_has_stopped()
     {
-        Assert.False(await ApplyOnReader(() => Continue(() => Assert.True(policy.StopAsync().Wait(Timeout)))));
+        var hasStopped = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        Assert.Equal(1, replacedReaders);
+        Continue(() => hasStopped.SetResult(policy.StopAsync().Wait(Timeout)));
+
+        Assert.True(await hasStopped.Task.WaitAsync(Timeout));
     }
 
     [Theory]
