@@ -40,12 +40,9 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private readonly DedicatedThreadScheduler nodeThread, timerThread, snapshotThread;
     private readonly WorkerThread stateMachineThread, continuationThread;
     private readonly StallWatch watch;
-    private readonly SharedCounter continuationProgress = new();
+    private readonly StallDetector readerStall = new(), continuationStall = new();
 
     private ReaderThread? borrowedReader;
-    private long readerProgress;
-    private (long? Reader, long? Continuations) progressAtLastCheck;        // null where nothing waited
-    private long continuationsStalledAt = -1;
     private volatile int remainingReaderPause;
     private volatile bool isStopped;
     private bool isFlushInPool;
@@ -89,8 +86,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     private bool HasSingleClient => requests.WaitingClients.Value <= 1;
 
-    private bool IsContinuationThreadBlocked => isStopped
-        || (Volatile.Read(ref continuationsStalledAt) is >= 0 and var at && at == continuationProgress.Value);
+    private bool IsContinuationThreadBlocked => isStopped || continuationStall.IsStalled;
 
     public void OnRequestQueued()
     {
@@ -130,7 +126,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         do stateMachine.RunNext(); while (stateMachine.NeedsThread && Stopwatch.GetElapsedTime(startedAt) < ReaderTimeSlice);
         WakeThreads();
 
-        Interlocked.Increment(ref readerProgress);
+        readerStall.OnProgress();
         return Interlocked.CompareExchange(ref borrowedReader, null, reader) == reader;
     }
 
@@ -186,12 +182,11 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         while (continuations.TryDequeue(out var continuation))
         {
             continuation.Execute();
-            continuationProgress.Add(1);
+            continuationStall.OnProgress();
         }
 
         if (!requests.IsEmpty) FlushRequests();
-        continuationProgress.Add(1);
-        Volatile.Write(ref continuationsStalledAt, -1);
+        continuationStall.OnProgress();
         if (!continuations.IsEmpty) continuationThread.Wake();
     }
 
@@ -220,26 +215,22 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     /// <returns>Whether something is left to watch.</returns>
     private bool CheckForStalls()
     {
-        var before = progressAtLastCheck;
-        (long? Reader, long? Continuations) now = (
-            Reader: Volatile.Read(ref borrowedReader) is null ? null : Volatile.Read(ref readerProgress),
-            Continuations: continuations.IsEmpty ? null : continuationProgress.Value);
-        progressAtLastCheck = now;
+        var isReaderBorrowed = Volatile.Read(ref borrowedReader) is not null;
+        var areClientsWaiting = !continuations.IsEmpty;
 
         if (remainingReaderPause > 0) remainingReaderPause--;
-        if (now.Reader is not null && now.Reader == before.Reader)
-        {
-            remainingReaderPause = ReaderPauseChecks;
-            Interlocked.Exchange(ref borrowedReader, null)?.Replace();
-        }
-        if (now.Continuations is { } progress && progress == before.Continuations)
-        {
-            Interlocked.Exchange(ref continuationsStalledAt, progress);
-            continuationThread.Wake();      // so that the stall ends even if the thread was only late
-        }
+        if (readerStall.Check(hasWork: isReaderBorrowed)) ReplaceStalledReader();
+        if (continuationStall.Check(hasWork: areClientsWaiting)) continuationThread.Wake();     // ends the stall if it was only late
 
         WakeThreads();
         if (!requests.IsEmpty) FlushRequests();
-        return now is not (null, null) || remainingReaderPause > 0;
+        return isReaderBorrowed || areClientsWaiting || remainingReaderPause > 0;
+    }
+
+    private void ReplaceStalledReader()
+    {
+        remainingReaderPause = ReaderPauseChecks;
+        Interlocked.Exchange(ref borrowedReader, null)?.Replace();
+        readerStall.OnProgress();
     }
 }
