@@ -11,7 +11,7 @@ internal static class BackupFile
 {
     internal const int HeaderLength = 24;
 
-    private const uint Version = 4;
+    private const uint Version = 5;
     private const string Advice = "copy it again, or use another backup", Upgrade = "use the version of RxRaft that wrote it";
 
     private static ReadOnlySpan<byte> Magic => "RaftBack"u8;

@@ -108,15 +108,11 @@ public sealed class PackedCommandsTests
     }
 
     [Theory, MemberData(nameof(Seeds))]
-    public void Write_to_the_disk_is_shorter_and_has_the_same_entries(int seed)
+    public void Write_to_the_disk_has_the_same_bytes(int seed)
     {
         var entries = CreateEntries(seed, 2_000);
 
-        var packed = Write(entries);
-
-        var (read, _) = Assert.IsType<LogRecord.Change>(new StorageByteReader(packed, "log", 0).ReadRecord());
-        Assert.Equal(entries, read.Entries);
-        Assert.True(packed.Length < Write([.. entries]).Length);
+        Assert.Equal(Write([.. entries]), Write(entries));
 
         static byte[] Write(LogEntries entries)
         {

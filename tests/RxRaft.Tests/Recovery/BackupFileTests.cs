@@ -45,9 +45,9 @@ public sealed class BackupFileTests
     public async Task Newer_format_is_not_called_damaged()
     {
         var bytes = await CreateBytes();
-        BackupFile.CreateHeader(bytes.Length, version: 5).CopyTo(bytes, 0);
+        BackupFile.CreateHeader(bytes.Length, version: 6).CopyTo(bytes, 0);
 
-        Assert.StartsWith("b has format 5", Reject(bytes));
+        Assert.StartsWith("b has format 6", Reject(bytes));
     }
 
     [Fact]

@@ -50,28 +50,16 @@ internal static class LogDecoding
         if (lastKept.Value > ulong.MaxValue - (ulong)count) throw bytes.CreateException($"{count} entries after {lastKept}");
 
         var entries = new LogEntry[count];
-        for (var i = 0; i < count; i++) entries[i] = bytes.ReadEntry(lastKept + (i + 1), earlier: entries.AsSpan(0, i));
+        for (var i = 0; i < count; i++) entries[i] = bytes.ReadEntry(lastKept + (i + 1));
         var snapshot = file.Map(snapshotFile => snapshotFile.Snapshot);
         var lastLog  = new LogPosition(lastTerm, lastKept + count);
         return new(new(term, vote, snapshot, start, lastKept, entries.AsSeq(), lastLog) { Metadata = metadata }, file);
     }
 
-    /// <param name="earlier">The entries before it in the same change.</param>
-    private static LogEntry ReadEntry(this StorageByteReader bytes, LogIndex index, ReadOnlySpan<LogEntry> earlier)
+    private static LogEntry ReadEntry(this StorageByteReader bytes, LogIndex index)
     {
-        var kind = bytes.ReadByte();
-        if (kind is not (LogEncoding.PackedCommand or LogEncoding.PackedKeyedCommand))
-        {
-            var payload = bytes.ReadPayload(kind);
-            return new(new(new Term(bytes.ReadVarint()), index), payload);
-        }
-
-        if (earlier is not [.., { Term: var term, Payload: Payload.Command previous }])
-            throw bytes.CreateException("a packed command that does not follow a command");
-
-        IdempotencyKey? key = kind == LogEncoding.PackedKeyedCommand ? bytes.ReadKey() : null;
-        var request = PackedCommands.GetRequest(previous, 0);
-        return new(new(term, index), new Payload.Command(request, previous.FirstUnanswered, bytes.ReadBlock()) { Key = key });
+        var payload = bytes.ReadPayload(kind: bytes.ReadByte());
+        return new(new(new Term(bytes.ReadVarint()), index), payload);
     }
 
     private static Payload ReadPayload(this StorageByteReader bytes, byte kind) => kind switch

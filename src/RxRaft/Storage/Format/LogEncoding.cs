@@ -10,7 +10,7 @@ internal static class LogEncoding
 
     /// <summary>The first byte of an entry: its kind.</summary>
     public const byte Noop = 0, Command = 1, OpenSession = 2, Configure = 3, CheckState = 4, TimedCommand = 5, KeyedCommand = 6,
-        OpenOrderedSession = 7, ClockTick = 8, PackedCommand = 9, PackedKeyedCommand = 10, ClaimStream = 11;
+        OpenOrderedSession = 7, ClockTick = 8, ClaimStream = 9;
 
     private const int MaxStackBytes = 256;
 
@@ -67,13 +67,13 @@ internal static class LogEncoding
     private static void Write(this StorageByteWriter buffer, EntryRun run)
     {
         buffer.Write(run.First);
-        if (run.Packed is not { } packed) return;
+        if (run is not ({ Payload: Payload.Command first }, { } packed)) return;
 
         for (var i = 0; i < packed.Count; i++)
         {
-            if (packed.GetKey(i) is { } key) buffer.WriteKind(PackedKeyedCommand).Write(key);
-            else buffer.WriteKind(PackedCommand);
-            buffer.WriteBlock(packed[i].Span);
+            buffer.WriteCommandKind(TimeSpan.Zero, wallClock: 0, packed.GetKey(i))
+                .Write(PackedCommands.GetRequest(first, i)).WriteNumber(first.FirstUnanswered).WriteBlock(packed[i].Span);
+            buffer.WriteVarint(run.First.Term.Value);
         }
     }
 

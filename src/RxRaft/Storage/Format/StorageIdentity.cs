@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// <summary>The identity file: the cluster and node to which a storage belongs. It is created before anything is written.</summary>
 internal static class StorageIdentity
 {
-    public const uint Version = 5;
+    public const uint Version = 6;
 
     private const ulong Magic = 0x6B73694474666152;     // "RaftDisk"
 

@@ -18,17 +18,4 @@ public sealed class LogEncodingTests
         var (read, _) = Assert.IsType<LogRecord.Change>(new StorageByteReader(buffer.Written.ToArray(), "log", 0).ReadRecord());
         Assert.Equal(entries, read.Entries);
     }
-
-    [Fact]
-    public void Packed_command_without_a_command_before_it_is_corrupt()
-    {
-        var noop = new LogEntry(new(new(1), new(1)), Payload.Noop.Instance);
-        var buffer = new StorageByteWriter();
-        buffer.WriteChange(new(new(1), None, None, LogPosition.Zero, LogIndex.Zero, Seq1(noop), noop.Position), None);
-
-        buffer.Written[^2] = LogEncoding.PackedCommand;
-
-        var reader = new StorageByteReader(buffer.Written.ToArray(), "log", 0);
-        Assert.Contains("does not follow a command", Assert.Throws<StorageCorruptionException>(reader.ReadRecord).Message);
-    }
 }
