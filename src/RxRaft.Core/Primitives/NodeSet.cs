@@ -6,128 +6,78 @@ namespace RxRaft.Protocol;
 
 /// <summary>An immutable set of node ids in ascending order, compared by its items. The default value is empty.</summary>
 /// <remarks>
-/// It replaces <c>Set&lt;NodeId&gt;</c> of LanguageExt, whose first comparison starts a scan of all types: see
-/// <see cref="Ascending{T}"/>. A cluster has few nodes, so the ids are in one array, which each change copies.
+/// A thin wrapper over a <c>Set</c> of LanguageExt, to match <see cref="NodeMap{T}"/>. With an explicit order, that set prints only its
+/// size, and a collection expression with items would create an empty one.
 /// </remarks>
 [Experimental("RXRAFT001")]
 [CollectionBuilder(typeof(NodeSet), nameof(Of))]
 public readonly struct NodeSet : IReadOnlyCollection<NodeId>, IEquatable<NodeSet>
 {
-    private readonly NodeId[]? ids;
+    private readonly Set<Ascending<NodeId>, NodeId> ids;
 
-    private NodeSet(NodeId[] ids) => this.ids = ids;
+    private NodeSet(Set<Ascending<NodeId>, NodeId> ids) => this.ids = ids;
 
     /// <summary>The set without ids.</summary>
     public static NodeSet Empty => default;
 
     /// <inheritdoc/>
-    public int Count => Ids.Length;
+    public int Count => ids.Count;
 
     /// <summary>Whether it has no ids.</summary>
     public bool IsEmpty => Count == 0;
 
-    private NodeId[] Ids => ids ?? [];
-
     /// <summary>Creates a set. An id may be given more than once.</summary>
-    public static NodeSet Of(params ReadOnlySpan<NodeId> ids)
-    {
-        var set = Empty;
-        foreach (var id in ids) set = set.Add(id);
-        return set;
-    }
+    public static NodeSet Of(params ReadOnlySpan<NodeId> ids) => From(ids.ToArray());
 
     /// <inheritdoc cref="Of"/>
-    public static NodeSet From(IEnumerable<NodeId> ids) => Empty.Union(ids);
+    public static NodeSet From(IEnumerable<NodeId> ids) => new(new Set<Ascending<NodeId>, NodeId>(ids));
 
     /// <summary>Whether the id is in the set.</summary>
-    public bool Contains(NodeId id) => CountBelow(id) is var position && position < Count && Ids[position] == id;
+    public bool Contains(NodeId id) => ids.Contains(id);
 
     /// <summary>Returns the set with the id, which may already be in it.</summary>
-    public NodeSet Add(NodeId id)
-    {
-        if (Contains(id)) return this;
-
-        var position = CountBelow(id);
-        var added = new NodeId[Count + 1];
-        System.Array.Copy(Ids, added, position);
-        added[position] = id;
-        System.Array.Copy(Ids, position, added, position + 1, Count - position);
-        return new(added);
-    }
+    public NodeSet Add(NodeId id) => new(ids.TryAdd(id));
 
     /// <summary>Returns the set without the id, which need not be in it.</summary>
-    public NodeSet Remove(NodeId id) => Contains(id) ? Except(Of(id)) : this;
+    public NodeSet Remove(NodeId id) => new(ids.Remove(id));
 
     /// <summary>Returns the ids that are in either.</summary>
     public NodeSet Union(NodeSet others) => others.Fold(this, static (set, id) => set.Add(id));
 
     /// <inheritdoc cref="Union(NodeSet)"/>
-    public NodeSet Union(IEnumerable<NodeId> others)
-    {
-        var set = this;
-        foreach (var id in others) set = set.Add(id);
-        return set;
-    }
+    public NodeSet Union(IEnumerable<NodeId> others) => Union(From(others));
 
     /// <summary>Returns the ids that are in both.</summary>
-    public NodeSet Intersect(IEnumerable<NodeId> others) => Filter(From(others).Contains);
+    public NodeSet Intersect(IEnumerable<NodeId> others) => new(ids.Intersect(From(others).ids));
 
     /// <summary>Returns the ids that are not among the others.</summary>
-    public NodeSet Except(IEnumerable<NodeId> others)
-    {
-        var removed = From(others);
-        return Filter(id => !removed.Contains(id));
-    }
+    public NodeSet Except(IEnumerable<NodeId> others) => new(ids.Except(others));
 
     /// <summary>Returns the ids that satisfy a condition.</summary>
-    public NodeSet Filter(Func<NodeId, bool> condition)
-    {
-        var set = Empty;
-        foreach (var id in Ids)
-            if (condition(id)) set = set.Add(id);
-        return set;
-    }
+    public NodeSet Filter(Func<NodeId, bool> condition) => new(ids.Filter(condition));
 
     /// <summary>Whether any id satisfies a condition.</summary>
-    public bool Exists(Func<NodeId, bool> condition)
-    {
-        foreach (var id in Ids)
-            if (condition(id)) return true;
-        return false;
-    }
+    public bool Exists(Func<NodeId, bool> condition) => ids.Exists(condition);
 
     /// <summary>Combines the ids in ascending order.</summary>
-    public TState Fold<TState>(TState state, Func<TState, NodeId, TState> combine)
-    {
-        foreach (var id in Ids) state = combine(state, id);
-        return state;
-    }
+    public TState Fold<TState>(TState state, Func<TState, NodeId, TState> combine) => ids.Fold(state, combine);
 
-    /// <summary>Enumerates the ids in ascending order, without an allocation.</summary>
-    public ReadOnlySpan<NodeId>.Enumerator GetEnumerator() => new ReadOnlySpan<NodeId>(ids).GetEnumerator();
+    /// <summary>Enumerates the ids in ascending order.</summary>
+    public IEnumerator<NodeId> GetEnumerator() => ids.GetEnumerator();
 
-    IEnumerator<NodeId> IEnumerable<NodeId>.GetEnumerator() => ((IEnumerable<NodeId>)Ids).GetEnumerator();
-
-    IEnumerator IEnumerable.GetEnumerator() => Ids.GetEnumerator();
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <inheritdoc/>
-    public bool Equals(NodeSet other)
-    {
-        if (Count != other.Count) return false;
-
-        for (var position = 0; position < Count; position++)
-            if (Ids[position] != other.Ids[position]) return false;
-        return true;
-    }
+    public bool Equals(NodeSet other) => Count == other.Count && ids.ForAll(other.Contains);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is NodeSet other && Equals(other);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => Fold(0, static (hash, id) => unchecked((hash * 31) + id.GetHashCode()));
+    public override int GetHashCode() => ids.GetHashCode();
 
     /// <summary>Returns a text like <c>[S1, S2]</c>.</summary>
-    public override string ToString() => $"[{string.Join(", ", Ids)}]";
+    public override string ToString() => $"[{string.Join(", ", ids)}]";
 
     /// <summary>Whether both have the same ids.</summary>
     public static bool operator ==(NodeSet left, NodeSet right) => left.Equals(right);
@@ -137,11 +87,4 @@ public readonly struct NodeSet : IReadOnlyCollection<NodeId>, IEquatable<NodeSet
 
     /// <summary>Copies a set of LanguageExt.</summary>
     public static implicit operator NodeSet(Set<NodeId> ids) => From(ids);
-
-    private int CountBelow(NodeId id)
-    {
-        var position = 0;
-        while (position < Count && Ids[position] < id) position++;
-        return position;
-    }
 }
