@@ -25,7 +25,7 @@ internal sealed class ShutdownTransfer(
     {
         using var timeout = new LinkedTimeout(maxDuration, time, cancellationToken);
         await WaitForPendingTransferAsync(timeout.Token).ConfigureAwait(false);
-        for (var tried = NodeSet.Empty; SelectTarget(getState(), tried).Case is NodeId target; tried = tried.Add(target))
+        for (var tried = NodeSet.Empty; SelectTarget(getState(), tried).Case is NodeId target; tried = tried.TryAdd(target))
             if (await TryTransferToAsync(target, timeout.Token).ConfigureAwait(false)) return;
     }
 
@@ -51,7 +51,7 @@ internal sealed class ShutdownTransfer(
     /// None if this node is not the leader, if all voters were tried, or if the leader has no contact to a quorum, which could
     /// not elect another leader.
     /// </returns>
-    internal static Option<NodeId> SelectTarget(NodeState state, NodeSet tried) =>
+    internal static Option<NodeId> SelectTarget(NodeState state, Set<Ascending<NodeId>, NodeId> tried) =>
         state.Role is Role.Leader leader && state.Now - leader.LastQuorumContact < state.Settings.MinElectionTimeout
             ? toSeq(leader.Followers.AsEnumerable()
                 .Where(follower => follower.Value is not FollowerProgress.Excluded

@@ -87,7 +87,7 @@ public sealed record NodeStatus
         AppliedIndex    = state.LastApplied,
         SnapshotIndex   = state.Snapshot.LastIncluded.Index,
         MatchIndexes    = state.Role is Protocol.Role.Leader leader
-            ? leader.Followers.Map(follower => follower.MatchIndex).ToValueDictionary()
+            ? leader.Followers.Select(follower => follower.MatchIndex).ToValueDictionary()
             : NoMatchIndexes,
         Alarms          = state.Alarms.ToValueList(),
         FailureTolerance = Protocol.FailureTolerance.Of(state).Map(tolerance => tolerance.Current),

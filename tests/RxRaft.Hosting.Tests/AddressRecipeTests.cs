@@ -10,7 +10,8 @@ public sealed class AddressRecipeTests : IDisposable
     private static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3), S4 = new(4);
 
     private readonly MovableHosts hosts = new();
-    private readonly NodeMap<string> first = Map((S1, CreateAddress()), (S2, CreateAddress()), (S3, CreateAddress()));
+    private readonly Map<Ascending<NodeId>, NodeId, string> first =
+        NodeMap.Of((S1, CreateAddress()), (S2, CreateAddress()), (S3, CreateAddress()));
     private readonly string address = CreateAddress();
 
     [Fact]
@@ -25,7 +26,7 @@ public sealed class AddressRecipeTests : IDisposable
         hosts.Stop(S1, S2, S3, S4);
         await hosts.Start(S1, first);
         await hosts.Start(S2, first);
-        await hosts.Start(S4, Map((S4, address)));
+        await hosts.Start(S4, NodeMap.Of((S4, address)));
 
         await hosts.WriteAtEveryNode();
     }
@@ -63,7 +64,7 @@ public sealed class AddressRecipeTests : IDisposable
     {
         await hosts.StartAll(first);
         hosts.Stop(S1, S2, S3);
-        var moved = Map((S1, first[S2]), (S2, first[S1]), (S3, address));
+        var moved = NodeMap.Of((S1, first[S2]), (S2, first[S1]), (S3, address));
 
         await hosts.StartAll(moved);
 
@@ -134,7 +135,7 @@ public sealed class AddressRecipeTests : IDisposable
 
     private async Task StartAndAdd(NodeId id)
     {
-        await hosts.Start(id, Map((id, address)), "Join=true");
+        await hosts.Start(id, NodeMap.Of((id, address)), "Join=true");
         await hosts.AtLeader(leader => leader.ChangeMembershipAsync(new MembershipChange.Add(id) { Address = address }));
     }
 }

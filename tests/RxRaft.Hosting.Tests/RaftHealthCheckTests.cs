@@ -148,7 +148,7 @@ public sealed class RaftHealthCheckTests
     [Fact]
     public void Learner_is_degraded()
     {
-        var members = new ClusterConfiguration.Simple(Set(new NodeId(2)), Set(new NodeId(1)));
+        var members = new ClusterConfiguration.Simple(NodeSet.Of(new NodeId(2)), NodeSet.Of(new NodeId(1)));
         var learner = FoundedCluster.Boot(new NodeId(1), members, ProtocolSettings.Paper).State;
 
         Assert.Equal("S1 is a learner, and counts in no quorum", RaftHealthCheck.FindProblem(learner, TimeSpan.Zero, new()));

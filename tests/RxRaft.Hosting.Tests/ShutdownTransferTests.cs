@@ -145,7 +145,7 @@ public sealed class ShutdownTransferTests
     private static List<ulong> SelectTargets(NodeState state)
     {
         var targets = new List<ulong>();
-        while (ShutdownTransfer.SelectTarget(state, toSet(targets.Select(id => new NodeId(id)))).Case is NodeId target)
+        while (ShutdownTransfer.SelectTarget(state, NodeSet.From(targets.Select(id => new NodeId(id)))).Case is NodeId target)
             targets.Add(target.Value);
         return targets;
     }
@@ -155,11 +155,11 @@ public sealed class ShutdownTransferTests
     private static NodeState CreateLeader(params (ulong Id, FollowerProgress Progress)[] followers)
     {
         var configuration = new ClusterConfiguration.Simple(
-            toSet(new ulong[] { 1, 2, 3, 4, 5 }.Select(id => new NodeId(id))), Set(new NodeId(6)));
+            NodeSet.From(new ulong[] { 1, 2, 3, 4, 5 }.Select(id => new NodeId(id))), NodeSet.Of(new NodeId(6)));
         return FoundedCluster.Boot(new NodeId(1), configuration, ProtocolSettings.Paper).State with
         {
             Role = new Role.Leader(
-                toMap(followers.Select(follower => (new NodeId(follower.Id), follower.Progress))), [], MonotonicTime.Zero,
+                NodeMap.From(followers.Select(follower => (new NodeId(follower.Id), follower.Progress))), [], MonotonicTime.Zero,
                 IsConfirmed: true, MonotonicTime.Zero, new LogIndex(1), LeaderRequests.Empty),
         };
     }

@@ -25,7 +25,7 @@ internal sealed class LocalNode : IAsyncDisposable
     private readonly CancellationTokenSource stopping = new();
     private readonly Seq<EventLine> firstEvents;
     private LatestStep? latestStep;
-    private NodeMap<PeerConnection> connections = NodeMap.Empty<PeerConnection>();
+    private Map<Ascending<NodeId>, NodeId, PeerConnection> connections = NodeMap.Empty<PeerConnection>();
 
     private sealed record LatestStep(NodeState State, TimeSpan At);
 

@@ -12,12 +12,12 @@ namespace RxRaft.Samples;
 /// <param name="ConfiguredNodes">The nodes in the options, members or not.</param>
 /// <param name="Transport">The counters of the transport.</param>
 internal sealed record NodeStatus(
-    TimeSpan At, NodeState State, TimeSpan SinceStep, long Count, NodeMap<PeerConnection> Connections,
+    TimeSpan At, NodeState State, TimeSpan SinceStep, long Count, Map<Ascending<NodeId>, NodeId, PeerConnection> Connections,
     Seq<NodeId> ConfiguredNodes, TransportCounters Transport)
 {
     /// <summary>All nodes that this node knows, itself included, in the order of their ids.</summary>
     public Seq<NodeId> Nodes =>
-        toSeq(NodeSet.From(ConfiguredNodes.Concat(toSeq(Connections.Keys))).Union(State.Configuration.Members)).Strict();
+        toSeq(NodeSet.From(ConfiguredNodes.Concat(toSeq(Connections.Keys))).TryAddRange(State.Configuration.Members)).Strict();
 
     /// <summary>The countdowns of the node, the most important first.</summary>
     public Seq<Countdown> Countdowns => Countdown.For(State, deadline => deadline - State.Now - SinceStep);

@@ -6,15 +6,15 @@ namespace RxRaft.Samples;
 internal readonly record struct PeerConnection(bool Outbound, bool Inbound)
 {
     /// <summary>Returns the connections by peer after an event of the transport.</summary>
-    public static NodeMap<PeerConnection> Update(
-        NodeMap<PeerConnection> connections, TransportEvent transportEvent) => transportEvent switch
+    public static Map<Ascending<NodeId>, NodeId, PeerConnection> Update(
+        Map<Ascending<NodeId>, NodeId, PeerConnection> connections, TransportEvent transportEvent) => transportEvent switch
         {
             TransportEvent.Connected e => Set(connections, e.Peer, e.Direction, isConnected: true),
             TransportEvent.Disconnected e => Set(connections, e.Peer, e.Direction, isConnected: false),
             _ => connections,
         };
 
-    public static PeerConnection Get(NodeMap<PeerConnection> connections, NodeId peer) =>
+    public static PeerConnection Get(Map<Ascending<NodeId>, NodeId, PeerConnection> connections, NodeId peer) =>
         connections.Find(peer).IfNone(default(PeerConnection));
 
     public override string ToString() => (Outbound, Inbound) switch
@@ -25,8 +25,8 @@ internal readonly record struct PeerConnection(bool Outbound, bool Inbound)
         _ => "down",
     };
 
-    private static NodeMap<PeerConnection> Set(
-        NodeMap<PeerConnection> connections, NodeId peer, ConnectionDirection direction, bool isConnected)
+    private static Map<Ascending<NodeId>, NodeId, PeerConnection> Set(
+        Map<Ascending<NodeId>, NodeId, PeerConnection> connections, NodeId peer, ConnectionDirection direction, bool isConnected)
     {
         var connection = Get(connections, peer);
         return connections.AddOrUpdate(peer, direction == ConnectionDirection.Outbound

@@ -77,7 +77,7 @@ internal static class MomentViews
         };
     }
 
-    private static string CountVotes(NodeMap<bool> votes, string noun) =>
+    private static string CountVotes(LanguageExt.Map<Ascending<NodeId>, NodeId, bool> votes, string noun) =>
         votes.Values.Count(isGranted => isGranted) is var count && count == 1 ? $"1 {noun}" : $"{count} {noun}s";
 
     private static MessageView CreateMessage(MessageInFlight flight, TimeSpan time, bool hasTooltip)

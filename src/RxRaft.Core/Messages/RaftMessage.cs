@@ -51,7 +51,8 @@ public abstract record RaftMessage
     /// <param name="ListedMembers">The members with which the sender was started. Empty if it only announces a restart.</param>
     /// <param name="Reached">The nodes that have answered the sender recently.</param>
     /// <remarks>§4.4.</remarks>
-    public sealed record Discover(Term Term, bool IsBlank, ClusterConfiguration ListedMembers, NodeSet Reached) : RaftMessage(Term);
+    public sealed record Discover(
+        Term Term, bool IsBlank, ClusterConfiguration ListedMembers, Set<Ascending<NodeId>, NodeId> Reached) : RaftMessage(Term);
 
     /// <summary>The reply to a <see cref="Discover"/>.</summary>
     /// <param name="Term">The sender's term. The receiver ignores it.</param>

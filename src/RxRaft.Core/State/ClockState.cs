@@ -8,7 +8,8 @@ namespace RxRaft.Protocol;
 /// <param name="LastTimerEntry">The last entry that the node has appended for timers, as leader.</param>
 /// <param name="Peers">The latest reading of each other voter's wall clock.</param>
 [Experimental("RXRAFT001")]
-public sealed record ClockState(Option<TimeSpan> WallClockStart, LogPosition LastTimerEntry, NodeMap<PeerClock> Peers)
+public sealed record ClockState(
+    Option<TimeSpan> WallClockStart, LogPosition LastTimerEntry, Map<Ascending<NodeId>, NodeId, PeerClock> Peers)
 {
     /// <summary>The state of a node without a wall clock, at its start.</summary>
     public static readonly ClockState Initial = new(None, LogPosition.Zero, []);

@@ -14,13 +14,13 @@ public abstract record ClusterConfiguration
     /// Members that receive the log but do not vote (§4.2.1, non-voting members). No node is both voter and learner.
     /// </param>
     [Experimental("RXRAFT001")]
-    public sealed record Simple(NodeSet Voters, NodeSet Learners) : ClusterConfiguration
+    public sealed record Simple(Set<Ascending<NodeId>, NodeId> Voters, Set<Ascending<NodeId>, NodeId> Learners) : ClusterConfiguration
     {
         /// <summary>The voters as the set that the algorithm uses.</summary>
-        public new NodeSet Voters { get; init; } = Voters;
+        public new Set<Ascending<NodeId>, NodeId> Voters { get; init; } = Voters;
 
         /// <summary>The learners as the set that the algorithm uses.</summary>
-        public new NodeSet Learners { get; init; } = Learners;
+        public new Set<Ascending<NodeId>, NodeId> Learners { get; init; } = Learners;
     }
 
     /// <summary>
@@ -32,10 +32,12 @@ public abstract record ClusterConfiguration
     /// <param name="Learners">The learners of the new configuration. They may be old voters, but not new voters.</param>
     /// <remarks>§4.3.</remarks>
     [Experimental("RXRAFT001")]
-    public sealed record Joint(NodeSet OldVoters, NodeSet NewVoters, NodeSet Learners) : ClusterConfiguration
+    public sealed record Joint(
+        Set<Ascending<NodeId>, NodeId> OldVoters, Set<Ascending<NodeId>, NodeId> NewVoters, Set<Ascending<NodeId>, NodeId> Learners)
+        : ClusterConfiguration
     {
         /// <summary>The learners of the new configuration, also those that are old voters.</summary>
-        public new NodeSet Learners { get; init; } = Learners;
+        public new Set<Ascending<NodeId>, NodeId> Learners { get; init; } = Learners;
     }
 
     /// <summary>
@@ -97,7 +99,7 @@ public abstract record ClusterConfiguration
     });
 
     /// <summary><see cref="Members"/> for the algorithm, without a copy.</summary>
-    internal NodeSet MemberSet => this switch
+    internal Set<Ascending<NodeId>, NodeId> MemberSet => this switch
     {
         Simple simple => simple.Voters.Union(simple.Learners),
         Joint joint => joint.OldVoters.Union(joint.NewVoters).Union(joint.Learners),
@@ -109,7 +111,7 @@ public abstract record ClusterConfiguration
     /// For each node that has answered, whether it granted its vote. Votes of nodes that are not voters are ignored.
     /// </param>
     [Experimental("RXRAFT001")]
-    public VoteResult CountVotes(NodeMap<bool> votes) => this switch
+    public VoteResult CountVotes(Map<Ascending<NodeId>, NodeId, bool> votes) => this switch
     {
         Simple simple => Quorum.CountVotes(simple.Voters, votes),
         Joint joint => Quorum.Combine(Quorum.CountVotes(joint.OldVoters, votes), Quorum.CountVotes(joint.NewVoters, votes)),
@@ -144,11 +146,11 @@ public abstract record ClusterConfiguration
         _ => throw Unreachable.Case(this),
     };
 
-    private static NodeSet AddDistinct(NodeSet voters, NodeId voter) =>
+    private static Set<Ascending<NodeId>, NodeId> AddDistinct(Set<Ascending<NodeId>, NodeId> voters, NodeId voter) =>
         voters.Contains(voter)
             ? throw new ArgumentException($"The voters contain {voter} twice: each node must have its own id", nameof(voters))
-            : voters.Add(voter);
+            : voters.TryAdd(voter);
 
-    private static string FormatLearners(NodeSet learners) =>
+    private static string FormatLearners(Set<Ascending<NodeId>, NodeId> learners) =>
         learners.IsEmpty ? "" : $", learners {TextFormat.Nodes(learners)}";
 }

@@ -12,7 +12,8 @@ namespace RxRaft.Protocol;
 /// </param>
 [Experimental("RXRAFT001")]
 public sealed record ClusterMetadata(
-    int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, NodeMap<DiskId> Disks, NodeSet Removed)
+    int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<Ascending<NodeId>, NodeId, DiskId> Disks,
+    Set<Ascending<NodeId>, NodeId> Removed)
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
     /// <remarks>
@@ -28,10 +29,10 @@ public sealed record ClusterMetadata(
     public int FeatureLevel { get; init; } = 1;
 
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
-    public NodeMap<string> Addresses { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, string> Addresses { get; init; } = [];
 
     /// <summary>The members whose address has changed, or was set by an operator.</summary>
-    public NodeMap<AddressChange> AddressChanges { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, AddressChange> AddressChanges { get; init; } = [];
 
     /// <summary>What waits since a restore or recovery.</summary>
     public ClusterPauses Pauses { get; init; }

@@ -48,7 +48,7 @@ internal static class ConfigurationFactory
         foreach (var node in nodes)
         {
             if (seen.Contains(node)) return $"{name} contain {node} twice";
-            seen = seen.Add(node);
+            seen = seen.TryAdd(node);
         }
 
         return None;

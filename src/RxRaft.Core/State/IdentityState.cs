@@ -11,13 +11,13 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
     public (MonotonicTime At, TimeSpan LeaseDuration) TimeoutChange { get; init; }
 
     /// <summary>When the rejection of each node was last reported.</summary>
-    public NodeMap<MonotonicTime> ReportedRejections { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, MonotonicTime> ReportedRejections { get; init; } = [];
 
     /// <summary>When the alarm <see cref="AlarmKind.IdentityRejected"/> ends, unless the node is rejected again.</summary>
     public MonotonicTime AlarmEnd { get; init; } = MonotonicTime.Never;
 
     /// <summary>The addresses of voters whose disks were replaced by entries that this node lacks.</summary>
-    public NodeMap<string> ReplacedVoters { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, string> ReplacedVoters { get; init; } = [];
 
     /// <summary>What the node says about itself.</summary>
     public NodeInfo Info => Stored.Info;
@@ -36,7 +36,7 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
 public sealed record DiscoveryState(ClusterConfiguration ListedMembers, MonotonicTime Deadline)
 {
     /// <summary>The nodes that have answered within about the maximum election timeout.</summary>
-    public NodeMap<DiscoveredNode> Nodes { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, DiscoveredNode> Nodes { get; init; } = [];
 
     /// <summary>An operator's request to bootstrap a cluster, and the time until which further nodes may answer.</summary>
     public Option<(RequestId Request, MonotonicTime Deadline)> Bootstrap { get; init; }

@@ -20,7 +20,7 @@ public sealed record LeaderRequests(
     public static readonly LeaderRequests Empty = new([], [], None, None, Round.Zero);
 
     /// <summary>For each target of a transfer that the leader has started by itself, when it may try that target again.</summary>
-    public NodeMap<MonotonicTime> TransferRetryTimes { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, MonotonicTime> TransferRetryTimes { get; init; } = [];
 
     /// <summary>The conditions that the members must meet before a level rises; null if none can rise.</summary>
     public LevelCheck? LevelCheck { get; init; }
@@ -65,7 +65,8 @@ public abstract record ReadRequest
 /// </param>
 /// <remarks>§4.</remarks>
 [Experimental("RXRAFT001")]
-public sealed record PendingMembershipChange(RequestId Request, NodeSet Voters, NodeSet Learners, MonotonicTime Deadline)
+public sealed record PendingMembershipChange(
+    RequestId Request, Set<Ascending<NodeId>, NodeId> Voters, Set<Ascending<NodeId>, NodeId> Learners, MonotonicTime Deadline)
 {
     /// <summary>
     /// The round that checks whether the voters are reachable, directly before the joint configuration is appended;
@@ -76,7 +77,7 @@ public sealed record PendingMembershipChange(RequestId Request, NodeSet Voters, 
     /// <summary>
     /// The voters that lacked the joint configuration when the leader returned to the old one; none unless it has done so.
     /// </summary>
-    public Option<NodeSet> RollbackCause { get; init; }
+    public Option<Set<Ascending<NodeId>, NodeId>> RollbackCause { get; init; }
 
     /// <summary>The address that the operator has given for a member.</summary>
     public Option<(NodeId Node, string Address)> Address { get; init; }

@@ -57,15 +57,15 @@ public abstract record MembershipChange
         Add add => Seq1(add.Node),
         AddLearner add => Seq1(add.Node),
         Remove => Seq<NodeId>(),
-        Replace replace => toSeq(NodeSet.From(replace.Voters).Union(replace.Learners)),
+        Replace replace => toSeq(NodeSet.From(replace.Voters).TryAddRange(replace.Learners)),
         _ => throw Unreachable.Case(this),
     };
 
     /// <summary>Returns the configuration after the change.</summary>
     internal ClusterConfiguration.Simple ApplyTo(ClusterConfiguration.Simple current) => this switch
     {
-        Add add => new(current.Voters.Add(add.Node), current.Learners.Remove(add.Node)),
-        AddLearner add => new(current.Voters.Remove(add.Node), current.Learners.Add(add.Node)),
+        Add add => new(current.Voters.TryAdd(add.Node), current.Learners.Remove(add.Node)),
+        AddLearner add => new(current.Voters.Remove(add.Node), current.Learners.TryAdd(add.Node)),
         Remove remove => new(current.Voters.Remove(remove.Node), current.Learners.Remove(remove.Node)),
         Replace replace => new(NodeSet.From(replace.Voters), NodeSet.From(replace.Learners)),
         _ => throw Unreachable.Case(this),

@@ -46,7 +46,7 @@ public sealed record NodeInfo(
 /// </param>
 [Experimental("RXRAFT001")]
 public sealed record NodeMetadata(
-    NodeInfo Info, NodeMap<NodeInfo> Peers, TimeSpan PromisedTimeout, ClusterConfiguration FirstConfiguration)
+    NodeInfo Info, Map<Ascending<NodeId>, NodeId, NodeInfo> Peers, TimeSpan PromisedTimeout, ClusterConfiguration FirstConfiguration)
 {
     /// <summary>The disk id that the node gave up when a peer proved its storage to be an old copy.</summary>
     public Option<DiskId> AbandonedDisk { get; init; }

@@ -7,7 +7,7 @@ namespace RxRaft.Protocol;
 /// How often each node has not taken over, or has soon lost its leadership to a node with a lower priority. Each doubles the wait for it.
 /// </param>
 [Experimental("RXRAFT001")]
-public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime LeaderSince, NodeMap<int> Failures)
+public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime LeaderSince, Map<Ascending<NodeId>, NodeId, int> Failures)
 {
     /// <summary>The state after a start.</summary>
     public static readonly PreferenceState Initial = new(None, MonotonicTime.Zero, []);

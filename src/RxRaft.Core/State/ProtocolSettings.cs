@@ -202,10 +202,10 @@ public sealed record ProtocolSettings(
         _ => throw Unreachable.Case(configuration),
     };
 
-    private static Seq<string> CheckNotEmpty(string name, NodeSet voters) =>
+    private static Seq<string> CheckNotEmpty(string name, Set<Ascending<NodeId>, NodeId> voters) =>
         voters.IsEmpty ? Seq1($"{name} is empty: a cluster needs at least one voter") : [];
 
-    private static Seq<string> CheckDisjoint(string name, NodeSet voters, NodeSet learners) =>
+    private static Seq<string> CheckDisjoint(string name, Set<Ascending<NodeId>, NodeId> voters, Set<Ascending<NodeId>, NodeId> learners) =>
         voters.Intersect(learners) is { IsEmpty: false } overlap
             ? Seq1($"{name} and Learners both contain {TextFormat.Nodes(overlap)}: a node is either voter or learner")
             : [];

@@ -28,7 +28,7 @@ public abstract record Role
     /// <param name="Round">The round of the pre-vote. Replies to earlier rounds do not count.</param>
     /// <param name="Votes">For each node that has answered, whether it would grant its vote.</param>
     /// <param name="CampaignStart">When the pre-vote started.</param>
-    public sealed record PreCandidate(Round Round, NodeMap<bool> Votes, MonotonicTime CampaignStart) : Role
+    public sealed record PreCandidate(Round Round, Map<Ascending<NodeId>, NodeId, bool> Votes, MonotonicTime CampaignStart) : Role
     {
         /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
         public bool IsEarly { get; init; }
@@ -50,7 +50,8 @@ public abstract record Role
     /// The round of the leader's <see cref="RaftMessage.TimeoutNow"/>, if a leadership transfer started this election (§3.10).
     /// </param>
     public sealed record Candidate(
-        NodeMap<bool> Votes, MonotonicTime CampaignStart, MonotonicTime RetryDeadline, Option<Round> TransferRound = default) : Role
+        Map<Ascending<NodeId>, NodeId, bool> Votes, MonotonicTime CampaignStart, MonotonicTime RetryDeadline,
+        Option<Round> TransferRound = default) : Role
     {
         /// <summary>Whether <see cref="Input.ConnectionRefused"/> started the campaign.</summary>
         public bool IsEarly { get; init; }
@@ -72,7 +73,7 @@ public abstract record Role
     /// </param>
     /// <param name="Requests">The pending requests of clients and operators.</param>
     public sealed record Leader(
-        NodeMap<FollowerProgress> Followers,
+        Map<Ascending<NodeId>, NodeId, FollowerProgress> Followers,
         Seq<(Round Round, MonotonicTime StartTime)> PendingRounds,
         MonotonicTime LastQuorumContact,
         bool IsConfirmed,
@@ -92,7 +93,7 @@ public abstract record Role
         public (LogIndex DurableIndex, TimeSpan StallDuration) StorageProgress { get; init; }
 
         /// <summary>The time of the latest <see cref="Input.LinkBusy"/> for each follower that has had one.</summary>
-        public NodeMap<MonotonicTime> LinksBusyAt { get; init; } = [];
+        public Map<Ascending<NodeId>, NodeId, MonotonicTime> LinksBusyAt { get; init; } = [];
 
         /// <summary>
         /// The latest time since which each voter of a quorum has answered or had a busy link. It delays the step-down, but is no lease.
@@ -100,16 +101,16 @@ public abstract record Role
         public MonotonicTime LastQuorumProgress { get; init; }
 
         /// <summary>The followers whose last reply said that they have no room for more commands.</summary>
-        public NodeMap<Shortage> FollowersShortOfSpace { get; init; } = [];
+        public Map<Ascending<NodeId>, NodeId, Shortage> FollowersShortOfSpace { get; init; } = [];
 
         /// <summary>The health of the followers at the last heartbeat. Empty before the first one after the election.</summary>
-        public NodeMap<FollowerHealth> Health { get; init; } = [];
+        public Map<Ascending<NodeId>, NodeId, FollowerHealth> Health { get; init; } = [];
 
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
-        public NodeMap<CatchUpProgress> CatchUps { get; init; } = [];
+        public Map<Ascending<NodeId>, NodeId, CatchUpProgress> CatchUps { get; init; } = [];
 
         /// <summary>The latest receipt of each follower, see <see cref="AppendResult.Received"/>.</summary>
-        public NodeMap<(Round Round, TimeSpan WriteTime)> Receipts { get; init; } = [];
+        public Map<Ascending<NodeId>, NodeId, (Round Round, TimeSpan WriteTime)> Receipts { get; init; } = [];
 
         /// <summary>Returns the latest round that a follower is known to have received; zero for a node that is no follower.</summary>
         internal Round GetContactRound(NodeId node)

@@ -17,7 +17,8 @@ public readonly record struct StateDigest(LogIndex Index, ulong Schema, ulong Va
 /// <param name="Different">The members whose state differed from this node's at their latest comparison.</param>
 [Experimental("RXRAFT001")]
 public sealed record StateCheckState(
-    MonotonicTime LastCheckTime, LogPosition LastAppended, NodeMap<StateDigest> Digests, NodeSet Different)
+    MonotonicTime LastCheckTime, LogPosition LastAppended, Map<Ascending<NodeId>, NodeId, StateDigest> Digests,
+    Set<Ascending<NodeId>, NodeId> Different)
 {
     /// <summary>The state before the first check.</summary>
     public static readonly StateCheckState Initial = new(MonotonicTime.Zero, LogPosition.Zero, [], []);

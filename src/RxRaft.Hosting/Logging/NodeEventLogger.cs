@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger transportLogger)
 {
     /// <summary>For each excluded follower, the last term in which a warning was logged.</summary>
-    private NodeMap<Term> loggedExclusions = [];
+    private Map<Ascending<NodeId>, NodeId, Term> loggedExclusions = [];
 
     private (string Text, MonotonicTime At) loggedQuorumLoss = ("", MonotonicTime.Zero);
 

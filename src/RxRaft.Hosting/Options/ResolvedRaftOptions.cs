@@ -58,19 +58,19 @@ internal sealed record ResolvedRaftOptions(
                 $"{nameof(options.Id)} is missing: set it or {nameof(options.IdFromHostName)}"),
         };
 
-    private static Validation<string, NodeMap<EndPoint>> ParsePeers(RaftOptions options)
+    private static Validation<string, Map<Ascending<NodeId>, NodeId, EndPoint>> ParsePeers(RaftOptions options)
     {
         if (options.Peers.Count == 0)
-            return Fail<string, NodeMap<EndPoint>>(
+            return Fail<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(
                 $"{nameof(options.Peers)} is empty: it must have the address of every node, including this one");
 
-        return toSeq(options.Peers).Fold(Success<string, NodeMap<EndPoint>>([]), (parsed, peer) =>
+        return toSeq(options.Peers).Fold(Success<string, Map<Ascending<NodeId>, NodeId, EndPoint>>([]), (parsed, peer) =>
             (parsed, OptionParsing.ParseId(peer.Key), OptionParsing.ParseAddress($"{nameof(options.Peers)}:{peer.Key}", peer.Value))
             .Apply((addresses, id, address) => (Addresses: addresses, Id: id, Address: address))
             .Bind(next => next.Addresses.ContainsKey(next.Id)
-                ? Fail<string, NodeMap<EndPoint>>(
+                ? Fail<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(
                     $"{nameof(options.Peers)} has {next.Id} twice, also as '{peer.Key}'")
-                : Success<string, NodeMap<EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
+                : Success<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
     }
 
     public static Validation<string, Option<TlsOptions>> LoadTls(RaftTlsOptions? tls)

@@ -6,8 +6,8 @@ namespace RxRaft.Testing;
 /// <param name="Seed">The seed of the original run.</param>
 /// <param name="Events">The events, ordered by time.</param>
 internal sealed record RecordedRun(
-    Seq<NodeId> Nodes, NodeMap<double> ClockRates, ulong Seed, Seq<ScheduleEvent> Events)
+    Seq<NodeId> Nodes, Map<Ascending<NodeId>, NodeId, double> ClockRates, ulong Seed, Seq<ScheduleEvent> Events)
 {
     /// <summary>The first start of each node in the original run, even if <see cref="Events"/> no longer contains it.</summary>
-    public NodeMap<ScheduleEvent.NodeStart> FirstStarts { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, ScheduleEvent.NodeStart> FirstStarts { get; init; } = [];
 }

@@ -8,14 +8,14 @@ internal sealed class ScheduleRunner : IClusterView
 {
     private readonly RecordedRun schedule;
     private readonly ManualScheduler scheduler = new();
-    private readonly NodeMap<ScheduledNode> nodes;
+    private readonly Map<Ascending<NodeId>, NodeId, ScheduledNode> nodes;
     private readonly Dictionary<MessageOrigin, (NodeId From, NodeId To, RaftMessage Message)> sentMessages = [];
     private readonly ClusterProperties properties;
     private readonly Func<SimulationEvent, Option<string>> additionalProperty;
     private readonly List<SimulationEvent> events = [];
     private readonly List<(ScheduleEvent Event, int FirstResult)> appliedEvents = [];
     private readonly Dictionary<NodeId, ScheduleEvent.NodeStart> lastStarts = [];
-    private NodeSet nodesWithLostStorage = [];
+    private Set<Ascending<NodeId>, NodeId> nodesWithLostStorage = [];
     private List<(MessageOrigin Origin, NodeId From, NodeId To)> undeliveredMessages = [];
     private int lastEventNumber;
 
@@ -116,7 +116,7 @@ internal sealed class ScheduleRunner : IClusterView
         appliedEvents.Add((scheduleEvent, firstResult));
         if (scheduleEvent is not ScheduleEvent.NodeStart start) return true;
 
-        if (IsRestartWithLostStorage(start)) nodesWithLostStorage = nodesWithLostStorage.Add(start.Node);
+        if (IsRestartWithLostStorage(start)) nodesWithLostStorage = nodesWithLostStorage.TryAdd(start.Node);
         lastStarts[start.Node] = start;
         return true;
     }

@@ -34,7 +34,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
         var nodes = NodeMap.From(
             toSeq(options.Configuration.Members).Map(node => (node, new NodeDeployment(node, options).PredictFirstStart())));
         var first = Bootstrap.CreateFirstConfiguration(options.Configuration, nodes, options.Seed);
-        var members = nodes.Map(node => node with { Cluster = first.Metadata.Identity });
+        var members = nodes.Select(node => node with { Cluster = first.Metadata.Identity });
         var snapshot = state.Log.Snapshot;
         var configuration = snapshot.Configuration.IsEmpty ? first : snapshot.Configuration with { Metadata = first.Metadata };
         return state with

@@ -19,7 +19,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     private readonly IScheduler scheduler;
     private readonly SimulatedClusterOptions options;
     private readonly IStopwatch stopwatch;
-    private readonly NodeMap<SimulatedNode> nodesById;
+    private readonly Map<Ascending<NodeId>, NodeId, SimulatedNode> nodesById;
     private readonly Subject<SimulationEvent> events = new();
     private readonly Subject<(NodeId Node, Effect Effect)> startingEffects = new();
     private readonly ClusterProperties properties;

@@ -12,11 +12,11 @@ public sealed class SimulatedNetwork
     private readonly IScheduler scheduler;
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random, clockRandom;
-    private readonly NodeMap<Subject<Input.Receive>> inboxes;
-    private readonly NodeMap<Subject<NodeId>> refusals, busyLinks;
+    private readonly Map<Ascending<NodeId>, NodeId, Subject<Input.Receive>> inboxes;
+    private readonly Map<Ascending<NodeId>, NodeId, Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
     private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
-    private NodeSet isolatedNodes = [];
+    private Set<Ascending<NodeId>, NodeId> isolatedNodes = [];
     private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
 
     internal SimulatedNetwork(
@@ -53,7 +53,7 @@ public sealed class SimulatedNetwork
         UpdateLinks(cutLinks.Remove((from, to)), isolatedNodes, $"link from {from} to {to} restored");
 
     /// <summary>Isolates a node from all others, in both directions. Messages in flight are lost too.</summary>
-    public void IsolateNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.Add(node), $"{node} isolated");
+    public void IsolateNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.TryAdd(node), $"{node} isolated");
 
     /// <summary>Ends the isolation of a node. Links that were cut by <see cref="CutLink"/> stay cut.</summary>
     public void ReconnectNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.Remove(node), $"{node} reconnected");
@@ -82,7 +82,7 @@ public sealed class SimulatedNetwork
     internal ITransport CreateTransport(NodeId node, IObservable<Unit>? processEnded = null) =>
         new NodeTransport(this, node, processEnded);
 
-    private void UpdateLinks(ImmutableHashSet<(NodeId, NodeId)> links, NodeSet nodes, string description)
+    private void UpdateLinks(ImmutableHashSet<(NodeId, NodeId)> links, Set<Ascending<NodeId>, NodeId> nodes, string description)
     {
         if (links.SetEquals(cutLinks) && nodes.Equals(isolatedNodes)) return;
 

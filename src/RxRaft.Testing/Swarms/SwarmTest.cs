@@ -105,7 +105,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     private SwarmPlan CreatePlan(ulong seed)
     {
         var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
-        var limit = plan.Options.Configuration.MemberSet.Union(plan.Options.NewMembers).AsEnumerable()
+        var limit = plan.Options.Configuration.MemberSet.TryAddRange(plan.Options.NewMembers).AsEnumerable()
             .Min(node => plan.Options.CustomizeSettings(node, plan.Options.Settings).Limits.MaxCommandBytes);
         var samples = Enumerable.Range(1, 100).Select(n => definition.GenerateCommand(random, n, definition.StateMachine.InitialState));
         return limit == plan.Options.Settings.Limits.MaxCommandBytes || (samples.Any(IsServed) && definition.FinalCommands.All(IsServed))

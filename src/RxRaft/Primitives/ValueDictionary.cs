@@ -45,7 +45,8 @@ internal sealed class ValueDictionary<TKey, TValue>(IEnumerable<(TKey, TValue)> 
 /// <summary>Creates a <see cref="ValueDictionary{TKey, TValue}"/>.</summary>
 internal static class ValueDictionaryExtensions
 {
-    public static IReadOnlyDictionary<NodeId, T> ToValueDictionary<T>(this NodeMap<T> map) => new ValueDictionary<NodeId, T>(map);
+    public static IReadOnlyDictionary<NodeId, T> ToValueDictionary<T>(this Map<Ascending<NodeId>, NodeId, T> map) =>
+        new ValueDictionary<NodeId, T>(map);
 
     public static IReadOnlyDictionary<TKey, TValue> ToValueDictionary<TKey, TValue>(this IReadOnlyDictionary<TKey, TValue> pairs) =>
         pairs as ValueDictionary<TKey, TValue> ?? new(pairs.Select(pair => (pair.Key, pair.Value)));

@@ -19,7 +19,7 @@ internal static class MemberProbe
 
         // Without a leader, the new address of a member that has moved does not get into the log.
         var announced = (own.State.Metadata?.Peers ?? [])
-            .Filter((node, info) => configuration.MemberSet.Contains(node) && info.Address is not null).Map(info => info.Address!);
+            .Filter((node, info) => configuration.MemberSet.Contains(node) && info.Address is not null).Select(info => info.Address!);
         var targets = GetTargets(options.Addresses, configuration.Metadata.Addresses, announced).Where(target => target.Node != own.Node);
         return RequireSilenceAsync(
             configuration.MemberSet.Remove(own.Node), [.. targets], options,
@@ -38,12 +38,12 @@ internal static class MemberProbe
     }
 
     private static IEnumerable<(NodeId Node, string Address)> GetTargets(
-        IReadOnlyDictionary<ulong, string> given, params NodeMap<string>[] known) =>
+        IReadOnlyDictionary<ulong, string> given, params Map<Ascending<NodeId>, NodeId, string>[] known) =>
         given.Select(target => (new NodeId(target.Key), target.Value))
             .Concat(known.SelectMany(addresses => addresses.AsEnumerable())).Distinct();
 
     private static async Task<Seq<string>> RequireSilenceAsync(
-        NodeSet members, (NodeId Node, string Address)[] targets, ProbeOptions options, string advice,
+        Set<Ascending<NodeId>, NodeId> members, (NodeId Node, string Address)[] targets, ProbeOptions options, string advice,
         CancellationToken cancellationToken)
     {
         var warnings = await Task.WhenAll(

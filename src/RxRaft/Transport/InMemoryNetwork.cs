@@ -35,7 +35,7 @@ public sealed class InMemoryNetwork
     private static Subject<Seq<Input.Receive>> CreateInbox() => new();
 
     /// <summary>Immutable and replaced as a whole, so that sending needs no lock.</summary>
-    private sealed record InboxTable(NodeMap<Subject<Seq<Input.Receive>>> ByNode);
+    private sealed record InboxTable(Map<Ascending<NodeId>, NodeId, Subject<Seq<Input.Receive>>> ByNode);
 
     private sealed class NodeTransport(InMemoryNetwork network, NodeId self, Subject<Seq<Input.Receive>> inbox) : ITransport
     {

@@ -42,7 +42,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
     {
         var cluster = new RxRaftCluster();
         var ports   = FreePorts.GetPorts(3);
-        var peers   = toMap(ports.Select((port, i) =>
+        var peers   = NodeMap.From(ports.Select((port, i) =>
             (new NodeId((ulong)i + 1), (EndPoint)new IPEndPoint(IPAddress.Loopback, port))));
         foreach (var (id, endPoint) in peers)
             cluster.AddNode(id, (IPEndPoint)endPoint, peers, storage, journalDirectory, allowSynchronousContinuations);
@@ -98,7 +98,7 @@ internal sealed class RxRaftCluster : IBenchmarkCluster
     }
 
     private void AddNode(
-        NodeId id, IPEndPoint endPoint, NodeMap<EndPoint> peers, StorageKind storage, string? journalDirectory,
+        NodeId id, IPEndPoint endPoint, Map<Ascending<NodeId>, NodeId, EndPoint> peers, StorageKind storage, string? journalDirectory,
         bool allowSynchronousContinuations)
     {
         var transport = TcpTransport.Start(

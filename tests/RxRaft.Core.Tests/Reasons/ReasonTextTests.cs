@@ -104,7 +104,7 @@ public class ReasonTextTests
         { new MembershipChangeStarted(ClusterOf(2)), "Membership change started: voters S1 S2" },
         { new MembershipChangeEnded(ClusterOf(2), Succeeded: true), "Membership change completed: voters S1 S2" },
         { new MembershipChangeEnded(ClusterOf(2), Succeeded: false), "Membership change failed: voters S1 S2" },
-        { new MembershipChangeRolledBack(Set(S3)), "Membership change rolled back: S3 did not store it" },
+        { new MembershipChangeRolledBack(NodeSet.Of(S3)), "Membership change rolled back: S3 did not store it" },
         { new ConfigurationAppended(WithLearners(2, S3), Index(8)), "Configuration appended at #8: voters S1 S2, learners S3" },
         {
             new PreferredLeaderFound(S1, 1, S2, 5),

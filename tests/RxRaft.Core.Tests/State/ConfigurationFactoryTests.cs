@@ -32,7 +32,7 @@ public class ConfigurationFactoryTests
     public void Every_member_is_either_a_voter_or_a_learner()
     {
         var simple = ClusterConfiguration.OfNodes([S3, S1], learners: [S2]);
-        ClusterConfiguration joint = new ClusterConfiguration.Joint(Set(S1, S2), Set(S2, S3), Learners: Set(S1, S4));
+        ClusterConfiguration joint = new ClusterConfiguration.Joint(NodeSet.Of(S1, S2), NodeSet.Of(S2, S3), Learners: NodeSet.Of(S1, S4));
 
         Assert.Equal("[S1, S3] [S2] [[S1, S3]]", $"{simple.Voters} {simple.Learners} {simple.VoterGroups}");
         Assert.Equal("[S1, S2, S3] [S4] [[S1, S2], [S2, S3]]", $"{joint.Voters} {joint.Learners} {joint.VoterGroups}");
@@ -51,10 +51,10 @@ public class ConfigurationFactoryTests
     public void Valid_member_lists_become_a_configuration()
     {
         Assert.Equal(ClusterConfiguration.Empty, ConfigurationFactory.CreateSimple([], []));
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S1, S3), NodeSet.Empty), ConfigurationFactory.CreateSimple(Ids("3 1"), []));
+        Assert.Equal(new ClusterConfiguration.Simple(NodeSet.Of(S1, S3), NodeSet.Empty), ConfigurationFactory.CreateSimple(Ids("3 1"), []));
         Assert.Equal(WithLearners(2, S3, S4), ConfigurationFactory.CreateSimple(Ids("2 1"), Ids("4 3")));
         Assert.Equal(
-            new ClusterConfiguration.Joint(Set(S1, S2), Set(S2, S3), Set(S1, S4)),
+            new ClusterConfiguration.Joint(NodeSet.Of(S1, S2), NodeSet.Of(S2, S3), NodeSet.Of(S1, S4)),
             ConfigurationFactory.CreateJoint(Ids("1 2"), Ids("2 3"), Ids("1 4")));
     }
 

@@ -122,7 +122,7 @@ public class ProtocolSettingsTests
         { Joint([S1], []), "NewVoters is empty: a cluster needs at least one voter" },
         { Joint([S2], [S3]), "This node is S1, which is not a member of the cluster (voters S2 and S3)" + AddItself },
         {
-            new ClusterConfiguration.Joint(Set(S1), Set(S1, S3), Set(S3)),
+            new ClusterConfiguration.Joint(NodeSet.Of(S1), NodeSet.Of(S1, S3), NodeSet.Of(S3)),
             "NewVoters and Learners both contain S3: a node is either voter or learner"
         },
     };
@@ -133,7 +133,7 @@ public class ProtocolSettingsTests
 
     [Fact]
     public void Old_voter_may_become_a_learner() =>
-        Assert.Empty(Defaults.FindProblems(S1, new ClusterConfiguration.Joint(Set(S1, S2), Set(S1), Set(S2))));
+        Assert.Empty(Defaults.FindProblems(S1, new ClusterConfiguration.Joint(NodeSet.Of(S1, S2), NodeSet.Of(S1), NodeSet.Of(S2))));
 
     [Theory]
     [InlineData(0)]
@@ -236,5 +236,5 @@ public class ProtocolSettingsTests
     }
 
     private static ClusterConfiguration.Simple Simple(NodeId[] voters, NodeId[] learners) =>
-        new(toSet(voters), toSet(learners));
+        new(NodeSet.From(voters), NodeSet.From(learners));
 }

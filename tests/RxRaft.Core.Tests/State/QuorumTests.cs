@@ -50,7 +50,7 @@ public class QuorumTests
     [Fact]
     public void Votes_of_learners_and_unknown_nodes_are_not_counted()
     {
-        var votes = Map((S1, true), (S4, true), (S5, true), (S9, true));
+        var votes = NodeMap.Of((S1, true), (S4, true), (S5, true), (S9, true));
 
         Assert.Equal(VoteResult.Pending, WithLearners(3, S4, S5).CountVotes(votes));
     }
@@ -101,7 +101,7 @@ public class QuorumTests
     public static TheoryData<int> Sizes => [1, 2, 3, 4, 5, 6, 7];
 
     private static bool Wins(ClusterConfiguration configuration, NodeId[] voters) =>
-        configuration.CountVotes(toMap(voters.Select(voter => (voter, true)))) == VoteResult.Won;
+        configuration.CountVotes(NodeMap.From(voters.Select(voter => (voter, true)))) == VoteResult.Won;
 
     private static VoteResult CountByBruteForce(NodeId[][] sides, (NodeId Voter, bool? Vote)[] votes)
     {
@@ -138,6 +138,6 @@ public class QuorumTests
                select values.Append((ulong)value).ToArray(),
         ]);
 
-    private static NodeMap<bool> ToMap((NodeId Voter, bool? Vote)[] votes) =>
-        toMap(votes.Where(ballot => ballot.Vote is not null).Select(ballot => (ballot.Voter, ballot.Vote == true)));
+    private static Map<Ascending<NodeId>, NodeId, bool> ToMap((NodeId Voter, bool? Vote)[] votes) =>
+        NodeMap.From(votes.Where(ballot => ballot.Vote is not null).Select(ballot => (ballot.Voter, ballot.Vote == true)));
 }

@@ -31,14 +31,14 @@ internal static class Notation
 
     /// <summary>Voters S1 to Sn, and learners.</summary>
     public static ClusterConfiguration WithLearners(int voters, params NodeId[] learners) =>
-        Founded(new ClusterConfiguration.Simple(ClusterOf(voters).MemberSet, toSet(learners)));
+        Founded(new ClusterConfiguration.Simple(ClusterOf(voters).MemberSet, NodeSet.From(learners)));
 
     /// <summary>Voters S2 and S3, and learner S1.</summary>
     public static readonly ClusterConfiguration S1AsLearner =
-        Founded(new ClusterConfiguration.Simple(Set(S2, S3), Set(S1)));
+        Founded(new ClusterConfiguration.Simple(NodeSet.Of(S2, S3), NodeSet.Of(S1)));
 
     public static ClusterConfiguration Joint(NodeId[] old, NodeId[] @new) =>
-        Founded(new ClusterConfiguration.Joint(toSet(old), toSet(@new), NodeSet.Empty));
+        Founded(new ClusterConfiguration.Joint(NodeSet.From(old), NodeSet.From(@new), NodeSet.Empty));
 
     /// <summary>These members with the metadata of the cluster, as in a log.</summary>
     public static ClusterConfiguration Founded(ClusterConfiguration members) => FoundedCluster.AddMetadata(members, Given.Settings);

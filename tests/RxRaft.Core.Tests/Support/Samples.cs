@@ -71,7 +71,7 @@ internal static class Samples
         new Input.ConnectionRefused(S2) { At = node.Now },
         new Input.LinkBusy(S2) { At = node.Now },
         new Input.ForeignPeerFound(S2) { At = node.Now },
-        new Input.ReachabilityChanged(Set(S2)) { At = node.Now },
+        new Input.ReachabilityChanged(NodeSet.Of(S2)) { At = node.Now },
         new Input.DiskSpaceChanged(DiskSpace.Low) { At = node.Now },
         new Input.SnapshotChunkEnded(IsStored: true, IsAwaited: true) { At = node.Now },
         new Input.Applied(node.CommitIndex) { At = node.Now },

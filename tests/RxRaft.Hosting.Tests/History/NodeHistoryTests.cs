@@ -116,7 +116,7 @@ public sealed class NodeHistoryTests
     {
         CommitIndex = new(commitIndex),
         Role = new Role.Leader(
-            Map((new NodeId(2), CreateProgress(matchIndexes.Item1)), (new NodeId(3), CreateProgress(matchIndexes.Item2))), [],
+            NodeMap.Of((new NodeId(2), CreateProgress(matchIndexes.Item1)), (new NodeId(3), CreateProgress(matchIndexes.Item2))), [],
             MonotonicTime.Zero, IsConfirmed: true, MonotonicTime.Zero, new LogIndex(1), new LeaderRequests([], [], None, None, Round.Zero)),
     };
 

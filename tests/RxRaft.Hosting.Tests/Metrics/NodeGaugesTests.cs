@@ -85,7 +85,8 @@ public sealed class NodeGaugesTests : IDisposable
     /// <summary>Creates the state of S1 as the leader of S2, S3 and the learner S4, with 3 unapplied entries and many requests.</summary>
     private static NodeState CreateLeader()
     {
-        var configuration = new ClusterConfiguration.Simple(Set(new NodeId(1), new NodeId(2), new NodeId(3)), Set(new NodeId(4)));
+        var configuration = new ClusterConfiguration.Simple(
+            NodeSet.Of(new NodeId(1), new NodeId(2), new NodeId(3)), NodeSet.Of(new NodeId(4)));
         var booted = FoundedCluster.Boot(new NodeId(1), configuration, ProtocolSettings.Paper).State;
         var read   = new ReadRequest.Local(Request);
         return booted with
@@ -93,7 +94,7 @@ public sealed class NodeGaugesTests : IDisposable
             Log = Enumerable.Range(1, 3).Aggregate(booted.Log, (log, index) => log.Append(Seq1(
                 new LogEntry(new(new Term(1), new LogIndex((ulong)index)), new Payload.Noop())))),
             Role = new Role.Leader(
-                Map((new NodeId(2), CreateProgress(matchIndex: 2)), (new NodeId(3), CreateProgress(matchIndex: 0))), [],
+                NodeMap.Of((new NodeId(2), CreateProgress(matchIndex: 2)), (new NodeId(3), CreateProgress(matchIndex: 0))), [],
                 MonotonicTime.Zero, IsConfirmed: true, MonotonicTime.Zero, new LogIndex(1), new LeaderRequests(
                     Seq1(new PendingReads(new Round(1), LogIndex.Zero, Repeat<ReadRequest>(read, 4))),
                     Repeat<ReadRequest>(read, 5), None,

@@ -24,7 +24,7 @@ internal sealed class MovableHosts : IDisposable
         await Observable.Interval(TimeSpan.FromMilliseconds(10)).FirstAsync(_ => condition()).Timeout(TestHosts.MaxWait);
 
     /// <summary>Starts a node that listens at its own entry in its peers, unless an option says otherwise.</summary>
-    public Task Start(NodeId id, NodeMap<string> peers, params string[] options)
+    public Task Start(NodeId id, Map<Ascending<NodeId>, NodeId, string> peers, params string[] options)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var raft = new ConfigurationBuilder().AddCommandLine(
@@ -38,7 +38,7 @@ internal sealed class MovableHosts : IDisposable
         return running[id].StartAsync();
     }
 
-    public async Task StartAll(NodeMap<string> peers)
+    public async Task StartAll(Map<Ascending<NodeId>, NodeId, string> peers)
     {
         foreach (var id in peers.Keys) await Start(id, peers);
         await WriteAtEveryNode();
@@ -61,9 +61,10 @@ internal sealed class MovableHosts : IDisposable
     public Task WriteAtEveryNode() => Task.WhenAll(running.Keys.Select(id => this[id].ProposeAsync("x"))).WaitAsync(TestHosts.MaxWait);
 
     /// <summary>Waits until all running nodes have committed exactly these voters and addresses.</summary>
-    public Task WaitForVoters(NodeMap<string> expected) => WaitUntil(() => running.Keys.Select(id => this[id].State).All(state =>
-        state.Log.ConfigurationIndex <= state.CommitIndex && state.Configuration == ClusterConfiguration.OfNodes(toSeq(expected.Keys))
-        && state.Configuration.Metadata.Addresses.Values.SequenceEqual(expected.Values)));
+    public Task WaitForVoters(Map<Ascending<NodeId>, NodeId, string> expected) =>
+        WaitUntil(() => running.Keys.Select(id => this[id].State).All(state =>
+            state.Log.ConfigurationIndex <= state.CommitIndex && state.Configuration == ClusterConfiguration.OfNodes(toSeq(expected.Keys))
+            && state.Configuration.Metadata.Addresses.Values.SequenceEqual(expected.Values)));
 
     /// <summary>Repeats a request until a leader has done it: on a busy machine, leaders change.</summary>
     public async Task AtLeader(Func<RaftNode, Task<RequestOutcome>> request)

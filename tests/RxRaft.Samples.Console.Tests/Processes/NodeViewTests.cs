@@ -5,8 +5,8 @@ namespace RxRaft.Samples;
 
 public sealed class NodeViewTests
 {
-    private static readonly Map<NodeId, PeerConnection> AllConnected =
-        toMap(Range(1, 5).Map(id => (new NodeId((ulong)id), new PeerConnection(Outbound: true, Inbound: true))));
+    private static readonly Map<Ascending<NodeId>, NodeId, PeerConnection> AllConnected =
+        NodeMap.From(Range(1, 5).Map(id => (new NodeId((ulong)id), new PeerConnection(Outbound: true, Inbound: true))));
 
     [Theory]
     [InlineData(80, 24)]

@@ -56,5 +56,5 @@ public sealed class StoreRequestsTests
     private static ClusterConfiguration CreateConfiguration(ulong[] voters, ulong[] learners) =>
         new ClusterConfiguration.Simple(CreateIds(voters), CreateIds(learners));
 
-    private static NodeSet CreateIds(ulong[] ids) => toSet(ids.Select(id => new NodeId(id)));
+    private static Set<Ascending<NodeId>, NodeId> CreateIds(ulong[] ids) => NodeSet.From(ids.Select(id => new NodeId(id)));
 }

@@ -27,7 +27,7 @@ public static class FoundedCluster
         var (term, vote, log) = content ?? PersistentState.Empty;
         var first = AddMetadata(log.Snapshot.Configuration.IsEmpty ? members : log.Snapshot.Configuration, settings);
         var others = Enumerable.Range(1, KnownNodes).Select(id => new NodeId((ulong)id)).Where(other => other != node);
-        var peers = toMap(others.Select(other => (other, GetInfo(other, settings))));
+        var peers = NodeMap.From(others.Select(other => (other, GetInfo(other, settings))));
         return new(term, vote, first.IsEmpty ? log : log.WithSnapshot(log.Snapshot with { Configuration = first }, log.Base))
         {
             Metadata = new(GetInfo(node, settings) with { StartCount = 0 }, peers, settings.MinElectionTimeout, first),
@@ -50,7 +50,7 @@ public static class FoundedCluster
     {
         if (members.IsEmpty) return members;
 
-        var disks = toMap(toSeq(members.Members).Filter(members.IsVoter).Map(voter => (voter, new DiskId(voter.Value))));
+        var disks = NodeMap.From(toSeq(members.Members).Filter(members.IsVoter).Map(voter => (voter, new DiskId(voter.Value))));
         return members with { Metadata = new(ClusterMetadata.MaxLibraryLevel, Identity, GetTimeouts(settings), disks, Removed: []) };
     }
 

@@ -81,14 +81,15 @@ public sealed class ModelCheckerDefectTests
     public void Rollback_by_a_later_leader_loses_committed_entries()
     {
         var (s1, s2, s3, s4) = (new NodeId(1), new NodeId(2), new NodeId(3), new NodeId(4));
-        var joint = Append(PersistentStates.Create(1, s1), new ClusterConfiguration.Joint(Set(s1, s2, s3), Set(s4), []));
+        var joint = Append(PersistentStates.Create(1, s1), new ClusterConfiguration.Joint(NodeSet.Of(s1, s2, s3), NodeSet.Of(s4), []));
 
         AssertDetected(
             ModelCheckerDefects.RollBackInLaterTerm, "Leader Completeness",
             CreateOptions(SmallBounds with { Terms = 3, Timeouts = 3, Entries = 3, InFlight = 2 }) with
             {
-                NewMembers = Set(s4),
-                InitialPersistentStates = Map((s1, Append(joint, ClusterConfiguration.Of(4))), (s2, joint), (s3, joint), (s4, joint)),
+                NewMembers = NodeSet.Of(s4),
+                InitialPersistentStates =
+                    NodeMap.Of((s1, Append(joint, ClusterConfiguration.Of(4))), (s2, joint), (s3, joint), (s4, joint)),
             });
 
         static PersistentState Append(PersistentState state, ClusterConfiguration next) => state with
@@ -136,7 +137,7 @@ public sealed class ModelCheckerDefectTests
         ModelCheckerDefects.VoteForOutdatedLogs, "Leader Completeness",
         CreateOptions(SmallBounds with { Terms = 3, Entries = 3 }) with
         {
-            InitialPersistentStates = Map(
+            InitialPersistentStates = NodeMap.Of(
                 (new NodeId(1), CompactedState), (new NodeId(2), CompactedState), (new NodeId(3), CompactedState)),
         });
 
@@ -211,7 +212,7 @@ public sealed class ModelCheckerDefectTests
         ModelCheckerDefects.TakeFormerDiskId, "Leader Completeness",
         CreateOptions(OneTerm with { Wipes = 1, Terms = 2 }) with
         {
-            InitialPersistentStates = Map(
+            InitialPersistentStates = NodeMap.Of(
                 (new NodeId(1), CompactedState), (new NodeId(2), CompactedState), (new NodeId(3), PersistentStates.Create(1, None))),
         });
 
@@ -252,7 +253,7 @@ public sealed class ModelCheckerDefectTests
     /// </summary>
     private static CheckOptions ConflictingLogs => CreateOptions(SmallBounds) with
     {
-        InitialPersistentStates = Map(
+        InitialPersistentStates = NodeMap.Of(
             (new NodeId(1), PersistentStates.Create(3, None, 1, 2)),
             (new NodeId(2), PersistentStates.Create(3, new NodeId(3), 1)),
             (new NodeId(3), PersistentStates.Create(3, new NodeId(3), 1, 3))),

@@ -71,7 +71,7 @@ internal static class ModelCheckerDefects
         if (input is not Input.ChangeMembership || state.Role is not Role.Leader || state.Configuration is not ClusterConfiguration.Simple)
             return Raft.Step(state, input);
 
-        var leaderOnly = new ClusterConfiguration.Simple(Set(state.Self), NodeSet.Empty);
+        var leaderOnly = new ClusterConfiguration.Simple(NodeSet.Of(state.Self), NodeSet.Empty);
         var entry = new LogEntry(new(state.CurrentTerm, state.Log.LastIndex.Next), new Payload.Configure(leaderOnly));
         return ReplaceState(state, state with { Log = state.Log.Append(Seq1(entry)) }, state.ToTransition());
     }
@@ -151,7 +151,7 @@ internal static class ModelCheckerDefects
             return Raft.Step(state, input);
 
         var own = state.Identity.Info;
-        var first = Bootstrap.CreateFirstConfiguration(reply.ListedMembers, Map((state.Self, own), (from, sender)), own.StartId + 1);
+        var first = Bootstrap.CreateFirstConfiguration(reply.ListedMembers, NodeMap.Of((state.Self, own), (from, sender)), own.StartId + 1);
         return from.Value < state.Self.Value
             ? Raft.Step(state, receive with { Message = reply with { FirstConfiguration = first } })
             : Raft.Step(state, input);

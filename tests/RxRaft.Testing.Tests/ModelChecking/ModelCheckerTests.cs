@@ -89,7 +89,7 @@ public sealed class ModelCheckerTests
     public void Addition_of_a_node_has_no_violation() => AssertExhaustive(112, 26, new()
     {
         Configuration = ClusterConfiguration.Of(1, 2),
-        NewMembers = Set(new NodeId(3)),
+        NewMembers = NodeSet.Of(new NodeId(3)),
         Bounds = TwoTerms with { MembershipChanges = 1, Timeouts = 1, Entries = 4, Proposals = 0, InFlight = 2 },
         MembershipChanges = Seq1<MembershipChange>(new MembershipChange.Add(new NodeId(3))),
         ModelPreVoteMessages = false,

@@ -9,10 +9,10 @@ internal sealed class TestJournals : IDisposable
     public static readonly SnapshotPolicy FrequentSnapshots = new() { Entries = 20, TrailingEntries = 5 };
 
     private readonly DirectoryInfo root = Directory.CreateTempSubdirectory("journals-");
-    private readonly NodeMap<Journal> journals;
+    private readonly Map<Ascending<NodeId>, NodeId, Journal> journals;
 
     /// <summary>Opens a journal for each of the nodes.</summary>
-    public TestJournals(Seq<NodeId> nodes) => journals = toMap(nodes.Map(node => (node, Journal.Open(GetPath(node)))).Strict());
+    public TestJournals(Seq<NodeId> nodes) => journals = NodeMap.From(nodes.Map(node => (node, Journal.Open(GetPath(node)))).Strict());
 
     public Journal this[NodeId node] => journals[node];
 
@@ -35,7 +35,7 @@ internal sealed class TestJournals : IDisposable
     /// Records a simulated cluster of S1 to S3 with elections, commands, a crash and the new member S4. Then closes the journals.
     /// </summary>
     /// <returns>The last state of each node that has a journal.</returns>
-    public NodeMap<NodeState> RecordCluster(ulong seed)
+    public Map<Ascending<NodeId>, NodeId, NodeState> RecordCluster(ulong seed)
     {
         var lastStates = RunCluster(seed);
         Close();
@@ -48,7 +48,7 @@ internal sealed class TestJournals : IDisposable
         root.Delete(recursive: true);
     }
 
-    private NodeMap<NodeState> RunCluster(ulong seed)
+    private Map<Ascending<NodeId>, NodeId, NodeState> RunCluster(ulong seed)
     {
         using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed) with
         {
@@ -66,6 +66,7 @@ internal sealed class TestJournals : IDisposable
         for (var i = 0; i < 30; i++) store.WaitFor(store.Put(store.Cluster.Nodes[i % 3], $"k{i % 7}", $"{i}"));
         for (var i = 0; i < 5; i++) store.WaitFor(store.Get(store.Cluster.Nodes[i % 4], "k1"));
         store.RunForMilliseconds(1_000);
-        return toMap(toSeq(store.Cluster.Nodes).Filter(journals.ContainsKey).Map(node => (node, store.Cluster.GetState(node))).Strict());
+        return NodeMap.From(
+            toSeq(store.Cluster.Nodes).Filter(journals.ContainsKey).Map(node => (node, store.Cluster.GetState(node))).Strict());
     }
 }

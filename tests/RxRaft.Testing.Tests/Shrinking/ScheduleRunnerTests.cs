@@ -112,7 +112,7 @@ public sealed class ScheduleRunnerTests
         var startS2 = startS1 with { Number = 7, At = at, Node = S2, ListedMembers = ClusterConfiguration.Empty };
         var command = new Payload.Command(new(SessionId.None, 1), 0, SerializedBytes.ToBytes(
             KeyValueStateMachine.Instance.CommandSerializer, new KeyValueCommand.Put("a", "1")));
-        var run = new RecordedRun(Seq(S1, S2), Map((S1, 1.0), (S2, 1.0)), 1, Seq<ScheduleEvent>(
+        var run = new RecordedRun(Seq(S1, S2), NodeMap.Of((S1, 1.0), (S2, 1.0)), 1, Seq<ScheduleEvent>(
             startS1,
             new ScheduleEvent.WriteCompletion(1, TimeSpan.Zero, S1, IsNodeNotified: true),
             new ScheduleEvent.TimerTick(2, at, S1),
@@ -124,7 +124,7 @@ public sealed class ScheduleRunnerTests
             new ScheduleEvent.ApplyCompletion(8, at, S1),
             new ScheduleEvent.ApplyCompletion(9, at, S1)))
         {
-            FirstStarts = Map((S1, startS1), (S2, startS2)),
+            FirstStarts = NodeMap.Of((S1, startS1), (S2, startS2)),
         };
 
         Assert.Equal(Option<string>.None, FindViolatedProperty(WorkloadDefinitions.KeyValue));

@@ -32,7 +32,7 @@ public sealed class MessageWriterTests
             new LogEntry(new(new(5), new(102)), new Payload.Command(new(Session, 3), 2, "abc"u8.ToArray())),
             new LogEntry(new(new(5), new(103)), new Payload.Command(new(Session, 6), 3, "de"u8.ToArray())),
             new LogEntry(new(new(5), new(104)), new Payload.Configure(
-                new ClusterConfiguration.Simple(Set(new NodeId(1), new NodeId(2)), Set(new NodeId(4)))))), new(99)));
+                new ClusterConfiguration.Simple(NodeSet.Of(new NodeId(1), new NodeId(2)), NodeSet.Of(new NodeId(4)))))), new(99)));
 
     [Fact]
     public void Vote_request_and_append_reply_have_these_bytes()

@@ -12,7 +12,8 @@ internal static class OldCluster
     public static readonly NodeId S1 = new(1);
     public static readonly Term Term = new(5);
     public static readonly ClusterMetadata Metadata = new(
-        ClusterMetadata.MaxLibraryLevel, new(77), Timeouts.From(ProtocolSettings.Paper), Map((S1, new DiskId(11))), Set(new NodeId(9)));
+        ClusterMetadata.MaxLibraryLevel, new(77), Timeouts.From(ProtocolSettings.Paper), NodeMap.Of((S1, new DiskId(11))),
+        NodeSet.Of(new NodeId(9)));
 
     public static readonly NodeMetadata Stored = new(
         new(Metadata.Identity, new(11), 4, 1, Metadata.LibraryLevel, Metadata.Timeouts, Metadata.Timeouts), [], TimeSpan.Zero,
@@ -27,10 +28,11 @@ internal static class OldCluster
     public static SimulatedFileSystem Create(
         ClusterConfiguration? members = null, string? addressOfS2 = null, int commandBytes = 8, NodeMetadata? stored = null)
     {
-        var first  = ClusterConfiguration.Of(1, 2, 9) with { Metadata = Metadata with { Addresses = Map((new NodeId(9), "old:7000")) } };
+        var first =
+            ClusterConfiguration.Of(1, 2, 9) with { Metadata = Metadata with { Addresses = NodeMap.Of((new NodeId(9), "old:7000")) } };
         var latest = (members ?? ClusterConfiguration.Of(1, 2, 3)) with
         {
-            Metadata = Metadata with { FeatureLevel = 2, Addresses = addressOfS2 is null ? [] : Map((new NodeId(2), addressOfS2)) },
+            Metadata = Metadata with { FeatureLevel = 2, Addresses = addressOfS2 is null ? [] : NodeMap.Of((new NodeId(2), addressOfS2)) },
         };
         var files  = new SimulatedFileSystem();
         var driver = new StorageEngineDriver(files);
@@ -69,7 +71,7 @@ internal static class OldCluster
     {
         using var engine = new StorageEngineDriver(files).Engine;
         var (log, info) = (engine.RecoveredState.Log, engine.RecoveredState.Metadata!.Info);
-        var metadata = Metadata with { Identity = info.Cluster, Disks = Map((S1, info.Disk)), Removed = [] };
+        var metadata = Metadata with { Identity = info.Cluster, Disks = NodeMap.Of((S1, info.Disk)), Removed = [] };
 
         Assert.NotEqual(Metadata.Identity, info.Cluster);
         Assert.True(engine.RecoveredState.CurrentTerm.Value > 1_000_000_000);

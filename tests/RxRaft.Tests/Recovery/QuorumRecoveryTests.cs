@@ -143,7 +143,7 @@ public sealed class QuorumRecoveryTests
         listener.Start();
         var moved = OldCluster.Stored.Info with { Disk = new(22), Address = $"{listener.LocalEndpoint}" };
         var files = OldCluster.Create(
-            addressOfS2: $"{FreePorts.GetEndPoint()}", stored: OldCluster.Stored with { Peers = Map((new NodeId(2), moved)) });
+            addressOfS2: $"{FreePorts.GetEndPoint()}", stored: OldCluster.Stored with { Peers = NodeMap.Of((new NodeId(2), moved)) });
 
         Assert.StartsWith($"S2 answers at {moved.Address}", await Refuse(files, TwoLost));
     }
@@ -157,7 +157,7 @@ public sealed class QuorumRecoveryTests
     public async Task Address_without_a_port_is_refused() => Assert.StartsWith(
         "The address of S2", await Refuse(OldCluster.Create(), TwoLost with { Addresses = new Dictionary<ulong, string> { [2] = "kv" } }));
 
-    private static NodeSet Ids(params ulong[] ids) => ClusterConfiguration.Of(ids).MemberSet;
+    private static Set<Ascending<NodeId>, NodeId> Ids(params ulong[] ids) => ClusterConfiguration.Of(ids).MemberSet;
 
     private static Task<NewClusterReport> Recover(SimulatedFileSystem files, RecoveryOptions options, params StoppedStorage[] others) =>
         QuorumRecovery.RecoverAsync(files, toSeq(others), options, default);

@@ -17,7 +17,7 @@ public sealed class ReachabilityMonitorTests
         scheduler.AdvanceTo(TimeSpan.FromSeconds(2).Ticks);
         Assert.Empty(inputs);
         scheduler.AdvanceTo(TimeSpan.FromSeconds(59).Ticks);
-        Assert.Equal(new Input.ReachabilityChanged(Set(new NodeId(3))), Assert.Single(inputs));
+        Assert.Equal(new Input.ReachabilityChanged(NodeSet.Of(new NodeId(3))), Assert.Single(inputs));
         scheduler.AdvanceTo(TimeSpan.FromSeconds(100).Ticks);
         Assert.StartsWith("S1 has no usable address for S3", Assert.Single(inputs.OfType<Input.AlarmChanged>()).Message.IfNone(""));
     }

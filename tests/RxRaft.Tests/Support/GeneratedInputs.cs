@@ -8,7 +8,7 @@ internal static class GeneratedInputs
 {
     private static readonly Gen<NodeId> Node = GeneratedMessages.Number.Select(id => new NodeId(id));
 
-    private static readonly Gen<NodeSet> Nodes = Node.HashSet[0, 4].Select(nodes => NodeSet.From(nodes));
+    private static readonly Gen<Set<Ascending<NodeId>, NodeId>> Nodes = Node.HashSet[0, 4].Select(nodes => NodeSet.From(nodes));
 
     private static readonly Gen<Proposal> Proposal =
         Gen.OneOf(GeneratedMessages.Command, GeneratedMessages.Command, GeneratedMessages.Register)

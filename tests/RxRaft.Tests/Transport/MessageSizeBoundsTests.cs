@@ -70,7 +70,7 @@ public sealed class MessageSizeBoundsTests
     /// <summary>Creates a configuration of nodes with the largest ids. Each of them is an old and a new voter.</summary>
     private static ClusterConfiguration CreateJointConfiguration(int nodeCount)
     {
-        var voters = toSet(Enumerable.Range(0, nodeCount).Select(n => new NodeId(Huge - (ulong)n)));
+        var voters = NodeSet.From(Enumerable.Range(0, nodeCount).Select(n => new NodeId(Huge - (ulong)n)));
         return new ClusterConfiguration.Joint(voters, voters, NodeSet.Empty);
     }
 

@@ -99,7 +99,7 @@ internal static class CheckArguments
         new(option, (options, input) => input.Find(option).Fold(options, set));
 
     private static CheckOptions AddVoter(CheckOptions options, NodeId node) =>
-        AddChange(options with { NewMembers = Set(node).Except(options.Configuration.Members) }, new MembershipChange.Add(node));
+        AddChange(options with { NewMembers = NodeSet.Of(node).Except(options.Configuration.Members) }, new MembershipChange.Add(node));
 
     private static CheckOptions AddChange(CheckOptions options, MembershipChange change) => options with
     {
@@ -111,7 +111,7 @@ internal static class CheckArguments
         ClusterConfiguration.OfNodes(toSeq(Range(1, nodes)).Map(id => new NodeId((ulong)id)));
 
     /// <summary>Creates the states of (b) in Figure 8, for three nodes.</summary>
-    private static NodeMap<PersistentState> CreateFigure8States() => Map(
+    private static Map<Ascending<NodeId>, NodeId, PersistentState> CreateFigure8States() => NodeMap.Of(
         (new NodeId(1), CreateState(3, None, 1, 2)),
         (new NodeId(2), CreateState(3, new NodeId(3), 1)),
         (new NodeId(3), CreateState(3, new NodeId(3), 1, 3)));

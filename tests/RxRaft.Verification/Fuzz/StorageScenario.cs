@@ -13,8 +13,9 @@ internal sealed class StorageScenario
     [
         ClusterConfiguration.Of(1, 2, 3),
         ClusterConfiguration.Of(1, 2, 300000),
-        new ClusterConfiguration.Simple(Set(new NodeId(1)), Set(new NodeId(7), new NodeId(8))),
-        new ClusterConfiguration.Joint(Set(new NodeId(1), new NodeId(2)), Set(new NodeId(2), new NodeId(4)), Set(new NodeId(9))),
+        new ClusterConfiguration.Simple(NodeSet.Of(new NodeId(1)), NodeSet.Of(new NodeId(7), new NodeId(8))),
+        new ClusterConfiguration.Joint(
+            NodeSet.Of(new NodeId(1), new NodeId(2)), NodeSet.Of(new NodeId(2), new NodeId(4)), NodeSet.Of(new NodeId(9))),
     ];
 
     private readonly Random random;

@@ -129,7 +129,8 @@ internal static class TransportFuzz
     private static RaftMessage[] CreateMessages()
     {
         var (term, round, last) = (new Term(5), new Round(300), new LogPosition(new(4), new(1_000)));
-        var joint   = new ClusterConfiguration.Joint(Set(new NodeId(1), new NodeId(2)), Set(new NodeId(3)), Set(new NodeId(4)));
+        var joint   = new ClusterConfiguration.Joint(
+            NodeSet.Of(new NodeId(1), new NodeId(2)), NodeSet.Of(new NodeId(3)), NodeSet.Of(new NodeId(4)));
         var entries = toSeq(Enumerable.Range(1, 40)
             .Select(n => new LogEntry(new(new(5), new(1_000 + (ulong)n)), CreatePayload(n, joint)))).Strict();
         return

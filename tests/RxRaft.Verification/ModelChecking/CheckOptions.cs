@@ -7,7 +7,7 @@ internal sealed record CheckOptions
     public ClusterConfiguration Configuration { get; init; } = ClusterConfiguration.Of(1, 2, 3);
 
     /// <summary>Nodes outside the initial configuration, which a membership change can add. None by default.</summary>
-    public NodeSet NewMembers { get; init; } = [];
+    public Set<Ascending<NodeId>, NodeId> NewMembers { get; init; } = [];
 
     /// <summary>
     /// Whether the search begins with blank disks, and includes the founding of the cluster. By default it begins after the founding.
@@ -18,7 +18,7 @@ internal sealed record CheckOptions
     /// <summary>
     /// Terms, votes and logs that replace those from the founding. The cluster's identity and disks are added to them.
     /// </summary>
-    public NodeMap<PersistentState> InitialPersistentStates { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, PersistentState> InitialPersistentStates { get; init; } = [];
 
     /// <summary>
     /// Protocol settings of every node. Of the durations, only their order matters: whether one can expire before another.

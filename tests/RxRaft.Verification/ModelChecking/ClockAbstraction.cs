@@ -80,7 +80,7 @@ internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransf
         Discovery = state.Identity.Discovery with
         {
             Deadline = IsDiscovering(state) ? DistantTime : MonotonicTime.Never,
-            Nodes = state.Identity.Discovery.Nodes.Map(node => node with { At = ReferenceTime }),
+            Nodes = state.Identity.Discovery.Nodes.Select(node => node with { At = ReferenceTime }),
             Problem = "",
         },
     };

@@ -58,7 +58,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
     }
 
     /// <summary>Returns the disk that the founding has left, with the term, the vote and the log from the options.</summary>
-    private NodeDisks GetDisks(StepRunner node, ClusterConfiguration first, NodeMap<PersistentState> wantedStates)
+    private NodeDisks GetDisks(StepRunner node, ClusterConfiguration first, Map<Ascending<NodeId>, NodeId, PersistentState> wantedStates)
     {
         if (wantedStates.Find(node.State.Self).Case is not PersistentState wanted) return node.Disks;
 
@@ -78,7 +78,7 @@ internal sealed record InitialCluster(Seq<StepRunner> Nodes, Option<PropertyViol
 
     private ClusterConfiguration AddMetadata(ClusterConfiguration members, ClusterConfiguration first)
     {
-        var disks = toMap(toSeq(members.MemberSet.Filter(members.IsVoter)).Map(voter => (voter, GetInfo(voter).Disk)));
+        var disks = NodeMap.From(toSeq(members.MemberSet.Filter(members.IsVoter)).Map(voter => (voter, GetInfo(voter).Disk)));
         return members with { Metadata = first.Metadata with { Disks = disks, Removed = first.MemberSet.Except(members.MemberSet) } };
     }
 }

@@ -39,7 +39,7 @@ internal static class NodeFingerprint
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Snapshot snapshot) =>
         fingerprint.AddPosition(snapshot.LastIncluded).Add(snapshot.Configuration).AddWord(snapshot.Size);
 
-    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeSet nodes) =>
+    public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Set<Ascending<NodeId>, NodeId> nodes) =>
         fingerprint.AddUnordered(nodes, static (builder, node) => builder.AddNode(node));
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, PersistentState disk) =>
@@ -73,7 +73,7 @@ internal static class NodeFingerprint
         _ => throw Unreachable.Case(role),
     };
 
-    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeMap<bool> votes) =>
+    private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Map<Ascending<NodeId>, NodeId, bool> votes) =>
         fingerprint.AddUnordered(votes, static (builder, vote) => builder.AddNode(vote.Key).AddWord(vote.Value));
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, FollowerProgress progress)

@@ -114,5 +114,6 @@ internal static class NodeProperties
     };
 
     /// <summary>Returns whether at most one voter was added or removed (§4.1).</summary>
-    private static bool DifferByAtMostOneVoter(NodeSet a, NodeSet b) => a.Except(b).Count + b.Except(a).Count <= 1;
+    private static bool DifferByAtMostOneVoter(Set<Ascending<NodeId>, NodeId> a, Set<Ascending<NodeId>, NodeId> b) =>
+        a.Except(b).Count + b.Except(a).Count <= 1;
 }

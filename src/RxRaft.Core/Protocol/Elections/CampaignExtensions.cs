@@ -19,11 +19,11 @@ internal static class CampaignExtensions
         unanswered.IsEmpty ? state.ElectionDeadline : state.Now + state.Settings.HeartbeatInterval;
 
     /// <summary>Returns the voters that granted their vote: this node first, then the others ordered by id.</summary>
-    public static Seq<NodeId> GetSupporters(this NodeState state, NodeMap<bool> votes) =>
+    public static Seq<NodeId> GetSupporters(this NodeState state, Map<Ascending<NodeId>, NodeId, bool> votes) =>
         state.Self.Cons(votes.Remove(state.Self).SelectVoters(granted: true)).Strict();
 
     /// <summary>Returns the voters that granted, or rejected, the request for their vote, ordered by id.</summary>
-    public static Seq<NodeId> SelectVoters(this NodeMap<bool> votes, bool granted) =>
+    public static Seq<NodeId> SelectVoters(this Map<Ascending<NodeId>, NodeId, bool> votes, bool granted) =>
         votes.Fold(Seq<NodeId>(), (selected, voter, vote) => vote == granted ? selected.Add(voter) : selected);
 
     /// <summary>Returns why the node withholds its vote.</summary>

@@ -87,7 +87,7 @@ internal static class LeaderPreference
 
     private static Transition OnTransferFailed(NodeState state, Leader leader, NodeId target)
     {
-        var health = leader.Health.Map((node, known) => node == target ? known with { HealthySince = state.Now } : known);
+        var health = leader.Health.Select((node, known) => node == target ? known with { HealthySince = state.Now } : known);
         var preference = state.Preference with { Target = None, Failures = AddFailure(state.Preference.Failures, target) };
         return (state with { Role = leader with { Health = health }, Preference = preference }).ToTransition();
     }
@@ -107,6 +107,6 @@ internal static class LeaderPreference
 
     private static int CountFailures(NodeState state, NodeId node) => state.Preference.Failures.Find(node).IfNone(0);
 
-    private static NodeMap<int> AddFailure(NodeMap<int> failures, NodeId node) =>
+    private static Map<Ascending<NodeId>, NodeId, int> AddFailure(Map<Ascending<NodeId>, NodeId, int> failures, NodeId node) =>
         failures.AddOrUpdate(node, Math.Min(MaxFailures, failures.Find(node).IfNone(0) + 1));
 }

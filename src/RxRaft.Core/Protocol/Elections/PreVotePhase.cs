@@ -94,6 +94,6 @@ internal static class PreVotePhase
         _ => throw Unreachable.Case(state.Role),
     };
 
-    private static Reason.CampaignUndecided CreateUndecidedReason(Term term, NodeMap<bool> votes) =>
+    private static Reason.CampaignUndecided CreateUndecidedReason(Term term, Map<Ascending<NodeId>, NodeId, bool> votes) =>
         new(term, votes.SelectVoters(granted: true), votes.SelectVoters(granted: false));
 }

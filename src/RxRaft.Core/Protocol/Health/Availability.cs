@@ -15,7 +15,7 @@ internal static class Availability
     {
         if (state.Role is not Leader leader) return state.ToTransition();
 
-        var assessed = leader with { Health = leader.Followers.Map((node, _) => Observe(state, leader, node)) };
+        var assessed = leader with { Health = leader.Followers.Select((node, _) => Observe(state, leader, node)) };
         var unavailable = Seq<UnavailableVoter>();
         foreach (var voter in state.Configuration.Voters)
         {

@@ -4,7 +4,8 @@ namespace RxRaft.Protocol;
 /// <remarks>§4.3: during a change of the voters, both majorities must remain.</remarks>
 /// <param name="VoterGroups">See <see cref="ClusterConfiguration.VoterGroups"/>.</param>
 /// <param name="Problems">The unavailable voters.</param>
-internal sealed record FailureTolerance(Seq<NodeSet> VoterGroups, NodeMap<VoterProblem> Problems)
+internal sealed record FailureTolerance(
+    Seq<Set<Ascending<NodeId>, NodeId>> VoterGroups, Map<Ascending<NodeId>, NodeId, VoterProblem> Problems)
 {
     /// <summary>The number of further failures, of any voters, after which the cluster still has a quorum of available ones.</summary>
     public int Current => Math.Max(0, GetSpareCount(IsAvailable));
@@ -16,7 +17,7 @@ internal sealed record FailureTolerance(Seq<NodeSet> VoterGroups, NodeMap<VoterP
     public bool IsReduced => Current < Max;
 
     /// <summary>The voters that each voter with <see cref="VoterProblem.CutOff"/> cannot reach.</summary>
-    private NodeMap<NodeSet> MissingLinks { get; init; } = [];
+    private Map<Ascending<NodeId>, NodeId, Set<Ascending<NodeId>, NodeId>> MissingLinks { get; init; } = [];
 
     /// <summary>Returns the view of one node; none if it has no leader, or no configuration yet.</summary>
     public static Option<FailureTolerance> Of(NodeState state) =>
@@ -41,7 +42,7 @@ internal sealed record FailureTolerance(Seq<NodeSet> VoterGroups, NodeMap<VoterP
         IsVoter(node) ? this with { Problems = Problems.AddOrUpdate(node, problem) } : this;
 
     /// <summary>Counts a voter as unavailable if it cannot reach an available one. No election can rely on both.</summary>
-    public FailureTolerance WithMissingLinks(NodeId node, NodeSet unreachable) =>
+    public FailureTolerance WithMissingLinks(NodeId node, Set<Ascending<NodeId>, NodeId> unreachable) =>
         IsAvailable(node) && unreachable.Filter(IsAvailable) is { IsEmpty: false } missing
             ? WithProblem(node, VoterProblem.CutOff) with { MissingLinks = MissingLinks.AddOrUpdate(node, missing) }
             : this;
@@ -81,7 +82,7 @@ internal sealed record FailureTolerance(Seq<NodeSet> VoterGroups, NodeMap<VoterP
     private int GetSpareCount(Func<NodeId, bool> counts) =>
         VoterGroups.Fold(int.MaxValue, (spare, group) => Math.Min(spare, group.Filter(counts).Count - Quorum.Majority(group.Count)));
 
-    private string DescribeProblems(NodeMap<VoterProblem> problems) =>
+    private string DescribeProblems(Map<Ascending<NodeId>, NodeId, VoterProblem> problems) =>
         string.Join(", ", toSeq(problems.Keys).Map(voter => $"{voter} {Describe(voter, problems[voter])}"));
 
     private string Describe(NodeId voter, VoterProblem problem) => problem switch

@@ -126,7 +126,7 @@ internal static class WallClocks
 
         bool HasMajority(PeerClock candidate)
         {
-            var votes = clocks.Map(clock => Agree(clock, candidate));
+            var votes = clocks.Select(clock => Agree(clock, candidate));
             return votes.Filter(agrees => agrees).Count > 1 && state.Configuration.CountVotes(votes) == VoteResult.Won;
         }
 
@@ -147,7 +147,7 @@ internal static class WallClocks
         }
 
         // While a majority agrees with this node, a node with another clock has the alarm itself.
-        var votes = state.Clock.Peers.Map(peer => Agree(own, peer)).AddOrUpdate(state.Self, true);
+        var votes = state.Clock.Peers.Select(peer => Agree(own, peer)).AddOrUpdate(state.Self, true);
         var others = toSeq(state.Clock.Peers).Filter(peer => !Agree(own, peer.Item2)).Strict();
         if (others.IsEmpty || state.Configuration.CountVotes(votes) == VoteResult.Won) return None;
 

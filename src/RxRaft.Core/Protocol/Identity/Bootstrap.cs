@@ -79,7 +79,7 @@ internal static class Bootstrap
     private static bool WasReplaced(NodeState state, NodeInfo peer) =>
         state.Identity.Stored.ReplacedDisks.Exists(disk => disk == peer.Disk);
 
-    private static NodeSet GetMissing(NodeState state, DiscoveryState discovery) =>
+    private static Set<Ascending<NodeId>, NodeId> GetMissing(NodeState state, DiscoveryState discovery) =>
         discovery.ListedMembers.MemberSet.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
 
     private static NodeId GetLowestId(NodeState state, DiscoveryState discovery) =>
@@ -110,20 +110,21 @@ internal static class Bootstrap
     /// <param name="members">The first members.</param>
     /// <param name="nodes">The information of each of them.</param>
     /// <param name="random">Becomes the identity.</param>
-    public static ClusterConfiguration CreateFirstConfiguration(ClusterConfiguration members, NodeMap<NodeInfo> nodes, ulong random)
+    public static ClusterConfiguration CreateFirstConfiguration(
+        ClusterConfiguration members, Map<Ascending<NodeId>, NodeId, NodeInfo> nodes, ulong random)
     {
         var timeouts = nodes.Fold(default(Timeouts), (longest, _, node) =>
             node.ConfiguredTimeouts.MinElectionTimeout > longest.MinElectionTimeout ? node.ConfiguredTimeouts : longest);
-        var disks = nodes.Filter((id, _) => members.IsVoter(id)).Map(node => node.Disk);
+        var disks = nodes.Filter((id, _) => members.IsVoter(id)).Select(node => node.Disk);
         var level = nodes.Fold(int.MaxValue, (lowest, _, node) => Math.Min(lowest, node.LibraryLevel));
         var metadata = new ClusterMetadata(level, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []);
-        var addresses = nodes.Filter(node => node.Address is not null).Map(node => node.Address!);
+        var addresses = nodes.Filter(node => node.Address is not null).Select(node => node.Address!);
         return members with { Metadata = MemberAddresses.Record(metadata, addresses) };
     }
 
     private static Transition Create(NodeState state, ClusterConfiguration members)
     {
-        var (info, others) = (state.Identity.Info, state.Identity.Discovery.Nodes.Map(node => node.Info));
+        var (info, others) = (state.Identity.Info, state.Identity.Discovery.Nodes.Select(node => node.Info));
         var first = CreateFirstConfiguration(members, others.Add(state.Self, info), Randomness.Combine(info.StartId, info.Disk.Value, 0));
         return others.Fold(Store(state, first), (transition, id, node) => transition.Then(Discovery.Reply, id, node));
     }

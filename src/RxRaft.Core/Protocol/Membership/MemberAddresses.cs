@@ -47,7 +47,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Records new announcements, except addresses that two members would have.</summary>
-    public static ClusterMetadata Record(ClusterMetadata metadata, NodeMap<string> announced)
+    public static ClusterMetadata Record(ClusterMetadata metadata, Map<Ascending<NodeId>, NodeId, string> announced)
     {
         if (announced.IsEmpty) return metadata;
 
@@ -56,7 +56,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Returns another node that has this address.</summary>
-    public static Option<NodeId> FindOtherOwner(NodeMap<string> addresses, NodeId node, string address) =>
+    public static Option<NodeId> FindOtherOwner(Map<Ascending<NodeId>, NodeId, string> addresses, NodeId node, string address) =>
         addresses.Filter((other, owned) => other != node && owned == address).Keys.HeadOrNone();
 
     /// <summary>Says why the leader cannot record the address in an operator's request.</summary>
@@ -86,7 +86,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Returns the route to each member. Announcements count before they are in the log: an election may need them.</summary>
-    public static NodeMap<MemberRoute> GetRoutes(NodeState state) =>
+    public static Map<Ascending<NodeId>, NodeId, MemberRoute> GetRoutes(NodeState state) =>
         state.Configuration.MemberSet.Fold(NodeMap.Empty<MemberRoute>(), (routes, member) => routes.Add(member, GetRoute(state, member)));
 
     private static MemberRoute GetRoute(NodeState state, NodeId member)

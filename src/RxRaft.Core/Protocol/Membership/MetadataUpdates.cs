@@ -29,7 +29,7 @@ internal static class MetadataUpdates
     }
 
     /// <summary>Voters keep their disks. A new voter gets the one with which it has caught up.</summary>
-    private static NodeMap<DiskId> GetDisks(NodeState state, ClusterConfiguration next) =>
+    private static Map<Ascending<NodeId>, NodeId, DiskId> GetDisks(NodeState state, ClusterConfiguration next) =>
         next.MemberSet.Filter(next.IsVoter).Fold(NodeMap.Empty<DiskId>(), (disks, voter) =>
             (state.Configuration.Metadata.Disks.Find(voter) || FindCurrentDisk(state, voter)).Match(disk => disks.Add(voter, disk), disks));
 

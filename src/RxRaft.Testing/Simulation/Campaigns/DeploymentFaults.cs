@@ -8,7 +8,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
     /// <summary>New timeouts are at most this multiple of those in the options.</summary>
     public const int MaxTimeoutFactor = 4;
 
-    private NodeMap<StorageBackup> detachedDisks = [];
+    private Map<Ascending<NodeId>, NodeId, StorageBackup> detachedDisks = [];
     private Seq<NodeId> nodesWithOldTimeouts = [];
     private Seq<NodeId> nodesWithOldVersion = toSeq(cluster.Nodes);
     private int timeoutFactor = 1;
@@ -67,7 +67,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
         // Before the bootstrap, different lists would only prevent it.
         if (cluster.Nodes.ForAll(node => cluster.GetDurableState(node).Log.LastIndex == LogIndex.Zero)) return;
 
-        foreach (var node in NodeSet.From(cluster.Options.NewMembers).Filter(node => cluster.GetState(node).IsBlank).Add(other))
+        foreach (var node in NodeSet.From(cluster.Options.NewMembers).Filter(node => cluster.GetState(node).IsBlank).TryAdd(other))
             cluster.Redeploy(node, () => cluster.SetListedMembers(node, ClusterConfiguration.OfNodes(cluster.Nodes)));
     }
 

@@ -239,8 +239,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     private MembershipChange.Replace ChooseRandomMembers()
     {
         var minimum = Math.Min(3, cluster.Nodes.Count);
-        var voters  = cluster.Nodes.Fold(NodeSet.Empty, (chosen, node) => random.NextBool(0.6) ? chosen.Add(node) : chosen);
-        while (voters.Count < minimum) voters = voters.Add(ChooseNode());
+        var voters  = cluster.Nodes.Fold(NodeSet.Empty, (chosen, node) => random.NextBool(0.6) ? chosen.TryAdd(node) : chosen);
+        while (voters.Count < minimum) voters = voters.TryAdd(ChooseNode());
         return new MembershipChange.Replace(voters, []);
     }
 

@@ -12,8 +12,8 @@ internal sealed class FeatureUpgrade
     private readonly SimulatedCluster cluster;
     private readonly IProgramVersions versions;
     private readonly SeededRandom random;
-    private readonly NodeSet limitedNodes;
-    private NodeSet readyNodes = [];        // they run the new program without a limit
+    private readonly Set<Ascending<NodeId>, NodeId> limitedNodes;
+    private Set<Ascending<NodeId>, NodeId> readyNodes = [];        // they run the new program without a limit
     private bool isHeldBack;
     private bool hasCommitted;
 
@@ -61,7 +61,7 @@ internal sealed class FeatureUpgrade
     {
         versions.Install(cluster, node, isNew);
         cluster.SetFeatureLevelLimit(node, hasLimit ? versions.NewLevel - 1 : null);
-        readyNodes = isNew && !hasLimit ? readyNodes.Add(node) : readyNodes.Remove(node);
+        readyNodes = isNew && !hasLimit ? readyNodes.TryAdd(node) : readyNodes.Remove(node);
     });
 
     private void OnStep(NodeState before, NodeState after)

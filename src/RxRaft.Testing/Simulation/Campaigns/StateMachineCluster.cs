@@ -46,7 +46,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
         Cluster.Leader.IfNone(() => throw new InvalidOperationException($"no leader, seed {Cluster.Seed}"));
 
     /// <summary>The last state that each node has applied, with the index of its last entry.</summary>
-    public NodeMap<(LogIndex Index, TState State)> LatestStates { get; private set; } = [];
+    public Map<Ascending<NodeId>, NodeId, (LogIndex Index, TState State)> LatestStates { get; private set; } = [];
 
     /// <summary>The highest index that any node has applied so far.</summary>
     public LogIndex HighestApplied { get; private set; }

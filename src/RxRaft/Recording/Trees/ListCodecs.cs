@@ -39,7 +39,7 @@ internal sealed class NodeSetCodec : ListCodec<NodeId>
 {
     public override IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) => null;
 
-    protected override IEnumerable<NodeId> GetItems(object? value) => (NodeSet)value!;
+    protected override IEnumerable<NodeId> GetItems(object? value) => (Set<Ascending<NodeId>, NodeId>)value!;
 
     protected override object? CreateList(NodeId[] items) => NodeSet.Of(items);
 }
@@ -122,11 +122,6 @@ internal abstract class PairsCodec<TKey, TValue> : TreeCodec
     protected abstract object CreateMap(IEnumerable<(TKey, TValue)> pairs);
 
     private static IEnumerable<(TKey Key, TValue Value)> GetPairs(object? map) => (IEnumerable<(TKey, TValue)>)map!;
-}
-
-internal sealed class NodeMapCodec<T> : PairsCodec<NodeId, T>
-{
-    protected override object CreateMap(IEnumerable<(NodeId, T)> pairs) => NodeMap.From(pairs);
 }
 
 internal sealed class MapCodec<TOrder, TKey, TValue> : PairsCodec<TKey, TValue> where TOrder : struct, LanguageExt.TypeClasses.Ord<TKey>

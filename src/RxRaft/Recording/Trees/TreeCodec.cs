@@ -44,7 +44,7 @@ internal abstract class TreeCodec
     private static TreeCodec Create(Type type) =>
         ScalarCodecs.Find(type) is { } scalar ? scalar
         : type == typeof(RaftLog) ? new LogCodec()
-        : type == typeof(NodeSet) ? new NodeSetCodec()
+        : type == typeof(Set<Ascending<NodeId>, NodeId>) ? new NodeSetCodec()
         : type.IsGenericType && FindGenericCodec(type.GetGenericTypeDefinition()) is { } generic
             ? (TreeCodec)Activator.CreateInstance(generic.MakeGenericType(type.GetGenericArguments()))!
         : type.IsAbstract ? new UnionCodec(type)
@@ -54,7 +54,6 @@ internal abstract class TreeCodec
         generic == typeof(Option<>) ? typeof(OptionCodec<>)
         : generic == typeof(Nullable<>) ? typeof(NullableCodec<>)
         : generic == typeof(Seq<>) ? typeof(SeqCodec<>)
-        : generic == typeof(NodeMap<>) ? typeof(NodeMapCodec<>)
         : generic == typeof(IReadOnlyList<>) ? typeof(ValueListCodec<>)
         : generic == typeof(Map<,,>) ? typeof(MapCodec<,,>)
         : generic == typeof(ValueTuple<,>) ? typeof(PairCodec<,>)

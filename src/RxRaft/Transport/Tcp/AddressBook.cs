@@ -16,15 +16,15 @@ internal sealed record AddressBook(TcpTransportOptions Options)
             : null;
 
     /// <summary>From the options and <see cref="TcpTransport.AddPeer"/>.</summary>
-    public NodeMap<EndPoint> Configured { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, EndPoint> Configured { get; init; } = [];
 
-    public NodeMap<MemberRoute> Members { get; init; } = [];
+    public Map<Ascending<NodeId>, NodeId, MemberRoute> Members { get; init; } = [];
 
     /// <summary>Former members.</summary>
-    public NodeSet Removed { get; init; } = [];
+    public Set<Ascending<NodeId>, NodeId> Removed { get; init; } = [];
 
     /// <summary>From <see cref="TcpTransport.RemovePeer"/>.</summary>
-    public NodeSet Blocked { get; init; } = [];
+    public Set<Ascending<NodeId>, NodeId> Blocked { get; init; } = [];
 
     /// <summary>Where this node can be reached, according to the log and to itself.</summary>
     public Seq<string> OwnAddresses =>

@@ -57,14 +57,14 @@ internal sealed class PeerTable(
     {
         lock (gate)
         {
-            book = book with { Configured = book.Configured.Remove(node), Blocked = book.Blocked.Add(node) };
+            book = book with { Configured = book.Configured.Remove(node), Blocked = book.Blocked.TryAdd(node) };
             if (Find(node) is { } peer) Stop(peer);
             closeInbound(node);
         }
     }
 
     /// <inheritdoc cref="ITransport.SetMembers"/>
-    public void SetMembers(NodeMap<MemberRoute> members, NodeSet removed)
+    public void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, Set<Ascending<NodeId>, NodeId> removed)
     {
         lock (gate)
         {

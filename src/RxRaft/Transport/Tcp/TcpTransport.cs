@@ -148,7 +148,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public void SetMembers(NodeMap<MemberRoute> members, NodeSet removed)
+    public void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, Set<Ascending<NodeId>, NodeId> removed)
     {
         peers.SetMembers(members, removed);
         Clients.OnNodeStarted();

@@ -117,7 +117,7 @@ public class LeaseHandoverTests
         var waiting = leader.WithStored(stored with
         {
             Info = stored.Info with { ConfiguredTimeouts = shorter },
-            Peers = stored.Peers.Map(peer => peer with { ConfiguredTimeouts = shorter }),
+            Peers = stored.Peers.Select(peer => peer with { ConfiguredTimeouts = shorter }),
         });
 
         Assert.Equal(Ms(150), GetNextTimeout(waiting));

@@ -180,7 +180,7 @@ public class PreVotePhaseTests
         var preVote = candidate.Receive(S3, new PreVoteReply(T(4), candidate.Round, VoteGranted: true));
 
         preVote.IsIgnored(candidate, IgnoreCause.UnexpectedReply);
-        Assert.Equal(Map((S1, true)), Assert.IsType<Role.Candidate>(candidate.Role).Votes);
+        Assert.Equal(NodeMap.Of((S1, true)), Assert.IsType<Role.Candidate>(candidate.Role).Votes);
     }
 
     [Fact]

@@ -44,12 +44,13 @@ public sealed class FailureToleranceTests
         var (s2, s3) = (new NodeId(2), new NodeId(3));
         var all = Create("12345", "", VoterProblem.Silent);
 
-        Assert.Equal(1, all.WithMissingLinks(s2, Set(s3)).WithMissingLinks(s3, Set(s2)).Current);
-        Assert.Equal(1, all.WithProblem(s3, VoterProblem.Silent).WithMissingLinks(s2, Set(s3)).Current);
+        Assert.Equal(1, all.WithMissingLinks(s2, NodeSet.Of(s3)).WithMissingLinks(s3, NodeSet.Of(s2)).Current);
+        Assert.Equal(1, all.WithProblem(s3, VoterProblem.Silent).WithMissingLinks(s2, NodeSet.Of(s3)).Current);
     }
 
     private static FailureTolerance Create(string groups, string unavailable, VoterProblem problem) => Parse(unavailable).Fold(
         new FailureTolerance(toSeq(groups.Split(' ')).Map(Parse).Strict(), []), (tolerance, node) => tolerance.WithProblem(node, problem));
 
-    private static NodeSet Parse(string digits) => toSet(digits.Select(digit => new NodeId((ulong)(digit - '0'))));
+    private static Set<Ascending<NodeId>, NodeId> Parse(string digits) =>
+        NodeSet.From(digits.Select(digit => new NodeId((ulong)(digit - '0'))));
 }

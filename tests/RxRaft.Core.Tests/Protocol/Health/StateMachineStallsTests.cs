@@ -36,7 +36,7 @@ public sealed class StateMachineStallsTests
     [Fact]
     public void Learner_is_no_target()
     {
-        var leader = ClientScenario.CreateLeader(cluster: new ClusterConfiguration.Simple(Set(S1, S2), Set(S3)))
+        var leader = ClientScenario.CreateLeader(cluster: new ClusterConfiguration.Simple(NodeSet.Of(S1, S2), NodeSet.Of(S3)))
             .Propose(1, 1, 1).State.Persisted().State.AcknowledgedBy(S2).Process(Stalled).State;
 
         Assert.False(StartsTransfer(Report(leader, applied: 4, from: S3)));
@@ -96,7 +96,7 @@ public sealed class StateMachineStallsTests
     {
         var saturated = new Input.StateMachineMeasured(new(StateMachineLoad.Saturated, IsSaturated: true, None));
         var stored = Leader.Identity.Stored;
-        var leader = Leader.WithStored(stored with { Peers = stored.Peers.Map(peer => peer with { LeaderPriority = 0 }) });
+        var leader = Leader.WithStored(stored with { Peers = stored.Peers.Select(peer => peer with { LeaderPriority = 0 }) });
 
         Assert.True(StartsTransfer(Transfer(leader.Process(Stalled).State)));
         Assert.False(StartsTransfer(Transfer(leader.Process(saturated).State)));

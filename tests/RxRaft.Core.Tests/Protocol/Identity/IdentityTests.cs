@@ -239,7 +239,7 @@ public class IdentityTests
 
     [Fact]
     public void Leader_adds_a_blank_node_that_asks_as_a_learner() =>
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S1, S2, S3), Set(S4)), AskToJoin(Leader()).State.Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(NodeSet.Of(S1, S2, S3), NodeSet.Of(S4)), AskToJoin(Leader()).State.Configuration);
 
     [Fact]
     public void Leader_remembers_a_removed_node_and_does_not_add_it()

@@ -109,7 +109,7 @@ public class MemberAddressesTests
     }
 
     [Fact]
-    public void Joining_node_is_added_with_its_address() => Assert.Equal("S4", AddressOf(AskToJoin("S4", Set(S1)).State, S4));
+    public void Joining_node_is_added_with_its_address() => Assert.Equal("S4", AddressOf(AskToJoin("S4", NodeSet.Of(S1)).State, S4));
 
     [Fact]
     public void Joining_node_that_the_leader_cannot_reach_is_not_added() =>
@@ -117,7 +117,7 @@ public class MemberAddressesTests
 
     [Fact]
     public void Joining_node_at_the_address_of_a_member_is_rejected() =>
-        Assert.Equal(SenderRejectionCause.AddressInUse, AskToJoin("S3", Set(S1)).GetReason<Reason.NodeRejected>().Cause);
+        Assert.Equal(SenderRejectionCause.AddressInUse, AskToJoin("S3", NodeSet.Of(S1)).GetReason<Reason.NodeRejected>().Cause);
 
     [Fact]
     public void Only_a_limited_number_of_other_nodes_is_remembered()
@@ -162,7 +162,7 @@ public class MemberAddressesTests
     private static NodeState Announce(NodeState leader, string address, ulong start = 2) =>
         Commit(Heartbeat(Answer(leader, S3, Restarted(S3, address, start))));
 
-    private static Transition AskToJoin(string address, NodeSet reached) =>
+    private static Transition AskToJoin(string address, Set<Ascending<NodeId>, NodeId> reached) =>
         Leader().Receive(S4, new Discover(T(0), IsBlank: true, ClusterOf(4), reached) { Sender = InfoOf(S4) with { Address = address } });
 
     private static string AddressOf(NodeState state, NodeId node) => state.Configuration.Metadata.Addresses[node];

@@ -11,7 +11,7 @@ public class MembershipRollbackTests
         var after = RunUntilChanged(Stuck, state => state.AcknowledgedBy(S2));
 
         Assert.Equal(ClusterOf(3), after.State.Configuration);
-        Assert.Equal(Set(S3), after.GetReason<Reason.MembershipChangeRolledBack>().Missing);
+        Assert.Equal(NodeSet.Of(S3), after.GetReason<Reason.MembershipChangeRolledBack>().Missing);
         Assert.True(after.State.LeaseEnd.Exists(end => end > after.State.Now));
     }
 

@@ -90,8 +90,8 @@ public class MembershipTests
 
         Assert.Equal(
             [
-                new ClusterConfiguration.Joint(ClusterOf(3).MemberSet, Set(S1, S2), Set(S3)),
-                new ClusterConfiguration.Simple(Set(S1, S2), Set(S3)),
+                new ClusterConfiguration.Joint(ClusterOf(3).MemberSet, NodeSet.Of(S1, S2), NodeSet.Of(S3)),
+                new ClusterConfiguration.Simple(NodeSet.Of(S1, S2), NodeSet.Of(S3)),
             ],
             GetNewConfigurations(leader, after));
     }
@@ -142,7 +142,7 @@ public class MembershipTests
         var leaving = Commit(joint, S2, S3);
         var after = leaving.Persisted().State.AcknowledgedBy(S2).Receive(S3, Messages.AppendSucceeded(leaving));
 
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S2, S3), NodeSet.Empty), leaving.Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(NodeSet.Of(S2, S3), NodeSet.Empty), leaving.Configuration);
         Assert.IsType<Role.Leader>(leaving.Role);
         Assert.Equal(new Role.Follower(None), after.State.Role);
         Assert.IsType<StepDownCause.Removed>(after.GetReason<Reason.SteppedDown>().Cause);
@@ -169,7 +169,7 @@ public class MembershipTests
         Assert.Equal(other, cluster.Leader);
         Assert.Contains(
             cluster.Reasons, entry => entry.Node == leader && entry.Reason is Reason.SteppedDown { Cause: StepDownCause.Removed });
-        Assert.Equal(Set(other), cluster[other].Configuration.MemberSet);
+        Assert.Equal(NodeSet.Of(other), cluster[other].Configuration.MemberSet);
         Assert.True(cluster[other].Log.ConfigurationIndex <= cluster[other].CommitIndex);
         Assert.IsType<Role.Follower>(cluster[leader].Role);                 // it no longer campaigns
     }
@@ -181,7 +181,7 @@ public class MembershipTests
 
         var half = leaving.Persisted().State.AcknowledgedBy(S2);
 
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S2, S3), NodeSet.Empty), half.Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(NodeSet.Of(S2, S3), NodeSet.Empty), half.Configuration);
         Assert.Equal(leaving.CommitIndex, half.CommitIndex);
         Assert.IsType<Role.Leader>(half.Role);
         Assert.Equal([S2, S3], half.TickAfter(50).ReceiversOf<AppendEntries>());

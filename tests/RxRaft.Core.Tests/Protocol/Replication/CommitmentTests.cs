@@ -138,7 +138,7 @@ public class CommitmentTests
                 var leader = Given.Leader(term: 4, Clusters[cluster], Logs.Of([.. Enumerable.Repeat(3ul, previousEntries)]));
                 for (var i = previousEntries; i < 5; i++) leader = leader.Propose(8).State;      // six entries in total
 
-                var followers = ((Role.Leader)leader.Role).Followers.Map((node, _) =>
+                var followers = ((Role.Leader)leader.Role).Followers.Select((node, _) =>
                     (FollowerProgress)new FollowerProgress.Replicate(leader.Round, Index(matchIndexes[node.Value - 1]), Index(7)));
                 leader = leader with
                 {

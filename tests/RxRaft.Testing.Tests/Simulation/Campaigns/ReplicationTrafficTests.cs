@@ -77,7 +77,7 @@ public sealed class ReplicationTrafficTests
             {
                 if (delivered.Message is not RaftMessage.AppendEntriesReply reply) return;
                 if (reply.Result is AppendResult.Conflict && !matchedFollowers.Contains(delivered.From)) conflicts++;
-                if (reply.Result is AppendResult.Success) matchedFollowers = matchedFollowers.Add(delivered.From);
+                if (reply.Result is AppendResult.Success) matchedFollowers = matchedFollowers.TryAdd(delivered.From);
             });
             store.StartAndAwaitLeader();
             store.WaitUntilCaughtUp(seconds: 20);

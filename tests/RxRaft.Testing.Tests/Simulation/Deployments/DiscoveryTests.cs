@@ -36,7 +36,7 @@ public sealed class DiscoveryTests
         store.Redeploy(S4, listed: ClusterConfiguration.Of(1, 2, 3, 4));
         store.RunForMilliseconds(2_000);
 
-        Assert.Equal(new ClusterConfiguration.Simple(Set(S1, S2, S3), Set(S4)), store.Configuration);
+        Assert.Equal(new ClusterConfiguration.Simple(NodeSet.Of(S1, S2, S3), NodeSet.Of(S4)), store.Configuration);
         Assert.EndsWith($"no answer from {store.Follower}", store.GetIdentity(S4).Discovery.Problem, StringComparison.Ordinal);
     }
 

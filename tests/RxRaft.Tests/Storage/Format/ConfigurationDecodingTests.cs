@@ -80,5 +80,5 @@ public sealed class ConfigurationDecodingTests
     private static ulong[] ParseIds(string text) =>
         [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(id => ulong.Parse(id, null))];
 
-    private static NodeSet ParseNodes(string text) => toSet(ParseIds(text).Select(id => new NodeId(id)));
+    private static Set<Ascending<NodeId>, NodeId> ParseNodes(string text) => NodeSet.From(ParseIds(text).Select(id => new NodeId(id)));
 }

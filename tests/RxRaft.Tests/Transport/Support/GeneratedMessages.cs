@@ -26,7 +26,8 @@ internal static class GeneratedMessages
     private static readonly Gen<Timeouts> Timeouts = Gen.Select(Gen.Long[1, 1_000_000], Gen.Double[0, 0.9], (ticks, drift) =>
         new Timeouts(new(2 * ticks), new(3 * ticks), new(ticks), drift));
 
-    private static readonly Gen<NodeSet> Nodes = Number.HashSet[0, 3].Select(ids => NodeSet.From(ids.Select(id => new NodeId(id))));
+    private static readonly Gen<Set<Ascending<NodeId>, NodeId>> Nodes =
+        Number.HashSet[0, 3].Select(ids => NodeSet.From(ids.Select(id => new NodeId(id))));
 
     private static readonly Gen<NodeInfo> Sender = Gen.Select(Number.Array[4], Gen.Int[2, 9], Timeouts, Timeouts, Gen.Bool,
         (numbers, level, configured, other, usesOther) =>
@@ -42,13 +43,13 @@ internal static class GeneratedMessages
     private static readonly Gen<ClusterMetadata> Metadata = Gen.OneOf(
         Gen.Const(ClusterMetadata.Empty),
         Gen.Select(Number, Timeouts, Nodes, Nodes, (identity, timeouts, voters, removed) =>
-            new ClusterMetadata(2, new(identity), timeouts, toMap(toSeq(voters).Map(id => (id, new DiskId(~id.Value)))), removed)
+            new ClusterMetadata(2, new(identity), timeouts, NodeMap.From(toSeq(voters).Map(id => (id, new DiskId(~id.Value)))), removed)
             {
                 FeatureLevel = 1 + removed.Count,
-                Addresses = toMap(toSeq(voters).Map(id => (id, $"{id}:7000"))),
+                Addresses = NodeMap.From(toSeq(voters).Map(id => (id, $"{id}:7000"))),
                 Pauses = (ClusterPauses)(removed.Count % 4),
                 RestoreIndex = new((ulong)removed.Count),
-                AddressChanges = toMap(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
+                AddressChanges = NodeMap.From(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
 
     private static readonly Gen<ClusterConfiguration> Members =

@@ -25,8 +25,8 @@ public sealed class PeerTableTests : IDisposable
     {
         var book = new AddressBook(CreateOptions(S1))
         {
-            Configured = configured is null ? [] : Map((S2, PeerAddress.Parse(configured)!)),
-            Members = Map((S2, new MemberRoute(Seq("localhost:2", "localhost:1"), hasMoved, []))),
+            Configured = configured is null ? [] : NodeMap.Of((S2, PeerAddress.Parse(configured)!)),
+            Members = NodeMap.Of((S2, new MemberRoute(Seq("localhost:2", "localhost:1"), hasMoved, []))),
         };
 
         Assert.Equal(expected, string.Join(' ', book.GetAddresses(S2, offered: ["localhost:666"]).Select(PeerAddress.Format)));
@@ -112,7 +112,7 @@ public sealed class PeerTableTests : IDisposable
     {
         var table = CreateTable(Short);
         table.Configure(S3, FreePorts.GetEndPoint());
-        table.SetMembers(RouteToS2("127.0.0.1:1"), removed: Set(S3));
+        table.SetMembers(RouteToS2("127.0.0.1:1"), removed: NodeSet.Of(S3));
         table.Admit(new(4), ["127.0.0.1:1"]);
         table.Admit(new(5), ["127.0.0.1:1"]);
 
@@ -128,7 +128,7 @@ public sealed class PeerTableTests : IDisposable
         var address = FreePorts.GetEndPoint();
         await using var node = Start(CreateOptions(S1) with { UnresponsivePeerTimeout = Short });
         node.Transport.AddPeer(S2, address);
-        node.Transport.SetMembers([], removed: Set(S2));
+        node.Transport.SetMembers([], removed: NodeSet.Of(S2));
         await Observable.Interval(Short / 10).FirstAsync(_ => node.Transport.PeerAddresses.Count == 0).Timeout(MaxWait);
 
         await using var removed = Start(S2, address.Port);
@@ -151,7 +151,8 @@ public sealed class PeerTableTests : IDisposable
         await node.WaitForEvent<TransportEvent.Connected>(connected => connected.RemoteEndPoint.Equals(moved.Transport.LocalEndPoint));
     }
 
-    private static NodeMap<MemberRoute> RouteToS2(string address) => Map((S2, new MemberRoute(Seq1(address), true, Seq1(address))));
+    private static Map<Ascending<NodeId>, NodeId, MemberRoute> RouteToS2(string address) =>
+        NodeMap.Of((S2, new MemberRoute(Seq1(address), true, Seq1(address))));
 
     private static TcpTransportOptions Announcing(NodeId node, string? address = null)
     {
