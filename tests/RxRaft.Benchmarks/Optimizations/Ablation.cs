@@ -14,28 +14,28 @@ namespace RxRaft.Benchmarks;
 /// </remarks>
 internal static class Ablation
 {
-    private static readonly TimeSpan SampleDuration = TimeSpan.FromSeconds(0.08);
-
     private static readonly Cli.Option<string> OnlyOption = CreateText("--only", "Only these optimizations, by number: 2,5.");
     private static readonly Cli.Option<string> WorkloadsOption =
         CreateText("--workloads", "Instead of those in optimizations.txt: \"disk 1, bank 64\".");
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Pairs of samples for each row (81).");
+    private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Seconds for each sample (0.08).");
     private static readonly Cli.Option<bool> BuildOnlyOption = CreateFlag("--build-only", "Only check that all variants compile.");
 
     public static Cli.Command CreateCommand() =>
         new Cli.Command("ablation", "Leaves out one optimization at a time: see optimizations.txt.")
         {
-            OnlyOption, WorkloadsOption, RepsOption, BuildOnlyOption,
+            OnlyOption, WorkloadsOption, RepsOption, SecsOption, BuildOnlyOption,
         }.RunsAsync(RunAsync);
 
     /// <summary>The command of the patched program. It measures either the workloads with hosts, or the others.</summary>
     public static Cli.Command CreateTurnCommand()
     {
         var isHosted = new Cli.Argument<bool>("hosted");
-        var command = new Cli.Command("ablation-turn") { isHosted, OnlyOption, WorkloadsOption, RepsOption };
+        var command = new Cli.Command("ablation-turn") { isHosted, OnlyOption, WorkloadsOption, RepsOption, SecsOption };
         command.Hidden = true;
-        return command.RunsAsync(input =>
-            RunTurnAsync(ReadOptimizations(input), input.GetValue(isHosted), input.GetValue(RepsOption) ?? 81));
+        return command.RunsAsync(input => RunTurnAsync(
+            ReadOptimizations(input), input.GetValue(isHosted), input.GetValue(RepsOption) ?? 81,
+            sampleDuration: TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? 0.08)));
     }
 
     private static async Task RunAsync(Cli.ParseResult input)
@@ -103,7 +103,7 @@ internal static class Ablation
         return Path.Combine(project, "bin/Release/net10.0/RxRaft.Benchmarks.dll");
     }
 
-    private static async Task RunTurnAsync(List<Optimization> optimizations, bool isHosted, int pairs)
+    private static async Task RunTurnAsync(List<Optimization> optimizations, bool isHosted, int pairs, TimeSpan sampleDuration)
     {
         var warmUp = ServiceComparison.ProcessWarmUp;
         foreach (var (number, title, workloads, _) in optimizations)
@@ -111,8 +111,8 @@ internal static class Ablation
             {
                 var gains = await workload.RunAsync(async measure =>
                 {
-                    await MeasurePairsAsync(measure, number, pairs: (int)(warmUp / SampleDuration / 2));
-                    return await MeasurePairsAsync(measure, number, pairs);
+                    await MeasurePairsAsync(() => measure(sampleDuration), number, pairs: (int)(warmUp / sampleDuration / 2));
+                    return await MeasurePairsAsync(() => measure(sampleDuration), number, pairs);
                 });
                 warmUp = ServiceComparison.RowWarmUp;
                 Console.WriteLine(
@@ -121,7 +121,7 @@ internal static class Ablation
     }
 
     /// <returns>For each pair, the throughput with the optimization as a multiple of that without it. Sorted.</returns>
-    private static async Task<List<double>> MeasurePairsAsync(Func<TimeSpan, Task<double>> measure, int number, int pairs)
+    private static async Task<List<double>> MeasurePairsAsync(Func<Task<double>> measure, int number, int pairs)
     {
         var omitted = typeof(Raft).Assembly.GetType("Omitted", throwOnError: true)!.GetField("Number")!;
         var gains = new List<double>();
@@ -138,7 +138,7 @@ internal static class Ablation
         Task<double> MeasureAsync(bool omits)
         {
             omitted.SetValue(null, omits ? number : 0);
-            return measure(SampleDuration);
+            return measure();
         }
     }
 
