@@ -1,12 +1,13 @@
+using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
-/// <summary>Waits for the replies to a request. Its methods must be quick: they run on threads that read or write the connection.</summary>
+/// <summary>Waits for the replies to a request. Its methods must be quick: they run on the client's loop.</summary>
 internal interface IReplyReceiver
 {
-    /// <summary>In the milliseconds of <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>In the ticks of <see cref="IEventLoop.Time"/>.</summary>
     long Deadline { get; }
 
     /// <summary>Not called when the connection ends.</summary>
@@ -17,32 +18,24 @@ internal interface IReplyReceiver
 }
 
 /// <summary>The connection of a client to one node: sends requests, and passes each reply to its sender. Thread-safe.</summary>
-/// <remarks>Call its async methods on the <see cref="SocketThread"/> of the connection.</remarks>
 internal sealed class NodeConnection : IDisposable
 {
-    private const int PingsPerSilenceTimeout = 4;
-
-    /// <summary>More than at a node: a client has few connections, and its feeds may bring much data.</summary>
-    private const int ReadBytes = 128 << 10;
-
-    private readonly IDisposable socket;
-    private readonly MessageStream messages;
+    private readonly Connection connection;
     private readonly Proto.Welcome welcome;
-    private readonly MessageQueue<Request> requests;
+    private readonly MessageLane<Request> requests;
     private readonly Lock gate = new();
     private readonly Dictionary<ulong, IReplyReceiver> receivers = [];
-    private readonly CancellationTokenSource closed = new();        // never disposed: its token is used after the end
     private (long Deadline, IDisposable? Timer) nextCheck = (RequestTimeouts.Never, null);      // one timer for all requests
     private ulong lastId;
     private long elapsedTicks;
-    private int unansweredPings;
+    private Status? lastStatus;
     private int awaitedReplies;     // the receivers that are not subscriptions
     private bool isShared;          // whether the latest request was sent while another one waited
 
-    public NodeConnection(IDisposable socket, MessageStream messages, Proto.Welcome welcome)
+    public NodeConnection(Connection connection, Proto.Welcome welcome)
     {
-        (this.socket, this.messages, this.welcome) = (socket, messages, welcome);
-        requests = new(messages, Proto.Kind.ClientRequest, PrepareWrite, messages.Thread.Post);
+        (this.connection, this.welcome) = (connection, welcome);
+        requests = new(connection, Proto.Kind.ClientRequest, PrepareWrite, lane => Loop.Schedule(lane.Execute));
     }
 
     public NodeId Node => new(welcome.Node);
@@ -50,29 +43,16 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>The latest <see cref="ApplyContext.ElapsedTime"/> that the node has reported.</summary>
     public long ElapsedTicks => Volatile.Read(ref elapsedTicks);
 
-    /// <summary>Cancelled when the connection has ended.</summary>
-    public CancellationToken Closed => closed.Token;
+    /// <inheritdoc cref="Connection.LastPartialFrameAt"/>
+    public MonotonicTime LastPartialFrameAt => connection.LastPartialFrameAt;
 
-    /// <inheritdoc cref="MessageStream.LastPartialFrameAt"/>
-    /// <remarks>Read it on the thread of the connection.</remarks>
-    public long LastPartialFrameAt => messages.LastPartialFrameAt;
+    private IEventLoop Loop => connection.Loop;
 
     private int MaxFrameBytes => (int)Math.Min(welcome.MaxFrameBytes, int.MaxValue);
 
-    /// <summary>Returns the handshake for a <see cref="Dialer"/>: it authenticates both sides, and waits for the node's Welcome.</summary>
-    public static Func<OutboundSocket, CancellationToken, Task<NodeConnection>> CreateHandshake(
-        ClusterId cluster, ClientVersion version, TlsAuthenticator? tls) => async (socket, cancellationToken) =>
-    {
-        var hello = Handshake.CreateHello(cluster, self: default, peer: default);
-        hello.IsClient = true;
-        hello.ClientVersion = version.ToProto();
-        var welcome = await socket.HandshakeAsync(hello, tls, cancellationToken).ConfigureAwait(false);
-        return new(socket, new(socket.Stream, socket.Thread, ReadBytes), welcome);
-    };
-
     /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
     /// <param name="request">It is copied, so that it can be repeated.</param>
-    /// <param name="onReply">Must be quick: it runs where the connection is read or written. Not called when that ends.</param>
+    /// <param name="onReply">Must be quick: it runs on the loop. Not called when the connection ends.</param>
     public IDisposable Send(Request request, Action<Reply> onReply) => Send(request, onReply, out _);
 
     /// <summary>Like <see cref="Send(Request, Action{Reply})"/>, and returns the id for <see cref="GrantCredit"/>.</summary>
@@ -125,7 +105,7 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Notifies the receivers whose deadlines have passed. Call it when a deadline has become earlier.</summary>
     public void EndOverdueRequests()
     {
-        var (now, overdue) = (Environment.TickCount64, new List<IReplyReceiver>());
+        var (now, overdue) = (Loop.Time.SinceStart.Ticks, new List<IReplyReceiver>());
         lock (gate)
         {
             nextCheck.Deadline = RequestTimeouts.Never;
@@ -140,20 +120,27 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Allows the node to send more messages of a subscription.</summary>
     public void GrantCredit(ulong id, uint messages) => requests.Add(new() { Id = id, Credit = messages });
 
-    /// <summary>Exchanges messages until the connection ends, and then throws the reason.</summary>
-    public Task RunAsync(TimeSpan silenceTimeout, Action<Status> onStatus, CancellationToken cancellationToken)
+    /// <summary>Reads replies and sends pings, as <see cref="ServerWatch"/> decides. Call it on the loop.</summary>
+    /// <param name="silenceTimeout">See <see cref="RemoteClientOptions.SilenceTimeout"/>.</param>
+    /// <param name="onStatus">Gets the first status of the node, and each one that differs.</param>
+    public void Start(TimeSpan silenceTimeout, Action<Status> onStatus)
     {
-        messages.OnProgress = () => Volatile.Write(ref unansweredPings, 0);
-        return messages.RunLoopsAsync(
-            [ended => ReadRepliesAsync(onStatus, ended), ended => PingAsync(silenceTimeout, ended)], cancellationToken);
+        var watch = new ReducerRunner<ServerWatch, Traffic, WatchEffect>(
+            Loop, ServerWatch.Start(silenceTimeout, Loop.Time), () => connection.Traffic, Execute);
+        connection.WhenClosed(_ => watch.Dispose());
+        connection.StartReading(Loop, () => DeliverReplies(onStatus));
+
+        void Execute(WatchEffect effect)
+        {
+            if (effect == WatchEffect.Ping) requests.Add(new() { Id = CreateId(), Ping = new() });
+            else TimeOut(silenceTimeout);
+        }
     }
 
-    public void Dispose()
-    {
-        messages.Dispose();
-        socket.Dispose();
-        closed.Cancel();
-    }
+    public void Dispose() => connection.Dispose();
+
+    private void TimeOut(TimeSpan silence) =>
+        connection.Close(new TimeoutException(TextFormat.Invariant($"{Node} has not answered for {silence.TotalSeconds:0.#} s")));
 
     /// <summary>Counts a new request, and returns whether it seems to be that of a single caller. Call it within the lock.</summary>
     /// <remarks>The previous request must have been alone too. Otherwise the first of many callers would seem to be the only one.</remarks>
@@ -174,33 +161,31 @@ internal sealed class NodeConnection : IDisposable
     private Request? PrepareWrite(Request request)
     {
         if (request.Ping is not null || request.Cancel is not null) return request;
-        if (FindReceiver(request.Id) is not { } receiver) return null;
+        if (FindReceiver(request.Id) is null) return null;
 
         var length = FrameHeader.HeaderLength + request.CalculateSize();
         if (length <= MaxFrameBytes) return request;
 
-        receiver.OnReply(Rejections.CreateReply(
-            RejectionCause.TooLarge, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}"));
+        Reject(request.Id, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}");
         return null;
     }
 
-    private async Task ReadRepliesAsync(Action<Status> onStatus, CancellationToken ended)
-    {
-        while (true)
-        {
-            await messages.ReceiveAsync(ended).ConfigureAwait(false);
-            DeliverReplies(onStatus);
-        }
-    }
+    private void Reject(ulong id, string reason) =>
+        Loop.Schedule(() => FindReceiver(id)?.OnReply(Rejections.CreateReply(RejectionCause.TooLarge, reason)));
 
     private void DeliverReplies(Action<Status> onStatus)
     {
-        while (messages.TryRead(Proto.Kind.ClientReply, Reply.Parser, MaxFrameBytes) is var (reply, _))
+        while (connection.Frames.TryTake(MaxFrameBytes, out var frame))
         {
+            if (frame.Header.Kind != Proto.Kind.ClientReply) continue;
+
+            var reply = Handshake.Parse(Reply.Parser, frame.Message);
             if (reply.ElapsedTime > 0) Volatile.Write(ref elapsedTicks, reply.ElapsedTime);
-            if (reply.Status is { } status) onStatus(status);
-            else FindReceiver(reply.Id)?.OnReply(reply);
+            if (reply.Status is not { } status) FindReceiver(reply.Id)?.OnReply(reply);
+            else if (!status.Equals(lastStatus)) onStatus(lastStatus = status);
         }
+
+        connection.ReadMore();
     }
 
     /// <summary>Makes sure that the receivers are checked at a deadline, or earlier. Call it within the lock.</summary>
@@ -209,20 +194,8 @@ internal sealed class NodeConnection : IDisposable
         if (deadline >= nextCheck.Deadline) return;
 
         nextCheck.Timer?.Dispose();
-        var delay = TimeSpan.FromMilliseconds(Math.Max(1, deadline - Environment.TickCount64));
-        nextCheck = (deadline, messages.Thread.Schedule(delay, EndOverdueRequests));
-    }
-
-    /// <summary>Counts pings instead of time, so that a pause of this process does not look like silence of the node.</summary>
-    private async Task PingAsync(TimeSpan silenceTimeout, CancellationToken ended)
-    {
-        while (Interlocked.Increment(ref unansweredPings) <= PingsPerSilenceTimeout)
-        {
-            requests.Add(new() { Id = CreateId(), Ping = new() });
-            await messages.Thread.Delay(silenceTimeout / PingsPerSilenceTimeout, ended).ConfigureAwait(false);
-        }
-
-        throw new TimeoutException(TextFormat.Invariant($"{Node} has not answered for {silenceTimeout.TotalSeconds:0.#} s"));
+        var delay = Durations.Max(TimeSpan.FromMilliseconds(1), new TimeSpan(deadline) - Loop.Time.SinceStart);
+        nextCheck = (deadline, Loop.Schedule(delay, EndOverdueRequests));
     }
 
     private sealed class CallbackReceiver(Action<Reply> onReply) : IReplyReceiver

@@ -1,29 +1,22 @@
-using System.Reactive.Concurrency;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
 /// <summary>Carries the attempts of a remote client's commands to the best node.</summary>
-/// <remarks>
-/// With <paramref name="isInline"/>, attempts and pauses end on the thread of the connections, where no code of a caller may continue.
-/// Otherwise they end on the thread pool.
-/// </remarks>
-internal sealed class RemoteChannel<TState, TCommand, TResult>(
-    RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine, bool isInline)
+internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     : ICommandChannel<TCommand, TResult>
 {
     private readonly Func<Reply, TResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
-    private readonly IStopwatch clock = NodeClock.Start(DefaultScheduler.Instance);
 
-    public IRequestChannel Requests { get; } = isInline ? new InlineRequests(sender) : sender;
+    public IRequestChannel Requests => sender;
 
     /// <remarks>As many as a node reads from one connection. More would only make the other requests of this client wait.</remarks>
     public int WindowSize => 1_024;
 
-    public MonotonicTime CoarseTime => MonotonicTime.Zero + TimeSpan.FromMilliseconds(Environment.TickCount64);
+    public MonotonicTime CoarseTime => Now;
 
-    private MonotonicTime Now => MonotonicTime.Zero + clock.Elapsed;
+    private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
     public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
@@ -38,7 +31,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
     public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
     {
         var caller = new AwaitedRequest<ClientSession>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
-        sender.Send(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, caller, isInline);
+        sender.Send(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, caller);
         return caller.Task;
     }
 
@@ -53,7 +46,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
             Previous = claim.Previous.Value,
             Forgets = claim.Forgets,
         };
-        sender.Send(new() { ClaimStream = message }, static reply => reply.AppliedCount, caller, isInline);
+        sender.Send(new() { ClaimStream = message }, static reply => reply.AppliedCount, caller);
         return caller.Task;
     }
 
@@ -69,7 +62,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(
             FeatureLevel = command.Prepared.FeatureLevel,
             Key = command.Prepared.Key is { } key ? Encode(key) : null,
         };
-        sender.Send(new() { Command = message }, decodeResult, command, isInline);
+        sender.Send(new() { Command = message }, decodeResult, command);
     }
 
     private Key Encode(CommandKey key)

@@ -1,5 +1,3 @@
-using System.Reactive.Linq;
-
 namespace RxRaft.Client;
 
 /// <summary>Creates clients for processes outside a Raft group. In a host, use <c>AddRaftClient</c>.</summary>
@@ -40,8 +38,9 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
-        client = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: true), continuesOnThreadPool: true);
-        streams = new(new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine, isInline: false));
+        var channel = new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine);
+        client = new(channel);
+        streams = new(channel);
         feed = new(sender, stateMachine);
     }
 
@@ -64,7 +63,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// <inheritdoc/>
     public IObservable<(LogIndex Index, TState State)> States => Observe(new Wire.Query(), stateMachine.StateSerializer);
 
-    bool IStreamContext.CanBlock => true;
+    bool IStreamContext.CanBlock => sender.Network.Workers.IsConcurrent;
 
     /// <inheritdoc/>
     /// <remarks>
@@ -168,7 +167,6 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
         sender.ReadAsync(new() { Read = query }, reply => serializer.ReadAnswer(reply.Value.Value_.Memory), cancellationToken);
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
-        Observable.Create<(LogIndex, T)>((observer, unsubscribed) =>
-            sender.ObserveAsync(new() { Observe = query }, reply => Decode(reply.Value, serializer), observer.OnNext, unsubscribed))
+        sender.Observe(new() { Observe = query }, reply => Decode(reply.Value, serializer))
             .Guard($"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}");
 }

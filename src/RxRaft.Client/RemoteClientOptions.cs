@@ -36,17 +36,17 @@ public sealed record RemoteClientOptions
     /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = DefaultSilenceTimeout;
 
-    /// <summary>Called on the thread pool when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
+    /// <summary>Called on another thread when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
     public Action<ConnectionChange>? OnConnectionChanged { get; init; }
 
     /// <summary>
-    /// Called on the thread pool when changed certificate files cannot be used (once), and when the certificate or one of its authorities
+    /// Called on another thread when changed certificate files cannot be used (once), and when the certificate or one of its authorities
     /// expires soon or is not valid (daily). The text says what to do. Exceptions are ignored.
     /// </summary>
     public Action<string>? OnCertificateProblem { get; init; }
 
-    /// <summary>The operating system functions to use.</summary>
-    internal TransportPlatform Platform { get; init; } = TransportPlatform.Default;
+    /// <summary>The sockets, threads and clock to use.</summary>
+    internal INetwork Network { get; init; } = SocketNetwork.Default;
 
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     internal ClusterId ClusterId => new(Cluster);
@@ -71,7 +71,7 @@ public sealed record RemoteClientOptions
             ? Prelude.Seq1(problem)
         : CertificateUsage.FindProblem(tls, CertificateUsage.Client).ToSeq();
 
-    internal TlsAuthenticator? CreateAuthenticator() => Tls is null ? null : new(Tls, ClusterId, Platform.Clock);
+    internal TlsSetup TlsSetup => new(Tls, ClusterId, "client") { FindProblems = FindTlsProblems };
 
     /// <summary>Says why the client must not use an address; null if it may.</summary>
     internal string? FindProblem(string? address) =>

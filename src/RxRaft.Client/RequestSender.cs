@@ -1,15 +1,15 @@
-using System.Runtime.CompilerServices;
-using System.Threading.Channels;
+using System.Reactive.Concurrency;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
-/// <summary>Sends single attempts of a client's requests to the best node, and observes queries across nodes. Thread-safe.</summary>
-/// <remarks>§6.2. Deadlines are in the milliseconds of <see cref="Environment.TickCount64"/>.</remarks>
+/// <summary>Sends single attempts of a client's requests to the best node. Thread-safe.</summary>
+/// <remarks>
+/// §6.2. Attempts and pauses end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
+/// Deadlines are in the ticks of <see cref="IEventLoop.Time"/>.
+/// </remarks>
 internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version) : IRequestChannel, IAsyncDisposable
 {
-    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10), MaxPause = TimeSpan.FromMilliseconds(250);
-
     private readonly ConnectionPool pool = new(options, version);
     private readonly CancellationTokenSource disposed = new();
     private volatile string? lastCause;
@@ -18,6 +18,8 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public Route Route => pool.Route;
 
     public ConnectionPool Pool => pool;
+
+    public INetwork Network => options.Network;
 
     /// <summary>A node whose feed sends nothing for this time, not even a mark, is behind or has no leader.</summary>
     public TimeSpan MaxFeedSilence => FeedConfirmations.Interval + options.SilenceTimeout;
@@ -32,18 +34,22 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
 
     public CancellationToken Closed => disposed.Token;
 
+    public TaskCreationOptions CallerTaskOptions => Network.CallerTaskOptions;
+
+    private long Now => pool.Loop.Time.SinceStart.Ticks;
+
     public void CheckIdentity(ulong identity)
     {
         if (CheckClusterIdentity is { } check) check(identity);
         else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
     }
 
-    public void RunContinuation(IThreadPoolWorkItem continuation) => ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
+    public void RunContinuation(IThreadPoolWorkItem continuation) => Network.RunContinuation(continuation);
 
     public long CreateDeadline() =>
-        options.RequestTimeout is { } timeout ? Environment.TickCount64 + (long)timeout.TotalMilliseconds + 1 : RequestTimeouts.Never;
+        options.RequestTimeout is { } timeout ? Now + Math.Min(timeout.Ticks, long.MaxValue / 2) : RequestTimeouts.Never;
 
-    public bool HasPassed(long deadline) => Environment.TickCount64 >= deadline;
+    public bool HasPassed(long deadline) => Now >= deadline;
 
     public RequestOutcome CreateTimeout() => new RequestOutcome.Unknown { TimeoutCause = DescribeDelay() };
 
@@ -53,84 +59,64 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RemoteClient));
     }
 
-    /// <summary>Waits a little longer after each failure, but not when there is a better node. Continues on the thread pool.</summary>
+    public TimeSpan GetPause(long deadline, int failures) =>
+        RetryPace.GetPause(failures, pool.Loop.Time - Route.Since, timeLeft: new(deadline - Now), Network.CreateRandomness());
+
+    /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>
     public async Task Pause(long deadline, int failures, CancellationToken cancellationToken)
     {
-        await PauseInline(deadline, failures, cancellationToken).ConfigureAwait(false);
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-    }
-
-    /// <summary>Like <see cref="Pause"/>, but continues on the thread of the connections.</summary>
-    public async Task PauseInline(long deadline, int failures, CancellationToken cancellationToken)
-    {
-        // The attempt may have failed because of the very change that has led to this route. Then the pause is short.
-        var route = pool.Route;
-        var delay = ReconnectDelay.Calculate(failures, MinPause, MaxPause, Random.Shared.NextDouble());
-        using var wake = CancellationTokenSource.CreateLinkedTokenSource(route.Replaced, disposed.Token, cancellationToken);
-        var milliseconds = Math.Min(Math.Min(route.Age.TotalMilliseconds, delay.TotalMilliseconds), deadline - Environment.TickCount64);
-        await pool.Thread.Delay(TimeSpan.FromMilliseconds(Math.Max(1, milliseconds)), wake.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var ended = new TaskCompletionSource();
+        using var wake = CancellationTokenSource.CreateLinkedTokenSource(Route.Replaced, disposed.Token, cancellationToken);
+        using var timer = pool.Loop.Schedule(GetPause(deadline, failures), () => ended.TrySetResult());
+        wake.Token.UnsafeRegister(_ => ended.TrySetResult(), state: null);
+        await ended.Task.ContinueInline();
     }
 
     /// <summary>Makes one attempt of a request. It ends when the route changes, and at the deadline.</summary>
     /// <param name="request">The connection keeps it. Repeat only a copy.</param>
     /// <param name="decode">Converts a reply with a value or a session.</param>
     /// <param name="caller">Has the deadline and the token, and gets one call of <c>OnOutcome</c> or <c>OnFailure</c>.</param>
-    /// <param name="isInline">Whether to continue on the thread of the connections, and not on the thread pool.</param>
-    public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
+    public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller)
     {
         var route = pool.Route;
-        if (route.Connection is not null) new Attempt<T>(this, route, request, decode, caller, isInline).Start();
+        if (route.Connection is not null) new Attempt<T>(this, route, request, decode, caller).Start();
         else caller.OnOutcome(new RequestOutcome<T>.NotLeader(Leader: default));
     }
 
-    /// <summary>Repeats a read until it succeeds, is rejected or times out. Continues on the thread pool.</summary>
-    public Task<T> ReadAsync<T>(Request request, Func<Reply, T> decode, CancellationToken cancellationToken) =>
-        new Read<T>(this, request, decode) { Deadline = CreateDeadline(), CancellationToken = cancellationToken }.Start();
-
-    /// <summary>Passes the values of an observation to a function, across connections, until the client is disposed.</summary>
-    /// <exception cref="RaftRequestException">The query is rejected, no node serves clients, or a value cannot be decoded.</exception>
-    public async Task ObserveAsync<T>(Request request, Func<Reply, T> decode, Action<T> onValue, CancellationToken cancellationToken)
+    /// <summary>Repeats a read until it succeeds, is rejected or times out.</summary>
+    /// <remarks>The value is decoded where the caller continues, because a large one would delay the loop.</remarks>
+    public async Task<T> ReadAsync<T>(Request request, Func<Reply, T> decode, CancellationToken cancellationToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, disposed.Token);
-        for (var (failures, last) = (1, (Value?)null); !stop.IsCancellationRequested; failures++)
+        var deadline = CreateDeadline();
+        for (var failures = 1; ; failures++)
         {
-            var route = pool.Route;
-            if (route.Connection is null) pool.ThrowIfNeverServed();
-
-            // Only the latest value waits, so a slow observer neither delays the connection nor fills the memory.
-            var replies = Channel.CreateBounded<Reply>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
-            if (route.Connection is null) replies.Writer.TryComplete();
-            using (route.Replaced.Register(() => replies.Writer.TryComplete()))
-            using (stop.Token.Register(() => replies.Writer.TryComplete()))
-            using (route.Connection?.Send(request, reply => replies.Writer.TryWrite(reply)))
+            ThrowIfClosed(cancellationToken);
+            var attempt = new AwaitedRequest<Reply>(request: default, CallerTaskOptions)
             {
-                await foreach (var reply in replies.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
-                {
-                    if (reply.HasRetry || reply.HasUnknown) break;
+                Deadline = deadline,
+                CancellationToken = cancellationToken,
+            };
+            Send(request, static reply => reply, attempt);
+            var outcome = await attempt.Task.ContinueInline();
+            if (outcome.HasResult || outcome is RequestOutcome<Reply>.Rejected)
+                return Decode(request, outcome.GetResult(), decode).GetResult();
 
-                    failures = 1;
-                    var value = ToOutcome(request, reply, decode).GetResult();
-                    if (reply.Value.Value_ != last?.Value_) onValue(value);
-                    last = reply.Value;
-                }
-            }
-
-            await Pause(RequestTimeouts.Never, failures, stop.Token).ConfigureAwait(false);
+            request = request.Clone();
+            await this.ForCaller(this.WaitBeforeRetry(deadline, failures, cancellationToken)).ContinueInline();
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        await disposed.CancelAsync().ConfigureAwait(false);
-        await pool.DisposeAsync().ConfigureAwait(false);
+        disposed.Cancel();
+        return pool.DisposeAsync();
     }
 
     /// <summary>Says why requests do not complete at the moment.</summary>
     public string DescribeDelay()
     {
         var cause = pool.Route.Connection is { } connection ? lastCause ?? $"{connection.Node} has not answered" : "no node is connected";
-        return pool.DescribeProblems() is { Count: > 0 } problems ? $"{cause} ({string.Join("; ", problems)})" : cause;
+        return pool.State.Problems is { Length: > 0 } problems ? $"{cause} ({problems})" : cause;
     }
 
     public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
@@ -151,7 +137,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         }
     }
 
-    private RequestOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
+    public RequestOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
     {
         lastCause = reply.HasRetry ? reply.Retry : reply.HasUnknown ? reply.Unknown : null;
         if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckIdentity(identity);
@@ -172,64 +158,13 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         };
     }
 
-    /// <summary>One call of <see cref="ReadAsync"/>. A loop in an async method would cost a tenth of the throughput.</summary>
-    private sealed class Read<T>(RequestSender sender, Request request, Func<Reply, T> decode) : PendingRequest<T>
-    {
-        private AsyncTaskMethodBuilder<T> completion;
-        private int failures;
-
-        public Task<T> Start()
-        {
-            var result = completion.Task;
-            Send();
-            return result;
-        }
-
-        public override void OnOutcome(RequestOutcome<T> outcome)
-        {
-            if (outcome.HasResult) completion.SetResult(outcome.GetResult());
-            else if (outcome is RequestOutcome<T>.Rejected) OnFailure(outcome.ToException());
-            else _ = RetryAsync();
-        }
-
-        public override void OnFailure(Exception failure) => completion.SetException(failure);
-
-        private void Send()
-        {
-            try
-            {
-                sender.ThrowIfClosed(CancellationToken);
-                sender.Send(failures == 0 ? request : request.Clone(), decode, this, isInline: false);
-            }
-            catch (Exception failure)
-            {
-                OnFailure(failure);
-            }
-        }
-
-        private async Task RetryAsync()
-        {
-            try
-            {
-                await sender.WaitBeforeRetry(Deadline, ++failures, CancellationToken).ConfigureAwait(false);
-                Send();
-            }
-            catch (Exception failure)
-            {
-                OnFailure(failure);
-            }
-        }
-    }
-
     /// <summary>A request on a route with a connection. The first of its reply, its deadline and its cancellation ends it.</summary>
-    private sealed class Attempt<T>(
-        RequestSender sender, Route route, Request request, Func<Reply, T> decode, PendingRequest<T> caller, bool isInline)
-        : IReplyReceiver, IThreadPoolWorkItem
+    private sealed class Attempt<T>(RequestSender sender, Route route, Request request, Func<Reply, T> decode, PendingRequest<T> caller)
+        : IReplyReceiver
     {
         private readonly ulong id = route.Connection!.CreateId();
         private readonly long deadline = caller.Deadline;
         private CancellationTokenRegistration cancellation;
-        private Reply? answer;
 
         /// <remarks>It passes when the route is replaced, which also happens when the client is disposed.</remarks>
         public long Deadline => route.Replaced.IsCancellationRequested ? 0 : deadline;
@@ -248,12 +183,15 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
 
         public void OnOverdue() => End(reply: null);
 
-        public void Execute()
+        private void End(Reply? reply)
         {
+            if (!route.Connection!.Remove(id)) return;
+
+            cancellation.Unregister();
             RequestOutcome<T> outcome;
             try
             {
-                outcome = answer is null ? EndWithoutReply() : sender.ToOutcome(request, answer, decode);
+                outcome = reply is null ? EndWithoutReply() : sender.ToOutcome(request, reply, decode);
             }
             catch (Exception failure)
             {
@@ -262,16 +200,6 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             }
 
             caller.OnOutcome(outcome);
-        }
-
-        private void End(Reply? reply)
-        {
-            if (!route.Connection!.Remove(id)) return;
-
-            cancellation.Unregister();
-            answer = reply;
-            if (isInline) Execute();
-            else sender.RunContinuation(this);
         }
 
         private RequestOutcome<T> EndWithoutReply()

@@ -3,6 +3,7 @@ using System.Net.Http;
 using System.Net.Http.Json;
 using System.Security.Authentication;
 using System.Text.Json;
+using RxRaft.Links;
 using RxRaft.Transport;
 
 namespace RxRaft.Tool;
@@ -87,7 +88,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
             throw CreateFailure(request, "answered, but not like the endpoints of MapRaft");
         }
         catch (HttpRequestException failure) when (failure is { HttpRequestError: HttpRequestError.SecureConnectionError }
-            or { InnerException: ConnectFailedException { Failures: [{ Cause: AuthenticationException }, ..] } })
+            or { InnerException: ConnectFailedException { Failures.Head: { Step: ConnectStep.Tls, Outcome: ConnectOutcome.Rejected } } })
         {
             throw CreateFailure(request, $"failed in TLS ({failure.GetBaseException().Message}); a private authority needs --ca");
         }

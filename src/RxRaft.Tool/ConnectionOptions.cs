@@ -54,7 +54,7 @@ internal static class ConnectionOptions
         // A redirect usually leads to a login page, and a proxy would see the token of a local request.
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !urls.Any(url => url.IsLoopback) };
         if (input.GetValue<string>(Authority) is { } authority) handler.SslOptions.CertificateChainPolicy = LoadAuthorities(authority);
-        handler.UseDialer(TransportPlatform.Default);
+        handler.UseDialer(SocketNetwork.Default);
 
         var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         if (token is not null) http.DefaultRequestHeaders.Authorization = new("Bearer", token);

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Security;
-using System.Net.Sockets;
+using System.Reactive.Concurrency;
+using RxRaft.Links;
 using RxRaft.Transport;
 
 namespace RxRaft.Tool;
@@ -12,7 +13,7 @@ internal static class HttpDialer
     /// <summary>Below the time that the tool waits for a status, so that its error can name the step.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
-    public static void UseDialer(this SocketsHttpHandler handler, TransportPlatform platform) =>
+    public static void UseDialer(this SocketsHttpHandler handler, SocketNetwork network) =>
         handler.ConnectCallback = async (context, cancellationToken) =>
         {
             var (name, url) = (context.DnsEndPoint, context.InitialRequestMessage.RequestUri!);
@@ -26,18 +27,28 @@ internal static class HttpDialer
                     CertificateChainPolicy = handler.SslOptions.CertificateChainPolicy,
                 }
                 : null;
-            return await Dialer.ConnectOnceAsync(
-                address, platform, Timeout, (socket, ended) => OpenAsync(socket, tls, ended), cancellationToken);
+            return await network.ConnectOnceAsync<Stream>(address, Timeout, dialed => Open(dialed, tls), cancellationToken);
         };
 
-    private static async Task<Stream> OpenAsync(OutboundSocket socket, SslClientAuthenticationOptions? tls, CancellationToken ended)
+    private static void Open(DialedSocket<Stream> dialed, SslClientAuthenticationOptions? tls)
     {
-        var stream = new NetworkStream(socket.Socket, ownsSocket: true);
-        if (tls is null) return stream;
+        var stream = ((TcpSocket)dialed.Socket).ToStream();
+        if (tls is null) dialed.Succeed(stream);
+        else _ = AuthenticateAsync(dialed, new(stream), tls);
+    }
 
-        socket.BeginStep(ConnectStep.Tls);
-        var encrypted = new SslStream(stream);
-        await encrypted.AuthenticateAsClientAsync(tls, ended);
-        return encrypted;
+    /// <remarks>The dialer ends a handshake that it no longer needs by closing the socket.</remarks>
+    private static async Task AuthenticateAsync(DialedSocket<Stream> dialed, SslStream stream, SslClientAuthenticationOptions tls)
+    {
+        dialed.BeginStep(ConnectStep.Tls);
+        try
+        {
+            await stream.AuthenticateAsClientAsync(tls);
+            dialed.Loop.Schedule(() => dialed.Succeed(stream));
+        }
+        catch (Exception failure)
+        {
+            dialed.Loop.Schedule(() => dialed.Fail(failure));
+        }
     }
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
@@ -38,7 +37,9 @@ public sealed class HttpDialerTests
 
         var failure = await Assert.ThrowsAsync<HttpRequestException>(() => Get($"https://other:{address.Port}"));
 
-        Assert.IsType<AuthenticationException>(Assert.IsType<ConnectFailedException>(failure.InnerException).Failures[0].Cause);
+        Assert.Matches(
+            $"^TLS handshake with {address}: .*RemoteCertificateNameMismatch",
+            Assert.IsType<ConnectFailedException>(failure.InnerException).Message);
     }
 
     private async Task<string> Get(string url)
@@ -46,7 +47,7 @@ public sealed class HttpDialerTests
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.CertificateChainPolicy =
             new() { TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { certificate } };
-        handler.UseDialer(new() { Resolve = _ => Task.FromResult<IPAddress[]>([IPAddress.IPv6Loopback, IPAddress.Loopback]) });
+        handler.UseDialer(new() { LookUp = _ => [IPAddress.IPv6Loopback, IPAddress.Loopback] });
         using var http = new HttpClient(handler);
         return await http.GetStringAsync(new Uri(url));
     }

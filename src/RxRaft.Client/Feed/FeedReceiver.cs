@@ -1,168 +1,109 @@
-using System.Diagnostics;
+using System.Reactive.Disposables;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
 
-/// <summary>A subscription at one node: joins the fragments of its messages, and grants credit for those that were read.</summary>
-/// <remarks>The thread of the connections only collects bytes. The subscriber parses them, so it delays no other reply.</remarks>
-internal sealed class FeedReceiver : IDisposable
+/// <summary>Moves one subscription between the nodes, as <see cref="FeedRoute"/> decides. Use it on the client's loop.</summary>
+/// <remarks>It only collects bytes. The subscriber parses them, so it delays no other reply.</remarks>
+/// <param name="sender">The client.</param>
+/// <param name="filter">Null for the whole feed.</param>
+/// <param name="position">Where to begin; later that of the last message that has arrived.</param>
+/// <param name="inbox">Gets the messages.</param>
+/// <param name="refuseReset">Returns the error for a reset after a position; null if the subscriber accepts it.</param>
+internal sealed class FeedReceiver(
+    RequestSender sender, Query? filter, FeedPosition? position, FeedInbox inbox, Func<FeedPosition?, ResetCause, Exception?> refuseReset)
+    : IDisposable
 {
-    /// <summary>So many messages may be on their way or unread.</summary>
-    private const int Credit = 4;
+    private readonly List<ReadOnlyMemory<byte>> parts = [];
+    private readonly SerialDisposable request = new(), routeChanges = new();
+    private ReducerRunner<FeedRoute, FeedInput, FeedEffect>? route;
+    private NodeConnection? source;
+    private ulong requestId;
 
-    /// <summary>Credit is returned for so many messages at once, which saves requests.</summary>
-    private const int CreditStep = Credit / 2;
+    private ConnectionPool Pool => sender.Pool;
 
-    private readonly Lock gate = new();
-    private readonly Queue<(FeedMessage Message, ReadOnlyMemory<byte>[] Parts, long ArrivedAt)> messages = new();
-    private readonly List<ReadOnlyMemory<byte>> parts = [];     // only the thread of the connections uses it
-    private readonly NodeConnection connection;
-    private readonly SocketThread thread;
-    private readonly TimeSpan maxSilence;
-    private readonly Action<Action> resume;
-    private readonly IDisposable sent;
-    private readonly ulong id;
-    private Action? waiter;
-    private bool hasEnded;
-    private uint readCount;
-    private long lastActiveAt = Stopwatch.GetTimestamp();
-    private volatile IDisposable? silenceTimer;
-    private volatile bool isDisposed;
-
-    /// <param name="connection">The node.</param>
-    /// <param name="thread">The thread of the connection.</param>
-    /// <param name="subscription">The request. Its credit is set here.</param>
-    /// <param name="maxSilence">The subscription ends if the subscriber has read all, and gets nothing for this time.</param>
-    /// <param name="resume">Runs the subscriber on another thread.</param>
-    public FeedReceiver(
-        NodeConnection connection, SocketThread thread, Subscription subscription, TimeSpan maxSilence, Action<Action> resume)
+    public void Start()
     {
-        (this.connection, this.thread, this.maxSilence, this.resume) = (connection, thread, maxSilence, resume);
-        Next = new(ResumeWhenReadable);
-        subscription.Credit = Credit;
-        sent = connection.Send(new() { Subscribe = subscription }, OnReply, out id);
-        silenceTimer = thread.Schedule(maxSilence, CheckSilence);
+        var start = new FeedRoute(Pool.State, sender.MaxFeedSilence, sender.Network.CreateRandomness());
+        route = new(Pool.Loop, start, () => new FeedInput.Tick(source?.LastPartialFrameAt ?? MonotonicTime.Zero), Execute);
+        routeChanges.Disposable = Pool.States.Subscribe(state => Step(new FeedInput.RouteChanged(state)));
     }
 
-    /// <summary>The reply with which the node has ended the subscription; null if there is none.</summary>
-    public Reply? LastReply { get; private set; }
-
-    /// <summary>Await it after <see cref="Read"/> has returned null, and then read again.</summary>
-    public ThreadSwitch Next { get; }
-
-    /// <summary>Whether the subscription has ended, and all its messages were read.</summary>
-    public bool IsFinished
-    {
-        get { lock (gate) return hasEnded && messages.Count == 0; }
-    }
-
-    /// <summary>Ends the subscription after the messages that have arrived completely. Can be called from any thread.</summary>
-    public void End()
-    {
-        lock (gate) hasEnded = true;
-        Wake();
-    }
-
-    /// <returns>The next message with its data; null if there is none now.</returns>
-    public (FeedMessage Message, ReadOnlyMemory<byte> Data)? Read()
-    {
-        while (true)
-        {
-            (FeedMessage Message, ReadOnlyMemory<byte>[] Parts, long ArrivedAt) next;
-            lock (gate)
-            {
-                if (!messages.TryDequeue(out next)) return null;
-
-                lastActiveAt = Stopwatch.GetTimestamp();
-            }
-
-            if (++readCount % CreditStep == 0) connection.GrantCredit(id, CreditStep);
-
-            // A mark that has waited for a slow subscriber no longer proves anything.
-            if (next.Message.CaughtUp is null || Stopwatch.GetElapsedTime(next.ArrivedAt) < FeedConfirmations.Interval)
-                return (next.Message, Join(next.Parts));
-        }
-    }
+    public void OnMessageRead() => Step(new FeedInput.MessageRead());
 
     public void Dispose()
     {
-        isDisposed = true;
-        silenceTimer?.Dispose();
-        sent.Dispose();
+        route?.Dispose();
+        routeChanges.Dispose();
+        request.Dispose();
     }
 
-    private static ReadOnlyMemory<byte> Join(ReadOnlyMemory<byte>[] parts)
-    {
-        if (parts is [var whole]) return whole;
+    private void Step(FeedInput input) => route!.Step(input);
 
-        var bytes = new byte[parts.Sum(part => part.Length)];
-        var offset = 0;
-        foreach (var part in parts)
+    private void Execute(FeedEffect effect)
+    {
+        switch (effect)
         {
-            part.CopyTo(bytes.AsMemory(offset));
-            offset += part.Length;
+            case FeedEffect.Subscribe subscribe: Subscribe(subscribe); break;
+            case FeedEffect.Unsubscribe: Unsubscribe(); break;
+            case FeedEffect.Grant(var credit): source!.GrantCredit(requestId, (uint)credit); break;
+            case FeedEffect.Fail(var rejection): Fail(new RaftRequestException(rejection)); break;
+            default: throw Unreachable.Case(effect);
+        }
+    }
+
+    private void Subscribe(FeedEffect.Subscribe next)
+    {
+        if (next.ResetCause.Case is int cause && refuseReset(position, (ResetCause)cause) is { } refusal)
+        {
+            Fail(refusal);
+            return;
         }
 
-        return bytes;
+        var subscription = new Subscription
+        {
+            After = position?.ToWire(),
+            Filter = filter,
+            AcceptsReset = next.ResetCause.IsSome,
+            Credit = (uint)next.Credit,
+        };
+        source = Pool.GetConnection(next.Link);
+        request.Disposable = source.Send(new() { Subscribe = subscription }, OnReply, out requestId);
+    }
+
+    private void Unsubscribe()
+    {
+        request.Disposable = null;
+        parts.Clear();
     }
 
     private void OnReply(Reply reply)
     {
-        if (reply.Fragment is not { } fragment)
-        {
-            LastReply = reply;
-            End();
-            return;
-        }
+        if (reply.Fragment is { } fragment) OnFragment(fragment);
+        else if (reply.Rejected is { } refusal) Step(new FeedInput.Rejected(refusal.ToOutcome()));
+        else if (reply.HasResetRequired) Step(new FeedInput.ResetRequired(reply.ResetRequired));
+        else Step(new FeedInput.Ended());
+    }
 
+    private void OnFragment(Fragment fragment)
+    {
         parts.Add(fragment.Data.Memory);
-        if (fragment.Message is not { } message) return;
+        if (fragment.Message is not { } message) Step(new FeedInput.FragmentArrived());
+        else if (message.HasReset && refuseReset(position, (ResetCause)message.Reset) is { } refusal) Fail(refusal);
+        else Deliver(message);
+    }
 
-        lock (gate)
-        {
-            lastActiveAt = Stopwatch.GetTimestamp();
-            if (!hasEnded) messages.Enqueue((message, [.. parts], lastActiveAt));
-        }
-
+    private void Deliver(FeedMessage message)
+    {
+        position = message.Position.ToFeedPosition();
+        inbox.Add(new(message, [.. parts], Pool.Loop.Time));
         parts.Clear();
-        Wake();
+        Step(new FeedInput.MessageArrived());
     }
 
-    private void ResumeWhenReadable(Action continuation)
+    private void Fail(Exception reason)
     {
-        lock (gate) waiter = continuation;
-        Wake();
-    }
-
-    private void Wake()
-    {
-        Action? woken;
-        lock (gate)
-        {
-            if (messages.Count == 0 && !hasEnded) return;
-
-            (woken, waiter) = (waiter, null);
-        }
-
-        if (woken is not null) resume(woken);
-    }
-
-    /// <remarks>
-    /// A large state may take any time, and so may a message on a full link. Meanwhile the pings of the connection show whether the node is
-    /// alive. To subscribe again would only put the same data on that link once more.
-    /// </remarks>
-    private void CheckSilence()
-    {
-        if (isDisposed) return;
-
-        TimeSpan silence;
-        lock (gate)
-        {
-            var mayWait = parts.Count > 0 || messages.Count > 0;
-            silence = mayWait ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Math.Max(lastActiveAt, connection.LastPartialFrameAt));
-        }
-
-        if (silence < maxSilence) silenceTimer = thread.Schedule(maxSilence - silence, CheckSilence);
-        else End();
+        Dispose();
+        inbox.Fail(reason);
     }
 }

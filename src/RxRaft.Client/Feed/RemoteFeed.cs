@@ -1,4 +1,4 @@
-using System.Reactive.Disposables;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -15,87 +15,59 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
     /// <inheritdoc cref="ReadAsync"/>
     /// <remarks>Observers that block would fill the thread pool, and so delay the code that awaits commands.</remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> Observe(Query? filter, FeedPosition? after, bool allowReset) =>
-        Observable.Create<FeedItem<TState, TCommand, TResult>>(async (observer, unsubscribed) =>
+        Observable.Create<FeedItem<TState, TCommand, TResult>>(observer =>
         {
-            await new ThreadSwitch(Resume);     // or an early message could keep a slow observer within Subscribe
-            await foreach (var items in ReadMessagesAsync(filter, after, allowReset, unsubscribed).ConfigureAwait(false))
-            {
-                if (Thread.CurrentThread.IsThreadPoolThread) await new ThreadSwitch(Resume);
-                foreach (var item in items) observer.OnNext(item);
-            }
+            var subscriber = new Subscriber(this, sender, filter, after, allowReset);
+            subscriber.Inbox.Wait(() => Deliver(subscriber, observer));
+            return subscriber;
         }).Guard($"{nameof(RemoteClient)}.Changes");
 
     /// <summary>Returns the items after a position, until the client is disposed.</summary>
     public async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAsync(
         Query? filter, FeedPosition? after, bool allowReset, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await foreach (var items in ReadMessagesAsync(filter, after, allowReset, cancellationToken).ConfigureAwait(false))
-            foreach (var item in items) yield return item;
-    }
-
-    /// <summary>Returns the items of each message. Read them all before the next message.</summary>
-    private async IAsyncEnumerable<IEnumerable<FeedItem<TState, TCommand, TResult>>> ReadMessagesAsync(
-        Query? filter, FeedPosition? after, bool allowReset, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        FeedAdmission.CheckProcess();
-        Interlocked.Increment(ref subscriptionCount);
-        using var counted = Disposable.Create(() => Interlocked.Decrement(ref subscriptionCount));
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, sender.Closed);
-        var router = new FeedRouter(sender.Pool);
-        var position = after;
-        for (var failures = 1; !stop.IsCancellationRequested; failures++)
+        using var subscriber = new Subscriber(this, sender, filter, after, allowReset);
+        using var cancellation = cancellationToken.Register(subscriber.Inbox.Close);
+        while (!subscriber.Inbox.IsClosed)
         {
-            if (router.Choose() is not var (connection, reset))
-            {
-                sender.Pool.ThrowIfNeverServed();
-                await sender.Pause(RequestTimeouts.Never, failures, stop.Token).ConfigureAwait(false);
-                continue;
-            }
+            while (subscriber.ReadItem() is { } item) yield return item;
 
-            if (reset is { } cause && !allowReset) throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, cause);
-
-            var request = new Subscription { After = position?.ToWire(), Filter = filter, AcceptsReset = reset is not null };
-            using var receiver = new FeedReceiver(connection, sender.Pool.Thread, request, sender.MaxFeedSilence, Resume);
-            using var stopped = stop.Token.Register(receiver.End);
-            using var closed = connection.Closed.Register(receiver.End);
-            using var replaced = router.Route.Replaced.Register(receiver.End);
-            while (!stop.IsCancellationRequested && !receiver.IsFinished)
-            {
-                if (receiver.Read() is not var (message, data))
-                {
-                    await receiver.Next;
-                    continue;
-                }
-
-                sender.CheckIdentity(message.Position.ClusterIdentity);
-                if (message is { HasReset: true, Reset: not (int)ResetCause.Start } && !allowReset)
-                    throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, (ResetCause)message.Reset);
-
-                yield return Decode(message, data, stop.Token);
-                position = message.Position.ToFeedPosition();
-                router.OnProgress(connection);
-                failures = 0;
-            }
-
-            if (receiver.LastReply is { Rejected: { } refusal }) router.OnRejected(connection, refusal.ToOutcome());
-            if (receiver.LastReply is { HasResetRequired: true } reply) router.OnResetRequired(connection, (ResetCause)reply.ResetRequired);
+            var readable = new TaskCompletionSource();
+            subscriber.Inbox.Wait(readable.SetResult);
+            await readable.Task.ContinueInline();
         }
 
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    private void Resume(Action subscriber)
+    private static void Deliver(Subscriber subscriber, IObserver<FeedItem<TState, TCommand, TResult>> observer)
     {
-        if (Volatile.Read(ref subscriptionCount) > FeedSignal.MaxImmediateWaiters) ObserverThreads.Instance.RunAfterPause(subscriber);
-        else ObserverThreads.Instance.Run(subscriber);
+        try
+        {
+            while (subscriber.ReadItem() is { } item) observer.OnNext(item);
+        }
+        catch (Exception failure)
+        {
+            observer.OnError(failure);
+            return;
+        }
+
+        if (subscriber.Inbox.IsClosed) observer.OnCompleted();
+        else subscriber.Inbox.Wait(() => Deliver(subscriber, observer));
     }
 
-    private IEnumerable<FeedItem<TState, TCommand, TResult>> Decode(FeedMessage message, ReadOnlyMemory<byte> data, CancellationToken stop)
+    private void Resume(Action subscriber)
+    {
+        if (Volatile.Read(ref subscriptionCount) > FeedSignal.MaxImmediateWaiters) sender.Network.Workers.RunAfterPause(subscriber);
+        else sender.Network.Workers.Run(subscriber);
+    }
+
+    private IEnumerable<FeedItem<TState, TCommand, TResult>> Decode(FeedMessage message, ReadOnlyMemory<byte> data)
     {
         var position = message.Position.ToFeedPosition();
         return message.KindCase switch
         {
-            FeedMessage.KindOneofCase.Changes => DecodeChanges(data, position, stop),
+            FeedMessage.KindOneofCase.Changes => DecodeChanges(data, position),
             FeedMessage.KindOneofCase.CaughtUp => [new FeedItem<TState, TCommand, TResult>.CaughtUp(position)],
             FeedMessage.KindOneofCase.Reset =>
             [
@@ -107,10 +79,9 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         };
     }
 
-    private IEnumerable<FeedItem<TState, TCommand, TResult>> DecodeChanges(
-        ReadOnlyMemory<byte> data, FeedPosition last, CancellationToken stop)
+    private IEnumerable<FeedItem<TState, TCommand, TResult>> DecodeChanges(ReadOnlyMemory<byte> data, FeedPosition last)
     {
-        while (!data.IsEmpty && !stop.IsCancellationRequested)
+        while (!data.IsEmpty)
         {
             var change = ChangeRecord.Read(data);
             data = data[change.Length..];
@@ -159,6 +130,71 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         {
             throw new RaftRequestException(
                 new RequestOutcome.Rejected(RejectionCause.QueryFailed, sender.DescribeUnreadable(subject, failure)));
+        }
+    }
+
+    /// <summary>The end of a subscription at which the application reads. One thread at a time.</summary>
+    private sealed class Subscriber : IDisposable
+    {
+        private readonly RemoteFeed<TState, TCommand, TResult> feed;
+        private readonly RequestSender sender;
+        private readonly FeedReceiver receiver;
+        private readonly CancellationTokenRegistration clientClosed;
+        private IEnumerator<FeedItem<TState, TCommand, TResult>>? items;
+
+        public Subscriber(
+            RemoteFeed<TState, TCommand, TResult> feed, RequestSender sender, Query? filter, FeedPosition? after, bool allowReset)
+        {
+            (this.feed, this.sender, Inbox) = (feed, sender, new(feed.Resume));
+            receiver = new(sender, filter, after, Inbox, (position, cause) =>
+                allowReset || cause == ResetCause.Start ? null : FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, cause));
+            clientClosed = sender.Closed.Register(Inbox.Close);
+            Interlocked.Increment(ref feed.subscriptionCount);
+            try
+            {
+                FeedAdmission.CheckProcess(sender.Network.FindShortage);
+                Loop.Schedule(receiver.Start);
+            }
+            catch (RaftRequestException refusal)
+            {
+                Inbox.Fail(refusal);
+            }
+        }
+
+        public FeedInbox Inbox { get; }
+
+        private IEventLoop Loop => sender.Pool.Loop;
+
+        /// <returns>Null if the subscriber must wait, or the inbox is closed.</returns>
+        public FeedItem<TState, TCommand, TResult>? ReadItem()
+        {
+            while (!Inbox.IsClosed)
+            {
+                if (items?.MoveNext() == true) return items.Current;
+
+                items = Inbox.Take() is { } next ? Open(next).GetEnumerator() : null;
+                if (items is null) break;
+            }
+
+            return null;
+        }
+
+        public void Dispose()
+        {
+            Interlocked.Decrement(ref feed.subscriptionCount);
+            clientClosed.Unregister();
+            Inbox.Close();
+            Loop.Schedule(receiver.Dispose);
+        }
+
+        private IEnumerable<FeedItem<TState, TCommand, TResult>> Open(ArrivedMessage arrived)
+        {
+            Loop.Schedule(receiver.OnMessageRead);
+            sender.CheckIdentity(arrived.Message.Position.ClusterIdentity);
+
+            // A mark that has waited for a slow subscriber no longer proves anything.
+            var isStaleMark = arrived.Message.CaughtUp is not null && Loop.Time - arrived.ArrivedAt >= FeedConfirmations.Interval;
+            return isStaleMark ? [] : feed.Decode(arrived.Message, arrived.JoinParts());
         }
     }
 }

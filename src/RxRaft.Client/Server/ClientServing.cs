@@ -22,8 +22,6 @@ public static class ClientServing
         var byName = node.Queries.Offer(queries);
         var handler = new RequestHandler<TState, TCommand, TResult>(node, transport, byName);
         transport.Clients.FindRejection = handler.FindRejection;
-        transport.Clients.Handler = (stream, thread, client) => node.Completion.IsCompleted
-            ? Task.CompletedTask
-            : ClientConnection.ServeAsync(stream, thread, client, handler, transport.Clients);
+        transport.Clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, handler, transport.Clients.Options);
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
 
@@ -16,7 +15,8 @@ internal interface IFeedSender : IDisposable
 /// <param name="QueueTurn">Calls a function when the connection can send, one at a time, and sends its reply unless that is null.</param>
 /// <param name="States">Shared by all subscriptions of the connection.</param>
 /// <param name="Buffer">Shared too. A turn may use it, also for its reply: that is serialized before the next turn.</param>
-internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer);
+/// <param name="Loop">Has the clock.</param>
+internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer, IEventLoop Loop);
 
 /// <summary>What all subscriptions of a node share.</summary>
 internal sealed record FeedSource<TState, TCommand, TResult>(
@@ -44,7 +44,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     private int nextCommand;
     private FeedMessage? message;       // null between two messages
     private ReadOnlyMemory<byte> unsent;
-    private long lastSentAt = Stopwatch.GetTimestamp();
+    private MonotonicTime lastSentAt;
     private int stateBytes;             // the memory of the current message if it is a reset, otherwise 0
     private bool allowsReset;
     private long credit;
@@ -61,6 +61,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     {
         (this.source, this.output, this.filter, this.findRejection) = (source, output, filter, findRejection);
         allowsReset = request.AcceptsReset;
+        lastSentAt = output.Loop.Time;
         cursor = new(source.Feed, request.After?.ToFeedPosition());
     }
 
@@ -146,7 +147,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
             }
 
             last = applied.Index;
-            isOverdue = filter is not null && Stopwatch.GetElapsedTime(lastSentAt) > ProgressInterval;
+            isOverdue = filter is not null && output.Loop.Time - lastSentAt > ProgressInterval;
         }
 
         var isComplete = nextCommand == current.Commands.Count;
@@ -199,7 +200,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         if (isLast)
         {
             (fragment.Message, message) = (message, null);
-            lastSentAt = Stopwatch.GetTimestamp();
+            lastSentAt = output.Loop.Time;
             ReleaseState();
         }
 

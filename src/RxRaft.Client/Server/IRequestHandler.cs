@@ -1,3 +1,4 @@
+using System.Reactive;
 using RxRaft.Client.Wire;
 
 namespace RxRaft.Client;
@@ -8,14 +9,11 @@ namespace RxRaft.Client;
 /// </remarks>
 internal interface IRequestHandler
 {
-    /// <summary>Completes when the node has stopped or halted.</summary>
-    Task Completion { get; }
+    /// <summary>Emits after each change of the leader, the term, the members or the readiness. Completes when the node ends.</summary>
+    IObservable<Unit> StatusChanges { get; }
 
-    /// <summary>Completes at the next change of the leader, the term, the members or the readiness.</summary>
-    Task NextStatus { get; }
-
-    /// <summary>Completes when the next entry is applied.</summary>
-    Task NextState { get; }
+    /// <summary>Completes when the next entry is applied. Get it before reading the state, so that no change is missed.</summary>
+    IObservable<Unit> NextState { get; }
 
     Reply GetStatus();
 

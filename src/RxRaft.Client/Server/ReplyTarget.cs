@@ -3,14 +3,14 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>The place for the reply to one request.</summary>
-/// <param name="Queue">The queue of the connection for that kind of reply.</param>
+/// <param name="Lane">The lane of the connection for that kind of reply.</param>
 /// <param name="Id">That of the request.</param>
-/// <param name="Cost">The permits that are released when the reply has been created.</param>
-internal readonly record struct ReplyTarget(MessageQueue<QueuedReply> Queue, ulong Id, int Cost)
+/// <param name="Cost">The credits that return when the reply has been created.</param>
+internal readonly record struct ReplyTarget(MessageLane<QueuedReply> Lane, ulong Id, int Cost)
 {
     /// <summary>Can be called from any thread.</summary>
     /// <param name="createReply">Runs when the connection can send. Returns null if there is nothing to send.</param>
-    public void Send(Func<Reply?> createReply) => Queue.Add(new(Id, Cost, createReply));
+    public void Send(Func<Reply?> createReply) => Lane.Add(new(Id, Cost, createReply));
 }
 
 /// <summary>A reply that waits for its connection. See <see cref="ReplyTarget"/>.</summary>

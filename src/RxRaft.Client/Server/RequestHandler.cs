@@ -1,4 +1,6 @@
+using System.Reactive;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
 
@@ -12,9 +14,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly Dictionary<string, RaftQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly Func<RequestOutcome<TResult>, Reply> createCommandReply;
-    private readonly ChangeSignal statusChanged = new();
     private readonly Lock gate = new();
-    private Task nextState = Task.CompletedTask;
+    private AsyncSubject<Unit>? nextState;
 
     public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RaftQuery> queries)
     {
@@ -24,27 +25,28 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 
         // The subscription ends with the node.
-        node.Runtime.Observers.States
+        StatusChanges = node.Runtime.Observers.States
             .DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
-            .Subscribe(_ => statusChanged.Raise());
+            .Select(_ => Unit.Default)
+            .DeliverLatestOn(transport.Clients.Options.Network.Workers)
+            .Publish()
+            .AutoConnect(0);
     }
 
-    public Task Completion => node.Completion;
+    public IObservable<Unit> StatusChanges { get; }
 
-    public Task NextStatus => statusChanged.Next;
-
-    /// <remarks>All observations share one task, so that a cancelled one leaves nothing behind.</remarks>
-    public Task NextState
+    /// <remarks>All observations share one wait, so that a cancelled one leaves nothing behind.</remarks>
+    public IObservable<Unit> NextState
     {
         get
         {
             lock (gate)
             {
-                if (!nextState.IsCompleted) return nextState;
+                if (nextState is { IsCompleted: false }) return nextState;
 
-                var changed = new TaskCompletionSource();
-                node.Feed.Signal.Wait(node.Feed.Signal.Version, changed.SetResult);
-                return nextState = changed.Task;
+                var changed = nextState = new();
+                node.Feed.Signal.Wait(node.Feed.Signal.Version, changed.OnCompleted);
+                return changed;
             }
         }
     }
@@ -53,7 +55,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
-    private int MaxFrameBytes => transport.Clients.MaxFrameBytes;
+    private int MaxFrameBytes => transport.Clients.Options.MaxFrameBytes;
 
     private int FeatureLevel => node.State.CommittedMetadata.FeatureLevel;
 
@@ -117,7 +119,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
     {
-        var outcome = await ConfirmReads(count, cancellationToken).ConfigureAwait(false);
+        var outcome = await ConfirmReads(count, cancellationToken).ContinueInline();
         return query =>
         {
             try
@@ -145,8 +147,15 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             (known as IFeedFilter<TState, TCommand, TResult>)?.Bind(argument) ?? throw new InvalidOperationException("It is not a filter");
     }
 
-    /// <remarks>A restored node has the highest term. It must not draw clients away from a cluster that serves them.</remarks>
-    private static ulong GetLeader(NodeState state) => state.IsServicePaused ? 0 : state.LeaderId.IfNone(default(NodeId)).Value;
+    /// <remarks>
+    /// A restored node has the highest term. It must not draw clients away from a cluster that serves them. Nor must a follower keep them
+    /// that hears its leader, but cannot pass their requests on.
+    /// </remarks>
+    private ulong GetLeader(NodeState state)
+    {
+        var leader = state.LeaderId.IfNone(default(NodeId));
+        return !state.IsServicePaused && (leader == node.Id || transport.IsReachable(leader)) ? leader.Value : 0;
+    }
 
     private static bool IsReady(NodeState state) =>
         !state.IsShuttingDown && !state.IsServicePaused && !state.HasAlarm(AlarmKind.ApplyStopped);
@@ -178,7 +187,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
-        var outcome = await Requests.OpenSession(isOrdered, Requests.CreateDeadline(), cancellationToken).ConfigureAwait(false);
+        var outcome = await Requests.OpenSession(isOrdered, Requests.CreateDeadline(), cancellationToken).ContinueInline();
         var lifetime = (uint)node.State.Settings.SessionLifetime.TotalMilliseconds;
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
@@ -193,14 +202,14 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         // This node may not know the cluster's identity yet. In a restored cluster, the id may belong to another session.
         if (session.ClusterIdentity != ClusterIdentity)
         {
-            var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+            var read = await TryReadAsync(cancellationToken).ContinueInline();
             if (read is not RequestOutcome<bool>.Applied) return () => CreateFailure(read);
             if (session.ClusterIdentity != ClusterIdentity)
                 return () => Rejections.CreateReply(RejectionCause.SessionExpired, "the cluster was restored: run the stream again");
         }
 
         var claim = new Payload.ClaimStream(request.Name, new(session.Id)) { Previous = new(request.Previous), Forgets = request.Forgets };
-        var outcome = await Requests.ClaimStream(claim, Requests.CreateDeadline(), cancellationToken).ConfigureAwait(false);
+        var outcome = await Requests.ClaimStream(claim, Requests.CreateDeadline(), cancellationToken).ContinueInline();
         return () => outcome is RequestOutcome<long>.Applied(var count) ? new() { AppliedCount = count } : CreateFailure(outcome);
     }
 
@@ -227,7 +236,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private async Task CheckAgainAndEnqueueAsync(
         Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
     {
-        var read = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+        var read = await TryReadAsync(cancellationToken).ContinueInline();
         if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
         else if (read is not RequestOutcome<bool>.Applied) target.Send(() => CreateFailure(read));
         else if (command.Session.ClusterIdentity != ClusterIdentity) target.Send(() => new() { SessionExpired = new() });
@@ -291,7 +300,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private async Task<Func<Reply>> ObserveAsync(Func<Reply> readLatest, CancellationToken cancellationToken)
     {
-        var outcome = await ConfirmReads(count: 1, cancellationToken).ConfigureAwait(false);
+        var outcome = await ConfirmReads(count: 1, cancellationToken).ContinueInline();
         return outcome is RequestOutcome<bool>.Applied ? readLatest : () => CreateFailure(outcome);
     }
 

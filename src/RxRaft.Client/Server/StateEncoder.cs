@@ -2,7 +2,7 @@ namespace RxRaft.Client;
 
 /// <summary>Serializes the states for the resets of one connection, one at a time, so that they delay no other feed. Thread-safe.</summary>
 /// <remarks>It waits while earlier states are unsent. Otherwise a thousand subscriptions could hold a thousand copies of a state.</remarks>
-internal sealed class StateEncoder
+internal sealed class StateEncoder(ObserverScheduler workers)
 {
     private const int MaxUnsentBytes = 16 << 20;
 
@@ -34,7 +34,7 @@ internal sealed class StateEncoder
             isRunning = true;
         }
 
-        ObserverThreads.Instance.Run(() => Run(encode));
+        workers.Run(() => Run(encode));
     }
 
     private void Run(Func<int> encode)

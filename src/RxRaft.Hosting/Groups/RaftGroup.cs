@@ -103,10 +103,10 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
     private async Task RequireUnusedNameAsync(RaftOptions node, CancellationToken cancellationToken)
     {
         var address = options.Voters.Values.First(voter => voter.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase)).Address;
-        var handshake = NodeConnection.CreateHandshake(
-            resolved.Client.ClusterId, ClientVersion.Unknown, resolved.Client.CreateAuthenticator());
-        var probe = Dialer.ConnectOnceAsync(
-            PeerAddress.Parse(address)!, TransportPlatform.Default, ProbeTimeout, handshake, cancellationToken);
+        var (network, hello) = (resolved.Client.Network, NodeLink.CreateHello(resolved.Client.ClusterId, ClientVersion.Unknown));
+        using var tls = network.StartTls(resolved.Client.TlsSetup);
+        var probe = network.ConnectOnceAsync<WelcomedConnection>(
+            PeerAddress.Parse(address)!, ProbeTimeout, dialed => OutboundHandshake.Begin(dialed, hello, tls), cancellationToken);
         await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!probe.IsCompletedSuccessfully)
         {
@@ -115,8 +115,9 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         }
 
         using var connection = await probe.ConfigureAwait(false);
-        throw new InvalidOperationException(connection.Node.Value == node.Id
+        var found = new NodeId(connection.Welcome.Node);
+        throw new InvalidOperationException(found.Value == node.Id
             ? $"Another process already runs as the voter '{options.Name}', at {address}: give this one a name of its own, or stop that one"
-            : $"The address of the voter '{options.Name}', {address}, is that of {connection.Node}: use the same Voters in all processes");
+            : $"The address of the voter '{options.Name}', {address}, is that of {found}: use the same Voters in all processes");
     }
 }

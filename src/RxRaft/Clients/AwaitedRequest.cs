@@ -5,9 +5,10 @@ namespace RxRaft;
 /// <summary>A single attempt whose caller awaits its outcome.</summary>
 internal class AwaitedRequest<T> : PendingRequest<T>
 {
-    private readonly TaskCompletionSource<RequestOutcome<T>> completion = new();
+    private readonly TaskCompletionSource<RequestOutcome<T>> completion;
 
-    public AwaitedRequest(RequestId request) => Request = request;
+    public AwaitedRequest(RequestId request, TaskCreationOptions options = TaskCreationOptions.None) =>
+        (Request, completion) = (request, new(options));
 
     public Task<RequestOutcome<T>> Task => completion.Task;
 

@@ -9,6 +9,13 @@ internal interface IRequestChannel
     /// <summary>Cancelled when the node has stopped, or the remote client was disposed. Callbacks may run within a step.</summary>
     CancellationToken Closed { get; }
 
+    /// <summary>The options of every task after which code of a caller continues.</summary>
+    /// <remarks>
+    /// Attempts and pauses end on a thread of the channel, so that retries need no thread pool. Code of a caller is reached only through a
+    /// task with these options, or through <see cref="RunContinuation"/>. A node's own threads may run such code.
+    /// </remarks>
+    TaskCreationOptions CallerTaskOptions => TaskCreationOptions.None;
+
     /// <summary>Runs the code of a client where it delays neither the node nor other clients.</summary>
     void RunContinuation(IThreadPoolWorkItem continuation);
 
@@ -35,6 +42,22 @@ internal interface IRequestChannel
 /// <summary>The retries that are the same for all channels.</summary>
 internal static class RequestChannelExtensions
 {
+    /// <summary>Returns a task with the same outcome, and with the <see cref="IRequestChannel.CallerTaskOptions"/>.</summary>
+    public static Task<T> ForCaller<T>(this IRequestChannel channel, Task<T> task)
+    {
+        var result = new TaskCompletionSource<T>(channel.CallerTaskOptions);
+        task.ContinueWith(result.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return result.Task;
+    }
+
+    /// <inheritdoc cref="ForCaller{T}"/>
+    public static Task ForCaller(this IRequestChannel channel, Task task)
+    {
+        var result = new TaskCompletionSource(channel.CallerTaskOptions);
+        task.ContinueWith(result.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return result.Task;
+    }
+
     /// <summary>Repeats a request that does no harm if it is executed twice, such as a read, until it succeeds.</summary>
     /// <param name="channel">Limits the time.</param>
     /// <param name="attempt">Makes one attempt, which ends at the given deadline.</param>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -13,8 +12,7 @@ namespace RxRaft;
 /// </para>
 /// </remarks>
 /// <param name="channel">Carries the attempts.</param>
-/// <param name="continuesOnThreadPool">Whether callers of <see cref="Propose"/> must not continue on the thread of the channel.</param>
-internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel, bool continuesOnThreadPool = false)
+internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)
 {
     private readonly IRequestChannel requests = channel.Requests;
     private readonly Lock gate = new();
@@ -24,10 +22,9 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     /// <summary>Proposes a command, and returns its result.</summary>
     public Task<TResult> Propose(TCommand value, string? idempotencyKey, CancellationToken cancellationToken)
     {
-        var call = new Call(this, continuesOnThreadPool) { CancellationToken = cancellationToken };
-        var result = call.Result;
+        var call = new Call(this) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey);
-        return result;
+        return call.Result;
     }
 
     /// <summary>Proposes a command, and returns the outcome of its first attempt.</summary>
@@ -116,16 +113,12 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     }
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
-    private sealed class Call(RaftClient<TCommand, TResult> client, bool continuesOnThreadPool) : ClientCommand<TResult>
+    private sealed class Call(RaftClient<TCommand, TResult> client) : ClientCommand<TResult>
     {
-        private readonly TaskCompletionSource<TResult>? poolCompletion =
-            continuesOnThreadPool ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
-
-        private AsyncTaskMethodBuilder<TResult> completion;     // a TaskCompletionSource would be one more object
+        private readonly TaskCompletionSource<TResult> completion = new(client.requests.CallerTaskOptions);
         private int failures;
 
-        /// <summary>Read it before the first attempt.</summary>
-        public Task<TResult> Result => poolCompletion?.Task ?? completion.Task;
+        public Task<TResult> Result => completion.Task;
 
         public override void OnOutcome(RequestOutcome<TResult> outcome)
         {
@@ -133,8 +126,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
             {
                 client.MarkSessionUsed(this);
                 LeaveSession();
-                if (poolCompletion is null) completion.SetResult(outcome.GetResult());
-                else poolCompletion.SetResult(outcome.GetResult());
+                completion.SetResult(outcome.GetResult());
                 return;
             }
 
@@ -151,8 +143,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
             if (MayBeApplied && failure is RaftRequestException { Outcome: RequestOutcome.Rejected rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
-            completion.SetException(failure);
-            poolCompletion?.SetFromTask(completion.Task);
+            completion.SetFailure(failure);
         }
     }
 

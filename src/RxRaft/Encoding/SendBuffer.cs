@@ -9,7 +9,7 @@ namespace RxRaft.Transport;
 /// </remarks>
 internal sealed class SendBuffer : IBufferWriter<byte>
 {
-    private const int DefaultCapacity = 64 << 10;
+    private const int DefaultCapacity = 1 << 10;
     private const int MaxRetainedBytes = 1 << 20;
     private const int MinFreeSpace = 256;
 

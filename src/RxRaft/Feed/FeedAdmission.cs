@@ -4,9 +4,9 @@ namespace RxRaft;
 internal static class FeedAdmission
 {
     /// <exception cref="RaftRequestException">The process is short of threads or file descriptors.</exception>
-    public static void CheckProcess()
+    public static void CheckProcess(Func<Headroom, string?> findShortage)
     {
-        if (ProcessHeadroom.FindShortage(Headroom.AfterSubscriber) is { } shortage) throw CreateRefusal(shortage);
+        if (findShortage(Headroom.AfterSubscriber) is { } shortage) throw CreateRefusal(shortage);
     }
 
     /// <exception cref="RaftRequestException">The node has all the subscribers that it may have.</exception>

@@ -122,7 +122,7 @@ internal sealed class LeaseTracker(Func<MonotonicTime> now, IScheduler timers, O
     private IDisposable StartTimer()
     {
         // Reads the thread's clock first. A pause between the two readings, as for a garbage collection, then makes the timer early.
-        if (timers is DedicatedThreadScheduler { CountsSuspendedTime: true } thread)
+        if (timers is EventLoop { CountsSuspendedTime: true } thread)
             return thread.ScheduleAt(this, thread.Elapsed + (end - now()), static (_, tracker) => tracker.OnTimer());
 
         var remaining = end - now();

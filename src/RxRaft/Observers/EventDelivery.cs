@@ -6,13 +6,21 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Delivers streams whose values are events: a later one does not replace an earlier one.</summary>
+/// <summary>Delivers the streams that do not come from the state of a node.</summary>
 internal static class EventDelivery
 {
-    /// <summary>Moves each observer to the <see cref="ObserverThreads"/>. It misses events only if its queue is full.</summary>
-    public static IObservable<T> ObserveOnOwnThreads<T>(this IObservable<T> events) => Observable.Create<T>(observer =>
+    /// <summary>Moves each observer to other threads. It misses events only if its queue is full.</summary>
+    public static IObservable<T> DeliverOn<T>(this IObservable<T> events, ObserverScheduler threads) =>
+        Deliver(events, threads, new() { SkipsWhenSlow = false });
+
+    /// <summary>Moves each observer to other threads. Only the latest value waits, so a slow one does not fill the memory.</summary>
+    public static IObservable<T> DeliverLatestOn<T>(this IObservable<T> values, ObserverScheduler threads) =>
+        Deliver(values, threads, new() { SkipsWhenSlow = false, IsReplaceable = _ => true });
+
+    private static IObservable<T> Deliver<T>(
+        IObservable<T> events, ObserverScheduler threads, DeliveryRules<T> rules) => Observable.Create<T>(observer =>
     {
-        var queue = new ObserverQueue<T>(observer, ObserverThreads.Instance, new() { SkipsWhenSlow = false });
+        var queue = new ObserverQueue<T>(observer, threads, rules);
         queue.Start();
         return new CompositeDisposable(queue, events.Subscribe(queue.Add, queue.End, () => queue.End(error: null)));
     });

@@ -42,7 +42,7 @@ internal sealed class ObserverThreads : ObserverScheduler
     }
 
     public static ObserverThreads Instance { get; } = new(
-        new DedicatedThreadScheduler("raft observers' timer"), ThreadStarter.Instance,
+        new EventLoop("raft observers' timer"), ThreadStarter.Instance,
         () => ProcessHeadroom.FindShortage(Headroom.ForNode) is null);
 
     /// <summary>Runs the handlers of outboxes. They cannot take the threads that their cancellation, alarms, logs and feeds need.</summary>

@@ -64,15 +64,15 @@ internal static class MemberProbe
             EndPoint target = IPAddress.TryParse(uri.IdnHost, out var ip)
                 ? new IPEndPoint(ip, uri.Port)
                 : new DnsEndPoint(uri.IdnHost, uri.Port);
-            using var socket = await Dialer.ConnectOnceAsync(
-                target, options.Platform, options.ProbeTimeout, (connected, _) => Task.FromResult(connected), cancellationToken)
+            using var socket = await options.Network
+                .ConnectOnceAsync<ISocket>(target, options.ProbeTimeout, dialed => dialed.Succeed(dialed.Socket), cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (ConnectFailedException failed)
         {
             // A name may also have addresses without a route. But the node may run behind one that does not answer.
-            var isStopped = failed.Failures.Any(failure => failure.IsRefusal)
-                && !failed.Failures.Any(failure => failure.Cause is TimeoutException);
+            var isStopped = failed.Failures.Any(failure => failure.Outcome == ConnectOutcome.Refused)
+                && !failed.Failures.Any(failure => failure.Outcome == ConnectOutcome.TimedOut);
             return isStopped ? null
                 : $"{node} cannot be reached at {address}, which may be a fault of the network: make sure that it does not run "
                   + $"({failed.Message})";

@@ -12,7 +12,7 @@ internal abstract record ProbeOptions
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The operating system functions for the probes.</summary>
-    public TransportPlatform Platform { get; init; } = TransportPlatform.Default;
+    public INetwork Network { get; init; } = SocketNetwork.Default;
 }
 
 /// <summary>What an operator knows about the other nodes of a cluster without a quorum. Each other voter must be named once.</summary>

@@ -37,7 +37,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private readonly Action flushRequests;
     private readonly StateMachineQueue stateMachine;
     private readonly ConcurrentQueue<IThreadPoolWorkItem> continuations = new();
-    private readonly DedicatedThreadScheduler nodeThread, timerThread, snapshotThread;
+    private readonly EventLoop nodeThread, timerThread, snapshotThread;
     private readonly WorkerThread stateMachineThread, continuationThread;
     private readonly StallWatch watch;
     private readonly StallDetector readerStall = new(), continuationStall = new();

@@ -42,9 +42,7 @@ internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => continuation.Execute();
 
-    /// <remarks>Only real connections need it, so it need not stay in virtual time.</remarks>
-    public void QueueContinuation(IThreadPoolWorkItem continuation) =>
-        ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
+    public void QueueContinuation(IThreadPoolWorkItem continuation) => Node.Schedule(continuation.Execute);
 
     public void CancelLeaderWork(CancellationTokenSource source) => source.Cancel();
 

@@ -95,7 +95,7 @@ public sealed class FileStorage : IStorage, IDisposable
 
     /// <inheritdoc/>
     public IObservable<DiskSpace> DiskSpace => Observable.Using(
-        () => new DedicatedThreadScheduler("raft disk space").Repeat(SpacePollInterval, () => engine.PollDiskSpace()),
+        () => new EventLoop("raft disk space").Repeat(SpacePollInterval, () => engine.PollDiskSpace()),
         _ => engine.SpaceMonitor.Reports);
 
     /// <inheritdoc/>
@@ -151,7 +151,7 @@ public sealed class FileStorage : IStorage, IDisposable
         const double BytesPerInterval = 64 << 20;
         if (checkInterval == TimeSpan.Zero) return Disposable.Empty;
 
-        var scheduler = new DedicatedThreadScheduler("raft file check");
+        var scheduler = new EventLoop("raft file check");
         scheduler.Schedule(checkInterval, again => again(checkInterval * Math.Max(1, TryCheckFiles() / BytesPerInterval)));
         return scheduler;
     }

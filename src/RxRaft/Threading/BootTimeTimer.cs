@@ -8,7 +8,7 @@ namespace RxRaft;
 /// The timers of .NET do not. With them, a leader has to poll the clock for the end of its lease, which costs more processor time
 /// than everything else that an idle node does. See timerfd_create(2).
 /// </remarks>
-internal sealed class BootTimeTimer : IDisposable
+internal sealed class BootTimeTimer : ISleeper
 {
     private const int BootTimeClock = 7, CloseOnExec = 0x80000, AbsoluteTime = 1;
     private static readonly TimeSpan MaxTime = TimeSpan.FromSeconds(int.MaxValue);
@@ -21,16 +21,21 @@ internal sealed class BootTimeTimer : IDisposable
     public static BootTimeTimer? TryCreate() =>
         OperatingSystem.IsLinux() && Create(BootTimeClock, CloseOnExec) is >= 0 and var descriptor ? new(descriptor) : null;
 
-    /// <summary>Replaces the time at which <see cref="Wait"/> returns, also for a thread that already waits.</summary>
-    /// <param name="due">A value of <see cref="NodeClock.GetTimeSinceBoot"/>.</param>
-    public void Set(TimeSpan due)
+    public void Prepare(TimeSpan until) => WakeAt(until);
+
+    /// <summary>Replaces the time at which <see cref="Sleep"/> returns, also for a thread that already waits.</summary>
+    /// <param name="time">A value of <see cref="NodeClock.GetTimeSinceBoot"/>.</param>
+    public void WakeAt(TimeSpan time)
     {
-        var (seconds, ticks) = Math.DivRem(Math.Clamp(due.Ticks, 1, MaxTime.Ticks), TimeSpan.TicksPerSecond);      // 0 would stop it
+        var (seconds, ticks) = Math.DivRem(Math.Clamp(time.Ticks, 1, MaxTime.Ticks), TimeSpan.TicksPerSecond);      // 0 would stop it
         _ = SetTime(handle, AbsoluteTime, new(0, 0, (nint)seconds, (nint)(ticks * TimeSpan.NanosecondsPerTick)), 0);      // cannot fail
     }
 
     /// <summary>Blocks until the timer expires. May return earlier.</summary>
-    public void Wait() => _ = Read(handle, out _, sizeof(ulong));
+    public void Sleep(TimeSpan duration)
+    {
+        if (duration > TimeSpan.Zero) _ = Read(handle, out _, sizeof(ulong));
+    }
 
     /// <inheritdoc/>
     public void Dispose() => handle.Dispose();

@@ -11,7 +11,7 @@ namespace RxRaft;
 /// </remarks>
 public sealed class LeaseScheduler : LocalScheduler, IDisposable
 {
-    private readonly DedicatedThreadScheduler thread;
+    private readonly EventLoop thread;
 
     /// <summary>Creates a scheduler. Its thread starts with the first timer.</summary>
     /// <param name="threadName">The name of the thread in debuggers and stack dumps.</param>

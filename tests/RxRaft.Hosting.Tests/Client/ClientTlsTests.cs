@@ -46,14 +46,11 @@ public sealed class ClientTlsTests
     public async Task Node_refuses_a_trusted_certificate_for_another_cluster()
     {
         await using var cluster = StartCluster();
-        var tls = new TlsAuthenticator(Issue("rxraft://other/client", Ours), ServingCluster.Name, TimeProvider.System);
-        var handshake = NodeConnection.CreateHandshake(ServingCluster.Name, ClientVersion.Unknown, tls);
+        using var tls = SocketNetwork.Default.StartTls(new(Issue("rxraft://other/client", Ours), ServingCluster.Name, "test"));
 
-        var failure = await Assert.ThrowsAsync<ConnectFailedException>(() => Dialer.ConnectOnceAsync(
-            cluster.Addresses[new(1)], TransportPlatform.Default, ServingCluster.MaxWait, handshake, default));
+        var failure = await Assert.ThrowsAsync<ConnectFailedException>(() => RawClient.ShakeHands(cluster.Addresses[new(1)], tls));
 
-        var rejection = Assert.IsType<ConnectionRejectedException>(Assert.Single(failure.Failures).Cause);
-        Assert.Equal(ConnectionRejectionReason.WrongCertificate, rejection.Reason);
+        Assert.Equal(Some((int)ConnectionRejectionReason.WrongCertificate), Assert.Single(failure.Failures).RejectionReason);
     }
 
     [Fact]
@@ -109,7 +106,7 @@ public sealed class ClientTlsTests
         {
             Tls = TlsOptions.WatchPemFiles(certificate, key, authority),
             OnCertificateProblem = text => _ = text.Contains("clientAuth", StringComparison.Ordinal) && problem.TrySetResult(text),
-            Platform = new() { CertificateCheckInterval = TimeSpan.FromMilliseconds(20) },
+            Network = new SocketNetwork { CertificateCheckInterval = TimeSpan.FromMilliseconds(20) },
         });
 
         Save(CertificateUsage.Server);

@@ -28,7 +28,7 @@ public sealed class NetworkTests
         {
             Addresses = [$"node:{port}"],
             AllowPlaintext = true,
-            Platform = new() { Resolve = _ => Task.FromResult<IPAddress[]>([IPAddress.IPv6Loopback, IPAddress.Loopback]) },
+            Network = new SocketNetwork { LookUp = _ => [IPAddress.IPv6Loopback, IPAddress.Loopback] },
         });
 
         await client.ProposeAsync(new Put("x", "1"));

@@ -1,5 +1,6 @@
 using System.Buffers;
-using System.Threading;
+using System.Net;
+using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
@@ -10,25 +11,27 @@ namespace RxRaft.Client;
 /// <summary>Sends single requests of client.proto to one node, also those that the real client would not send.</summary>
 internal sealed class RawClient : IAsyncDisposable
 {
-    private readonly CancellationTokenSource stop = new();
-    private readonly SocketThread thread;
+    private readonly IEventLoop loop;
     private readonly NodeConnection connection;
-    private readonly Task running;
 
-    private RawClient(NodeConnection connection, SocketThread thread)
+    private RawClient(WelcomedConnection welcomed)
     {
-        (this.connection, this.thread) = (connection, thread);
-        running = thread.Run(() => connection.RunAsync(ServingCluster.MaxWait, _ => { }, stop.Token));
+        loop = welcomed.Connection.Loop = SocketNetwork.Default.StartLoop("test", welcomed.Connection.Close);
+        connection = new(welcomed.Connection, welcomed.Welcome);
+        loop.Schedule(() => connection.Start(ServingCluster.MaxWait, _ => { }));
     }
 
     public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)
     {
         await cluster.WaitForLeader();
-        var handshake = NodeConnection.CreateHandshake(ServingCluster.Name, ClientVersion.Unknown, tls: null);
-        var thread = new SocketThread("test");
-        var dialer = new Dialer(TransportPlatform.Default, thread, ServingCluster.MaxWait);
-        var opened = thread.Run(() => dialer.ConnectAsync(cluster.Addresses[new(node)], handshake, default));
-        return new(await opened, thread);
+        return new(await ShakeHands(cluster.Addresses[new(node)], tls: null));
+    }
+
+    public static Task<WelcomedConnection> ShakeHands(EndPoint address, ITls? tls)
+    {
+        var hello = NodeLink.CreateHello(ServingCluster.Name, ClientVersion.Unknown);
+        return SocketNetwork.Default.ConnectOnceAsync<WelcomedConnection>(
+            address, ServingCluster.MaxWait, dialed => OutboundHandshake.Begin(dialed, hello, tls), default);
     }
 
     /// <summary>Creates the first command of a session.</summary>
@@ -51,10 +54,8 @@ internal sealed class RawClient : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await stop.CancelAsync();
-        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         connection.Dispose();
-        thread.Dispose();
-        stop.Dispose();
+        loop.Dispose();
+        await loop.Completion;
     }
 }

@@ -456,7 +456,8 @@ public sealed class RemoteClientTests
         await transport.DisposeAsync();
 
         Assert.Empty(events);
-        Assert.InRange(transport.Clients.StartDeadline - Environment.TickCount64, -MaxWait.TotalMilliseconds, 5_000);
+        using var clock = new EventLoop("clock");
+        Assert.InRange(transport.Clients.StartDeadline - clock.Time, -MaxWait, TimeSpan.FromSeconds(5));
     }
 
     [Fact]
@@ -464,7 +465,7 @@ public sealed class RemoteClientTests
     {
         await using var cluster = new ServingCluster(1);
         await using var transport = TcpTransport.Start(new(Name, S1, cluster.Addresses[S1]));
-        transport.Clients.StartDeadline = 0;
+        transport.Clients.StartDeadline = MonotonicTime.Zero;
         transport.Clients.IsHandlerPromised = true;
 
         Assert.EndsWith("S1 is starting", await GetFirstProblem(cluster, options => options), StringComparison.Ordinal);

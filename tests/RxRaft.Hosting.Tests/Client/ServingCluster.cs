@@ -63,7 +63,7 @@ internal sealed class ServingCluster : IAsyncDisposable
             Settings = ConfigureNode(ProtocolSettings.Paper),
         }, program);
         if (ServesClients) node.ServeClients(transport, queries);
-        else transport.Clients.StartDeadline = 0;
+        else transport.Clients.StartDeadline = MonotonicTime.Zero;
         running[id] = (node, transport);
     }
 

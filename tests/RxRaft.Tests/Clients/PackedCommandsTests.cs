@@ -200,13 +200,8 @@ public sealed class PackedCommandsTests
         return buffer.WrittenMemory.ToArray();
     }
 
-    private static LogEntries Decode(byte[] bytes)
-    {
-        using var reader = new FrameReader(new MemoryStream(bytes), new(1), int.MaxValue);
-        Seq<Input.Receive> received;
-        while (reader.Read(out received) && received.IsEmpty) { }
-        return Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(received).Message).Entries;
-    }
+    private static LogEntries Decode(byte[] bytes) =>
+        Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(TestFrames.Decode(bytes))).Entries;
 
     private sealed class Counter : JsonStateMachine<int, int, int>
     {

@@ -10,7 +10,7 @@ public sealed class LeaseTimerTests
     [Fact]
     public async Task Pause_after_reading_the_clock_does_not_extend_the_lease()
     {
-        using var timers = new DedicatedThreadScheduler("test", BootTimeTimer.TryCreate());
+        using var timers = new EventLoop("test", BootTimeTimer.TryCreate());
         if (!timers.CountsSuspendedTime) return;
 
         var harness = new NodeHarness(ClusterConfiguration.OfNodes(Seq<NodeId>(new(1), new(2), new(3))));

@@ -130,7 +130,7 @@ public sealed class QuorumRecoveryTests
         using var dead = new DeadAddress(new(IPAddress.IPv6Loopback, port), accepts: false);
         var options = TwoLost with
         {
-            Platform = new() { Resolve = _ => Task.FromResult<IPAddress[]>([IPAddress.IPv6Loopback, IPAddress.Loopback]) },
+            Network = new SocketNetwork { LookUp = _ => [IPAddress.IPv6Loopback, IPAddress.Loopback] },
         };
 
         Assert.StartsWith("S2 answers at", await Refuse(OldCluster.Create(addressOfS2: $"peer:{port}"), options));

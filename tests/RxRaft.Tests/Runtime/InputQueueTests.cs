@@ -14,7 +14,7 @@ public sealed class InputQueueTests : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan TimeSlice = TimeSpan.FromMicroseconds(200);
 
-    private readonly DedicatedThreadScheduler nodeScheduler = new("node");
+    private readonly EventLoop nodeScheduler = new("node");
     private readonly Subject<Input> internalInputs = new();
     private readonly Subject<Seq<Input.Receive>> messages = new();
     private readonly Subject<Input> clientRequests = new();

@@ -32,6 +32,6 @@ public sealed class NodeClockTests
         var threads = new ThreadPolicy(new NodeId(1), new(), Scheduler.Default);
         await threads.StopAsync();
 
-        Assert.Equal(OperatingSystem.IsLinux(), threads.Timers is DedicatedThreadScheduler { CountsSuspendedTime: true });
+        Assert.Equal(OperatingSystem.IsLinux(), threads.Timers is EventLoop { CountsSuspendedTime: true });
     }
 }

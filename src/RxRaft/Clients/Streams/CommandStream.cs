@@ -39,7 +39,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     {
         (this.streams, this.name, this.cancellationToken) = (streams, name, cancellationToken);
         requests = streams.Channel.Requests;
-        answers = new(changed);
+        answers = new(changed, requests);
         source = new(getCommands, changed, cancellationToken);
         window = new(streams.Channel, streams.Measure);
         onCancelled = cancellationToken.UnsafeRegister(_ => changed.Raise(), state: null);
@@ -75,7 +75,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
                     }
 
                     window.GoBack();
-                    await PrepareRetry(outcome, failures++).ContinueInline();
+                    await requests.ForCaller(PrepareRetry(outcome, failures++)).ContinueInline();
                     continue;
                 }
 
@@ -151,7 +151,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         }
     }
 
-    private async Task<ClientSession> GetSession()
+    private Task<ClientSession> GetSession() => requests.ForCaller(FindOrOpenSession());
+
+    private async Task<ClientSession> FindOrOpenSession()
     {
         // A claim needs a session that is newer than those of all earlier runs.
         var idle = name.IsNone ? FindIdleSession() : null;

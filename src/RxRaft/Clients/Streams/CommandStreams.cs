@@ -54,7 +54,10 @@ internal sealed class CommandStreams<TCommand, TResult>(
     public static InvalidOperationException CreateNullSource(string name) =>
         new($"The function of the stream '{name}' has returned null: return an empty sequence if no command remains");
 
-    private async Task Forget(StreamName name, CancellationToken cancellationToken)
+    private Task Forget(StreamName name, CancellationToken cancellationToken) =>
+        Channel.Requests.ForCaller(ClaimAndForget(name, cancellationToken));
+
+    private async Task ClaimAndForget(StreamName name, CancellationToken cancellationToken)
     {
         var session = await OpenSession(cancellationToken).ContinueInline();
         await Claim(new(name.Text, session.Id) { Forgets = true }, session, cancellationToken).ContinueInline();

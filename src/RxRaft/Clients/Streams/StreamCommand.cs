@@ -40,7 +40,7 @@ internal sealed class StreamCommand<TResult> : ClientCommand<TResult>
     public override void OnOutcome(RequestOutcome<TResult> outcome)
     {
         End(outcome);
-        answers.Changed.Raise();
+        answers.Continue();
     }
 
     public override void OnFailure(Exception failure)

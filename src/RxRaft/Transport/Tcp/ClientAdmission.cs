@@ -1,30 +1,31 @@
 using System.Collections.Generic;
-using System.IO;
+using System.Collections.Immutable;
 using System.Linq;
-using System.Threading;
-using System.Threading.Tasks;
+using System.Reactive.Concurrency;
 
 namespace RxRaft.Transport;
 
-/// <summary>Completes the handshake with remote clients, which use the port and the certificates of the nodes. Thread-safe.</summary>
-internal sealed class ClientAdmission(TcpTransportOptions options)
+/// <summary>Admits remote clients, which use the port and the certificates of the nodes.</summary>
+/// <remarks>
+/// Their connections run on other loops than those of the peers, so that no number of clients delays a Pong. Call the methods that take a
+/// Hello or a connection on the transport's loop, and the other members on any thread.
+/// </remarks>
+internal sealed class ClientAdmission(TransportContext context)
 {
-    /// <summary>Each wait takes time for all sockets of a thread. But a thread for each client would slow garbage collection.</summary>
-    private const int MaxClientsPerThread = 64;
+    /// <summary>Each wait takes time for all sockets of a loop. But a thread for each client would slow garbage collection.</summary>
+    private const int MaxClientsPerLoop = 64;
 
     /// <summary>How long after the start of the node <c>ServeClients</c> may still be on its way, even on a busy machine.</summary>
-    private const int StartMilliseconds = 5_000;
+    private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(5);
 
-    private readonly Lock gate = new();
-    private readonly Dictionary<SocketThread, int> clientsByThread = [];
-    private readonly List<ClientVersion> connected = [];
+    private ImmutableList<Client> connected = [];
 
-    /// <summary>Serves a connection until it ends, on the given thread. Null while the node serves no clients.</summary>
-    public Func<Stream, SocketThread, ClientVersion, Task>? Handler { get; set; }
+    /// <summary>Begins to serve a connection, on the loop of that connection. Null while the node serves no clients.</summary>
+    public Action<Connection, ClientVersion>? Handler { get; set; }
 
-    /// <summary>Until this <see cref="Environment.TickCount64"/>, a missing <see cref="Handler"/> is no mistake.</summary>
+    /// <summary>Until then, a missing <see cref="Handler"/> is no mistake.</summary>
     /// <remarks>The transport listens before its node exists, and only a node can serve clients.</remarks>
-    public long StartDeadline { get; set; } = long.MaxValue;
+    public MonotonicTime StartDeadline { get; set; } = MonotonicTime.Never;
 
     /// <summary>Whether a host will set the <see cref="Handler"/>. Then no start takes too long.</summary>
     public bool IsHandlerPromised { get; set; }
@@ -33,109 +34,83 @@ internal sealed class ClientAdmission(TcpTransportOptions options)
     public Func<ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = _ => null;
 
     /// <summary>The number of clients that are connected.</summary>
-    public int Count
-    {
-        get { lock (gate) return connected.Count; }
-    }
+    public int Count => connected.Count;
 
-    /// <summary>The maximum length of a frame, in bytes.</summary>
-    public int MaxFrameBytes => options.MaxFrameBytes;
-
-    /// <summary>The longest time without bytes from a client.</summary>
-    public TimeSpan FrameTimeout => options.FrameTimeout;
+    public TcpTransportOptions Options => context.Options;
 
     /// <summary>Records that the node runs. Only the first call counts.</summary>
-    public void OnNodeStarted() => StartDeadline = Math.Min(StartDeadline, Environment.TickCount64 + StartMilliseconds);
+    public void OnNodeStarted() => StartDeadline = MonotonicTime.Min(StartDeadline, context.Loop.Time + StartTime);
 
     /// <summary>Counts the connected clients of each version.</summary>
-    public IReadOnlyDictionary<ClientVersion, int> CountVersions()
+    public IReadOnlyDictionary<ClientVersion, int> CountVersions() => connected.CountBy(client => client.Version).ToDictionary();
+
+    /// <remarks>Also a client that is too old is admitted. So its callers get the reason at once, and operators see it.</remarks>
+    public HandshakeResult Evaluate(Proto.Hello hello, IRemoteCertificate? certificate)
     {
-        lock (gate) return connected.CountBy(version => version).ToDictionary();
+        var self = Options.NodeId;
+        var result = Handshake.EvaluateHello(hello, Options.Cluster, self, isPeer: _ => false);
+        if (result is HandshakeResult.Rejected) return result;
+        if (certificate?.FindClientProblem() is { } problem) return Reject(ConnectionRejectionReason.WrongCertificate, problem);
+
+        if (Handler is null)
+            return IsHandlerPromised || context.Loop.Time < StartDeadline
+                ? Reject(ConnectionRejectionReason.NodeStarting, $"{self} is starting")
+                : Reject(ConnectionRejectionReason.ClientNotServed, $"{self} serves no remote clients: call ServeClients there");
+        if (context.Network.FindShortage(Headroom.ForNode) is { } shortage)
+            return Reject(ConnectionRejectionReason.TooManyClients, $"At {self}, {shortage}");
+        if (Count >= Options.MaxClients)
+            return Reject(ConnectionRejectionReason.TooManyClients, TextFormat.Invariant(
+                $"{self} already has {Options.MaxClients} clients: use one client per process, or raise MaxClients"));
+        return result;
+
+        static HandshakeResult Reject(ConnectionRejectionReason reason, string detail) => new HandshakeResult.Rejected(reason, detail);
     }
 
-    /// <summary>Answers the Hello of a client. Blocks.</summary>
-    /// <param name="hello">The first message of the client.</param>
-    /// <param name="stream">The connection, possibly with TLS.</param>
-    /// <param name="networkStream">The connection below TLS.</param>
-    /// <returns>Completes when the client is no longer served.</returns>
-    /// <exception cref="ConnectionRejectedException">The client was rejected.</exception>
-    public Task Admit(Proto.Hello hello, Stream stream, PolledStream networkStream)
+    /// <summary>Welcomes a client, and lets the handler serve it. Throws if there is no free thread.</summary>
+    public void Admit(Connection connection, ClientVersion version)
     {
-        var result = Handshake.EvaluateHello(hello, options.Cluster, options.NodeId, isPeer: _ => false);
-        if (result is HandshakeResult.Rejected(var reason, var detail)) throw Handshake.SendRejection(stream, reason, detail);
-        if (stream is TlsStream tls && NodeCertificate.FindClientProblem(tls.PeerChain!.Certificates[0], options.Cluster) is { } problem)
-            throw Handshake.SendRejection(stream, ConnectionRejectionReason.WrongCertificate, problem);
-        if (Handler is null && (IsHandlerPromised || Environment.TickCount64 < StartDeadline))
-            throw Handshake.SendRejection(stream, ConnectionRejectionReason.NodeStarting, $"{options.NodeId} is starting");
-        if (Handler is not { } serve)
-            throw Handshake.SendRejection(
-                stream, ConnectionRejectionReason.ClientNotServed, $"{options.NodeId} serves no remote clients: call ServeClients there");
-        if (ProcessHeadroom.FindShortage(Headroom.ForNode) is { } shortage)
-            throw Handshake.SendRejection(stream, ConnectionRejectionReason.TooManyClients, $"At {options.NodeId}, {shortage}");
-
-        // Also a client that is too old is admitted. So its callers get the reason at once, and operators see it.
-        var version = ClientVersion.FromProto(hello.ClientVersion ?? new());
-        if (TryAdd(version)) return ServeAsync(serve, stream, networkStream, version);
-
-        throw Handshake.SendRejection(stream, ConnectionRejectionReason.TooManyClients, TextFormat.Invariant(
-            $"{options.NodeId} already has {options.MaxClients} clients: use one client per process, or raise MaxClients"));
-    }
-
-    private bool TryAdd(ClientVersion version)
-    {
-        lock (gate)
+        var (client, serve) = (new Client(connection, version), Handler!);
+        connection.Loop = SelectLoop();
+        connected = connected.Add(client);
+        connection.WriteControl(Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome
         {
-            if (connected.Count >= options.MaxClients) return false;
+            Version = Handshake.Version,
+            Node = Options.NodeId.Value,
+            MaxFrameBytes = (uint)Options.MaxFrameBytes,
+        }));
+        connection.Loop.Schedule(() =>
+        {
+            connection.CloseWhenUntrusted();
+            connection.RunOrClose(() => serve(connection, version));
 
-            connected.Add(version);
-            return true;
-        }
+            // After the handler has seen the end, because the loop may end with this client.
+            connection.WhenClosed(reason => context.Loop.Schedule(() => Remove(client, reason)));
+        });
     }
 
-    private async Task ServeAsync(
-        Func<Stream, SocketThread, ClientVersion, Task> serve, Stream stream, PolledStream networkStream, ClientVersion version)
+    /// <summary>Closes all connections. Call it on the transport's loop.</summary>
+    public void Close(Exception reason)
     {
-        SocketThread? thread = null;
-        try
-        {
-            var welcome = new Proto.Welcome
-            {
-                Version = Handshake.Version,
-                Node = options.NodeId.Value,
-                MaxFrameBytes = (uint)MaxFrameBytes,
-            };
-            thread = JoinThread();
-            networkStream.Attach(thread);
-            await stream.WriteAsync(Handshake.EncodeWithPreface(Proto.Kind.Welcome, welcome)).ConfigureAwait(false);
-            await thread.Run(() => serve(stream, thread, version)).ContinueOn(thread);
-        }
-        finally
-        {
-            if (thread is not null) LeaveThread(thread);
-            lock (gate) connected.Remove(version);
-        }
+        foreach (var client in connected) client.Connection.Close(reason);
+        foreach (var client in connected) Remove(client, reason);
     }
 
-    /// <summary>Selects the thread with the fewest clients, or starts one while there are more processors than threads.</summary>
-    private SocketThread JoinThread()
+    /// <summary>Selects the loop with the fewest clients, or starts one while there are more processors than loops.</summary>
+    private IEventLoop SelectLoop()
     {
-        lock (gate)
-        {
-            var needsThread = clientsByThread.Count < Environment.ProcessorCount || clientsByThread.Values.Min() >= MaxClientsPerThread;
-            var thread = needsThread ? new($"raft {options.NodeId} clients") : clientsByThread.MinBy(used => used.Value).Key;
-            clientsByThread[thread] = clientsByThread.GetValueOrDefault(thread) + 1;
-            return thread;
-        }
+        var loads = connected.CountBy(client => client.Connection.Loop).OrderBy(load => load.Value).ToList();
+        var needsLoop = loads.Count < context.Network.ProcessorCount || loads[0].Value >= MaxClientsPerLoop;
+        return needsLoop ? context.StartLoop("clients") : loads[0].Key;
     }
 
-    private void LeaveThread(SocketThread thread)
+    private void Remove(Client client, Exception reason)
     {
-        lock (gate)
-        {
-            if (--clientsByThread[thread] > 0) return;
+        connected = connected.Remove(client);
+        context.Monitor.ReportIfRejected(client.Connection.Socket.RemoteEndPoint, peer: None, reason);
 
-            clientsByThread.Remove(thread);
-            thread.Dispose();
-        }
+        var loop = client.Connection.Loop;
+        if (!connected.Exists(other => other.Connection.Loop == loop)) loop.Schedule(loop.Dispose);
     }
+
+    private sealed record Client(Connection Connection, ClientVersion Version);
 }

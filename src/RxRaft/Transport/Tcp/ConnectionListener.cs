@@ -1,222 +1,92 @@
 using System.Collections.Generic;
-using System.Linq;
 using System.Net;
 using System.Net.Sockets;
-using System.Threading;
-using System.Threading.Tasks;
+using System.Reactive.Concurrency;
 
 namespace RxRaft.Transport;
 
-/// <summary>
-/// Accepts connections from other nodes. Limits the number of handshakes, and keeps at most one connection from each peer.
-/// </summary>
-/// <param name="gate">The lock of the transport, so that its peers and their inbound connections change together.</param>
-/// <param name="peers">Decides which nodes may connect.</param>
-/// <param name="onReceived">Processes the messages of all peers.</param>
-/// <param name="stoppingToken">Cancelled when the transport stops. No connection is accepted after that.</param>
-internal sealed class ConnectionListener(
-    TcpTransportOptions options, TlsAuthenticator? tls, TransportMonitor monitor, Lock gate, PeerTable peers,
-    Action<Seq<Input.Receive>> onReceived, CancellationToken stoppingToken) : IConnectionOwner, IDisposable
+/// <summary>Accepts connections, and lets them shake hands as <see cref="Admission"/> decides. Use it on the transport's loop.</summary>
+internal sealed class ConnectionListener : IDisposable
 {
-    private readonly List<InboundConnection> connections = [];                          // oldest first
-    private readonly Dictionary<NodeId, InboundConnection> connectionsByPeer = [];
-    private Socket? listener;
-    private HandshakeQueue? queue;
-    private Task acceptLoop = Task.CompletedTask;
+    private readonly TransportContext context;
+    private readonly InboundPeers peers;
+    private readonly ClientAdmission clients;
+    private readonly IListener listener;
+    private readonly ReducerRunner<Admission, AdmissionInput, AdmissionEffect> admission;
+    private readonly Dictionary<long, InboundHandshake> handshakes = [];
+    private long acceptedCount;
 
-    /// <inheritdoc/>
-    public OperatorChannel Operators { get; } = new(peers.Find, monitor);
-
-    /// <inheritdoc/>
-    public ClientAdmission Clients { get; } = new(options);
-
-    /// <summary>Starts to listen. Connections wait in the backlog until <see cref="StartAccepting"/> is called.</summary>
-    /// <returns>The local address, with the actual port.</returns>
+    /// <summary>Starts to listen, on any thread. Connections wait in the backlog until <see cref="AcceptNext"/>.</summary>
     /// <exception cref="SocketException">The address cannot be used. The message names it.</exception>
-    public IPEndPoint Listen()
+    public ConnectionListener(TransportContext context, InboundPeers peers, ClientAdmission clients)
     {
+        (this.context, this.peers, this.clients) = (context, peers, clients);
+        var options = context.Options;
+
+        // All clients of a node may return at once.
+        var maxWaiting = (int)Math.Min(int.MaxValue, (long)options.MaxClients + options.MaxConcurrentHandshakes);
+        var start = new Admission(options.MaxConcurrentHandshakes, maxWaiting, options.HandshakeTimeout);
+        admission = new(context.Loop, start, () => new AdmissionInput.Tick(), Execute);
         try
         {
-            // [::] means all interfaces of both families, also on a machine that has only IPv4.
-            var isDualStack = options.Listen.Address.Equals(IPAddress.IPv6Any);
-            var address = isDualStack && !options.Platform.SupportsIPv6 ? new(IPAddress.Any, options.Listen.Port) : options.Listen;
-            queue = new(options, monitor, GetHandshakes, StartHandshake);
-            listener = SocketExtensions.CreateFor(address);
-            if (isDualStack && options.Platform.SupportsIPv6) listener.DualMode = true;
-            listener.Bind(address);
-            listener.Listen(Math.Max(128, queue.Capacity));
-            return (IPEndPoint)listener.LocalEndPoint!;
+            listener = context.Network.Listen(options.Listen, backlog: Math.Max(128, maxWaiting));
         }
         catch (SocketException failure)
         {
-            throw new SocketException(
-                (int)failure.SocketErrorCode, $"Cannot listen at {options.Listen}: {failure.Message}");
+            throw new SocketException((int)failure.SocketErrorCode, $"Cannot listen at {options.Listen}: {failure.Message}");
         }
     }
 
-    /// <summary>Starts to accept connections, on a thread of its own.</summary>
-    public void StartAccepting() => acceptLoop = Task.Factory.StartNew(
-        AcceptConnections, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public IPEndPoint LocalEndPoint => listener.LocalEndPoint;
 
-    /// <summary>Closes connections if their handshake or current frame takes too long. Called periodically.</summary>
-    /// <param name="now">The current <see cref="Environment.TickCount64"/>.</param>
-    public void CheckDeadlines(long now)
+    public void AcceptNext() => listener.WhenReady(context.Loop, () =>
     {
-        InboundConnection[] current;
-        lock (gate) current = [.. connections];
-        foreach (var connection in current) connection.CheckDeadline(now);
-    }
-
-    /// <summary>Answers on all admitted connections on which bytes have arrived. Called periodically.</summary>
-    public void SendPongs()
-    {
-        KeyValuePair<NodeId, InboundConnection>[] current;
-        lock (gate) current = [.. connectionsByPeer];
-        foreach (var (peer, connection) in current)
-            if (connection.Pongs.SendIfDue()) monitor.BusyLinks.OnNext(peer);
-    }
-
-    /// <summary>Closes the connections from peers and clients that are no longer trusted. Called periodically.</summary>
-    public void CheckCertificates()
-    {
-        InboundConnection[] current;
-        lock (gate) current = [.. connections.Where(connection => !connection.IsHandshaking && !connection.IsClosing)];
-        foreach (var connection in current)
-            if (connection.TlsStream is { } stream && tls?.FindTrustProblem(stream).Case is string problem)
-                connection.Reject(ConnectionRejectionReason.TlsFailed, problem);
-    }
-
-    /// <summary>Whether an admitted connection from a node is still being read.</summary>
-    public bool HasConnectionFrom(NodeId node)
-    {
-        lock (gate) return connectionsByPeer.ContainsKey(node);
-    }
-
-    /// <summary>Closes the connection from a node that is no longer a peer.</summary>
-    public void RemovePeer(NodeId node)
-    {
-        lock (gate)
-            if (connectionsByPeer.TryGetValue(node, out var connection)) connection.Close("The peer was removed");
-    }
-
-    /// <summary>
-    /// Closes all connections. Call it after the stopping token was cancelled. Completes when the threads of all connections
-    /// have ended, except the calling thread.
-    /// </summary>
-    public Task CloseAsync()
-    {
-        InboundConnection[] current;
-        lock (gate) current = [.. connections];
-
-        Task[] completions = [.. current.Where(connection => !connection.IsCurrentThread).Select(connection => connection.Completion)];
-        listener!.Dispose();
-        foreach (var connection in current) connection.Close("The transport was stopped");
-        return Task.WhenAll([CloseQueueAsync(), .. completions]);
-
-        async Task CloseQueueAsync()
+        try
         {
-            await acceptLoop.ConfigureAwait(false);
-            await queue!.CloseAsync().ConfigureAwait(false);
+            if (listener.Accept() is { } socket) Add(socket);
+            AcceptNext();
         }
-    }
+        catch (SocketException failure)
+        {
+            // For example, there are no free handles. There may be some after a pause.
+            context.Monitor.Report(new TransportEvent.OperationFailed("accept", failure.Message));
+            context.Loop.Schedule(context.Options.MinReconnectDelay, AcceptNext);
+        }
+    });
 
-    /// <inheritdoc/>
+    /// <summary>Closes the port, and the connections whose handshakes have not ended.</summary>
     public void Dispose()
     {
-        listener?.Dispose();
-        queue?.Dispose();
+        admission.Dispose();
+        listener.Dispose();
+        foreach (var handshake in handshakes.Values) handshake.Abort(new ConnectionClosedException("The transport was stopped"));
     }
 
-    PeerTable IConnectionOwner.Peers => peers;
-
-    bool IConnectionOwner.TryAdmit(InboundConnection connection, NodeId peer)
+    private void Add(ISocket socket)
     {
-        lock (gate)
-        {
-            if (stoppingToken.IsCancellationRequested || connection.IsClosing) return false;
-            if (peers.Admit(peer, connection.OfferedAddresses) is not { } remotePeer) return false;
+        var id = acceptedCount++;
+        var handshake = handshakes[id] = new(context, socket, peers, clients, onEnded: () => Remove(id));
+        handshake.WaitForBytes(() => admission.Step(new AdmissionInput.BytesArrived(id)));
+        admission.Step(new AdmissionInput.Accepted(id, $"{socket.RemoteEndPoint.Address}"));
+    }
 
-            if (connectionsByPeer.TryGetValue(peer, out var older))
-                older.Close(connection.IsTentative
-                    ? $"{peer} replaced this connection, which had ended or stalled on its side"
-                      + (tls is null ? "" : ", or had old certificates")
-                      + $"; if this repeats, check the network, and that only one process runs as {peer}"
-                    : $"A newer connection from {peer} replaced this one; if this repeats, two processes run as {peer}");
-            connectionsByPeer[peer] = connection;
-            EndHandshake(connection);
-            remotePeer.Refusals.OnInboundOpened();
-            remotePeer.ReconnectNow();                                  // the peer is running, so it can be reached
-            return true;
+    private void Remove(long id)
+    {
+        handshakes.Remove(id);
+        admission.Step(new AdmissionInput.Left(id));
+    }
+
+    private void Execute(AdmissionEffect effect)
+    {
+        switch (effect)
+        {
+            case AdmissionEffect.ShakeHands(var id): handshakes[id].Begin(); break;
+            case AdmissionEffect.TimeOut(var id, var detail): Reject(id, ConnectionRejectionReason.TimedOut, detail); break;
+            case AdmissionEffect.Evict(var id, var detail): Reject(id, ConnectionRejectionReason.TooManyHandshakes, detail); break;
+            default: throw Unreachable.Case(effect);
         }
     }
 
-    /// <inheritdoc/>
-    public void EndHandshake(InboundConnection connection)
-    {
-        lock (gate) connection.IsHandshaking = false;
-        queue!.OnHandshakeEnded();
-    }
-
-    uint IConnectionOwner.AnswerOnCurrentConnection(NodeId peer)
-    {
-        PongSender? pongs;
-        lock (gate) pongs = connectionsByPeer.GetValueOrDefault(peer)?.Pongs;
-        pongs?.SendIfDue();
-        return pongs?.Silence ?? uint.MaxValue;
-    }
-
-    void IConnectionOwner.OnMessagesReceived(Seq<Input.Receive> messages) => onReceived(messages);
-
-    void IConnectionOwner.OnConnectionClosed(InboundConnection connection)
-    {
-        RefusalDetector? refusals = null;
-        lock (gate)
-        {
-            connections.Remove(connection);
-            foreach (var (peer, current) in connectionsByPeer)
-                if (current == connection && connectionsByPeer.Remove(peer)) refusals = peers.Find(peer)?.Refusals;
-            refusals?.OnInboundEnded();
-        }
-
-        if (connection.IsHandshaking) queue!.OnHandshakeEnded();
-        refusals?.ReportIfDue();
-    }
-
-    private void AcceptConnections()
-    {
-        Thread.CurrentThread.Name = $"raft {options.NodeId} listener";
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                queue!.Add(options.Platform.AcceptSocket(listener!, stoppingToken));
-            }
-            catch (Exception) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception failure)
-            {
-                // For example, there are no free handles. There may be some after a pause.
-                monitor.Report(new TransportEvent.OperationFailed("accept", failure.Message));
-                stoppingToken.WaitHandle.WaitOne(options.MinReconnectDelay);
-            }
-        }
-    }
-
-    private List<InboundConnection> GetHandshakes()
-    {
-        lock (gate) return connections.FindAll(connection => connection.IsHandshaking);
-    }
-
-    private void StartHandshake(Socket socket)
-    {
-        lock (gate)
-        {
-            stoppingToken.ThrowIfCancellationRequested();
-            var connection = new InboundConnection(options, socket, tls, this, monitor);
-            connection.Start();
-            connections.Add(connection);
-        }
-    }
+    private void Reject(long id, ConnectionRejectionReason reason, string detail) =>
+        handshakes[id].Abort(new ConnectionRejectedException(reason, detail));
 }

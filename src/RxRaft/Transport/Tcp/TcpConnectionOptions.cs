@@ -26,7 +26,7 @@ public record TcpConnectionOptions
     public int MaxQueuedBytes { get; init; } = 16 << 20;
 
     /// <summary>
-    /// Maximum number of handshakes with inbound connections that run at once, each on a thread. Above 0; default: 64.
+    /// Maximum number of handshakes with inbound connections that run at once; with TLS each has a thread. Above 0; default: 64.
     /// </summary>
     /// <remarks>
     /// Further connections wait, and so do those that have sent nothing yet. While one is ready, a handshake that has taken half of

@@ -2,8 +2,8 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
-using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -16,38 +16,45 @@ namespace RxRaft.Transport;
 /// </remarks>
 public sealed class TcpTransport : ITransport, IAsyncDisposable
 {
-    private readonly TcpTransportOptions options;
-    private readonly TlsAuthenticator? tls;
-    private readonly CertificateMonitor? certificates;
-    private readonly TransportMonitor monitor = new();
-    private readonly Lock gate = new();
-    private readonly CancellationTokenSource stopping = new();
-    private readonly Subject<Seq<Input.Receive>> received = new();      // not synchronized: connections call it concurrently
-    private readonly Subject<NodeId> refused = new();                   // likewise
-    private readonly ConnectionListener listener;
-    private readonly DedicatedThreadScheduler checkThread;
-    private readonly DedicatedThreadScheduler keepAliveThread;          // separate, so that no observer of events delays Pongs
-    private readonly SocketThread outboundThread;
-    private readonly PeerTable peers;
-    private ulong clusterIdentity;
-    private DedicatedThreadScheduler? certificateThread;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    private TcpTransport(TcpTransportOptions options)
+    private readonly TcpTransportOptions options;
+    private readonly IEventLoop loop;
+    private readonly ITls? tls;
+    private readonly TransportMonitor monitor;
+    private readonly PeerTable peers;
+    private readonly InboundPeers inbound;
+    private readonly ConnectionListener listener;
+    private ulong clusterIdentity;
+
+    private TcpTransport(TcpTransportOptions given)
     {
-        peers        = new(options, monitor, gate, CreatePeer, node => listener!.RemovePeer(node));
-        clusterIdentity = options.GetClusterIdentity().Value;
-        this.options = options with
+        clusterIdentity = given.GetClusterIdentity().Value;
+        options = given with
         {
             GetClusterIdentity = () => new(Volatile.Read(ref clusterIdentity)),
-            GetOwnAddresses    = () => peers.Book.OwnAddresses,
+            GetOwnAddresses = () => peers!.Book.OwnAddresses,
         };
-        tls          = options.Tls is { } tlsOptions ? new TlsAuthenticator(tlsOptions, options.Cluster, options.Platform.Clock) : null;
-        certificates = tls is null ? null : new(options.Platform, tls, FindTlsProblems, monitor.Publish) { SetAlarm = monitor.SetAlarm };
-        listener     = new ConnectionListener(this.options, tls, monitor, gate, peers, PublishReceived, stopping.Token);
-        checkThread  = new($"raft {options.NodeId} connection checks");
-        keepAliveThread = new($"raft {options.NodeId} keep-alive");
-        outboundThread  = new($"raft {options.NodeId} outbound connections");
+        monitor = new(() => loop!.Time);
         if (options.OnEvent is { } onEvent) monitor.Events.Subscribe(onEvent);
+
+        loop = options.Network.StartLoop($"raft {NodeId} connections", monitor.Halt);
+        try
+        {
+            tls = StartTls();
+            var context = new TransportContext(options, loop, tls, monitor);
+            peers = new(context, node => inbound!.Contains(node), node => inbound!.Close(node, "The peer was removed"));
+            Operators = new(context, peers.Find);
+            Clients = new(context);
+            inbound = new(context, peers, Operators);
+            listener = new(context, inbound, Clients);
+        }
+        catch (Exception)
+        {
+            tls?.Dispose();
+            loop.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Starts to listen and to connect to the peers.</summary>
@@ -57,34 +64,25 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         var transport = new TcpTransport(options.Validate());
-        try
-        {
-            transport.StartListening();
-            return transport;
-        }
-        catch (SocketException)
-        {
-            transport.listener.Dispose();
-            transport.outboundThread.Dispose();
-            throw;
-        }
+        transport.Open();
+        return transport;
     }
 
     /// <inheritdoc/>
     public NodeId NodeId => options.NodeId;
 
     /// <summary>The local address, with the actual port.</summary>
-    public IPEndPoint LocalEndPoint { get; private set; } = new(IPAddress.None, 0);
+    public IPEndPoint LocalEndPoint => listener.LocalEndPoint;
 
     /// <summary>
     /// The received messages. Each peer has its own thread, so observers are called concurrently. A slow observer delays
     /// further reads from the same peer.
     /// </summary>
     [Experimental("RXRAFT001")]
-    public IObservable<Seq<Input.Receive>> Received => received.AsObservable();
+    public IObservable<Seq<Input.Receive>> Received => monitor.Received;
 
     /// <inheritdoc/>
-    public IObservable<NodeId> RefusedConnections => refused.AsObservable();
+    public IObservable<NodeId> RefusedConnections => monitor.Refusals;
 
     /// <inheritdoc/>
     public IObservable<NodeId> ForeignPeers => monitor.ForeignPeers.AsObservable();
@@ -99,7 +97,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// Changes in the connections, for logging; at most 100 per second. Observers run on a thread of RxRaft, and delay neither the
     /// transport nor the node. One that throws is unsubscribed, and its exception is written to standard error.
     /// </summary>
-    public IObservable<TransportEvent> Events => monitor.Events.ObserveOnOwnThreads().Guard($"{nameof(TcpTransport)}.{nameof(Events)}");
+    public IObservable<TransportEvent> Events =>
+        monitor.Events.DeliverOn(options.Network.Workers).Guard($"{nameof(TcpTransport)}.{nameof(Events)}");
 
     /// <summary>The same events on the thread that raises them, which may be within a step of the node.</summary>
     internal IObservable<TransportEvent> SynchronousEvents => monitor.Events;
@@ -109,7 +108,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
     public IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
-        NodeMap.From(peers.All.Select(peer => (peer.Id, peer.SendQueueSize))).ToValueDictionary();
+        NodeMap.From(peers.All.Select(peer => (peer.Id, peer.Queue.Size))).ToValueDictionary();
 
     /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
     public IReadOnlyDictionary<NodeId, string> PeerAddresses => peers.Book.OwnAddresses.HeadOrNone().Fold(
@@ -120,13 +119,13 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public string? Address => peers.Book.Own;
 
     /// <inheritdoc cref="OperatorChannel"/>
-    internal OperatorChannel Operators => listener.Operators;
+    internal OperatorChannel Operators { get; }
 
     /// <inheritdoc cref="ClientAdmission"/>
-    internal ClientAdmission Clients => listener.Clients;
+    internal ClientAdmission Clients { get; }
 
     /// <summary>When the certificate of this node or one of its issuers expires, whichever is first. Null without TLS.</summary>
-    public DateTimeOffset? CertificateExpiry => tls?.Credentials.OwnChain.FirstToExpire.NotAfter.ToUniversalTime();
+    public DateTimeOffset? CertificateExpiry => tls?.Expiry;
 
     /// <inheritdoc/>
     public long MaxMessageBytes => options.MaxFrameBytes;
@@ -158,7 +157,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     [Experimental("RXRAFT001")]
     public void Send(NodeId to, RaftMessage message)
     {
-        if (peers.Find(to) is { } peer) peer.Send(message);
+        if (peers.Find(to) is { } peer) peer.Queue.Enqueue(message);
         else monitor.CountDropped(1);
     }
 
@@ -169,7 +168,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// <inheritdoc/>
     public void Flush()
     {
-        foreach (var peer in peers.All) peer.Flush();
+        foreach (var peer in peers.All) peer.Queue.Flush();
     }
 
     /// <summary>Adds or changes an entry of <see cref="TcpTransportOptions.Peers"/>, for this transport only.</summary>
@@ -183,11 +182,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         if (node == NodeId) throw new ArgumentException($"{node} is this node itself", nameof(node));
         options.FindPeerProblem(node, address).IfSome(problem => throw new ArgumentException(problem, nameof(address)));
 
-        lock (gate)
-        {
-            ObjectDisposedException.ThrowIf(stopping.IsCancellationRequested, this);
-            peers.Configure(node, PrintableDnsEndPoint.FromEndPoint(address));
-        }
+        ObjectDisposedException.ThrowIf(peers.IsClosed, this);
+        peers.Configure(node, PrintableDnsEndPoint.FromEndPoint(address));
     }
 
     /// <summary>Removes a peer. This node closes the connections with it and rejects new ones, until it is added again.</summary>
@@ -208,98 +204,54 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public void UpdateTls(TlsOptions tlsOptions)
     {
         ArgumentNullException.ThrowIfNull(tlsOptions);
-        if (certificates is null)
+        if (tls is null)
             throw new InvalidOperationException($"The transport runs without TLS: set {nameof(options.Tls)} when you start it");
-        certificates.Renew(tlsOptions);
+        tls.Renew(tlsOptions);
     }
 
     /// <summary>
-    /// Closes all connections. Completes when the threads of the transport have ended, except the calling thread. An observer
-    /// of <see cref="Received"/> or <see cref="Events"/> may block until then. Other observers must not block, but may await it.
+    /// Closes the port and all connections, and completes when they are closed. An observer of <see cref="Received"/> or
+    /// <see cref="Events"/> may block until then, and is not waited for. Other observers must not block, but may await it.
     /// </summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        lock (gate)
-        {
-            if (stopping.IsCancellationRequested) return;
-
-            stopping.Cancel();
-        }
-
-        var listenerClosed = listener.CloseAsync();
-        await peers.CloseAsync().ConfigureAwait(false);
-        await listenerClosed.ConfigureAwait(false);
-        outboundThread.Dispose();
-        checkThread.Dispose();
-        keepAliveThread.Dispose();
-        certificateThread?.Dispose();
-        await Task.WhenAll(checkThread.Completion, keepAliveThread.Completion, certificateThread?.Completion ?? Task.CompletedTask)
-            .ConfigureAwait(false);
-        received.OnCompleted();
-        refused.OnCompleted();
-        monitor.Complete();
+        peers.Close();
+        loop.Schedule(Close);
+        return new(loop.Completion);
     }
 
-    private Seq<string> FindTlsProblems(TlsOptions next) => next.FindProblems(options.Cluster, NodeId);
-
-    private RemotePeer CreatePeer(NodeId node, EndPoint address)
+    private ITls? StartTls() => options.Network.StartTls(new(options.Tls, options.Cluster, $"{NodeId}")
     {
-        var refusals = new RefusalDetector(() => PublishRefusal(node));
-        if (listener.HasConnectionFrom(node)) refusals.OnInboundOpened();
-        return new(options, node, address, tls, monitor, refusals, outboundThread);
-    }
+        FindProblems = next => next.FindProblems(options.Cluster, NodeId),
+        Report = monitor.Publish,
+        SetAlarm = monitor.SetAlarm,
+    });
 
-    private void StartListening()
+    private void Open()
     {
-        LocalEndPoint = listener.Listen();
         foreach (var (node, address) in options.Peers)
             if (node != NodeId) AddPeer(node, address);
 
-        var shortestTimeout = Math.Min(options.HandshakeTimeout.TotalMilliseconds, options.FrameTimeout.TotalMilliseconds);
-        var period          = TimeSpan.FromMilliseconds(Math.Clamp(shortestTimeout / 4, 10, 1_000));
-        checkThread.Repeat(period, CheckConnections);
-        keepAliveThread.Repeat(options.KeepAliveInterval, KeepConnectionsAlive);
-        certificateThread = certificates?.Start($"{NodeId}", CheckCertificates);
-        listener.StartAccepting();
+        loop.Repeat(CheckInterval, CheckPeers);
+        loop.Schedule(listener.AcceptNext);
     }
 
-    private void PublishReceived(Seq<Input.Receive> messages)
+    private void CheckPeers()
     {
-        peers.Find(messages[0].From)?.LastReceivedAt = Environment.TickCount64;
-        if (!stopping.IsCancellationRequested) received.OnNext(messages);
-    }
-
-    private void PublishRefusal(NodeId peer)
-    {
-        try
-        {
-            if (!stopping.IsCancellationRequested) refused.OnNext(peer);
-        }
-        catch (Exception failure)
-        {
-            // An exception of an observer must not end the attempts to connect.
-            monitor.Report(new TransportEvent.OperationFailed("report a refused connection", failure.Message));
-        }
-    }
-
-    private void KeepConnectionsAlive()
-    {
-        listener.SendPongs();
-        foreach (var peer in peers.All) peer.CheckAnswers();
-    }
-
-    private void CheckCertificates()
-    {
-        listener.CheckCertificates();
-        foreach (var peer in peers.All) peer.CheckCertificates();
-    }
-
-    private void CheckConnections()
-    {
-        var now = Environment.TickCount64;
-        listener.CheckDeadlines(now);
-        peers.Check(now, listener.HasConnectionFrom);
-        foreach (var peer in peers.All) peer.CheckSendProgress(now);
+        peers.Check();
+        foreach (var peer in peers.All) peer.ReportDrops();
         monitor.ReportSuppressedEvents();
+    }
+
+    private void Close()
+    {
+        const string Reason = "The transport was stopped";
+        loop.Dispose();
+        listener.Dispose();
+        foreach (var peer in peers.All) peer.Dispose();
+        inbound.CloseAll(Reason);
+        Clients.Close(new ConnectionClosedException(Reason));
+        tls?.Dispose();
+        monitor.Complete();
     }
 }

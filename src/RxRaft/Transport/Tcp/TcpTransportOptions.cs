@@ -57,8 +57,8 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     /// <summary>Returns the addresses of this node for a Hello, on any thread. The transport sets it.</summary>
     internal Func<Seq<string>> GetOwnAddresses { get; init; } = () => [];
 
-    /// <summary>The operating system functions to use.</summary>
-    internal TransportPlatform Platform { get; init; } = TransportPlatform.Default;
+    /// <summary>The sockets, threads and clock to use.</summary>
+    internal INetwork Network { get; init; } = SocketNetwork.Default;
 
     /// <summary>
     /// Called with each event of the transport. Unlike a subscriber of <see cref="TcpTransport.Events"/>, it also receives the

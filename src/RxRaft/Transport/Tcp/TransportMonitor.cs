@@ -1,17 +1,20 @@
 using System.Collections.Generic;
+using System.Net;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 
 namespace RxRaft.Transport;
 
-/// <summary>Counts what the transport does, and raises a limited number of <see cref="TransportEvent"/>s. Thread-safe.</summary>
-internal sealed class TransportMonitor
+/// <summary>The outputs of a transport: its messages, hints, counters, and a limited number of events. Thread-safe.</summary>
+internal sealed class TransportMonitor(Func<MonotonicTime> getTime)
 {
     private const int MaxEventsPerSecond = 100;
 
     private readonly ISubject<TransportEvent> events = Subject.Synchronize(new Subject<TransportEvent>());
     private readonly ISubject<Seq<Alarm>> alarms = Subject.Synchronize(new BehaviorSubject<Seq<Alarm>>([]));
+    private readonly ISubject<Seq<Input.Receive>> received = new Subject<Seq<Input.Receive>>();     // readers call it concurrently
+    private readonly ISubject<NodeId> refusals = new Subject<NodeId>();
     private readonly Lock alarmGate = new();
     private readonly long[] rejections = new long[Enum.GetValues<ConnectionRejectionReason>().Length];
     private Seq<Alarm> activeAlarms;
@@ -21,11 +24,17 @@ internal sealed class TransportMonitor
     /// <summary>The events, at most 100 per second.</summary>
     public IObservable<TransportEvent> Events => events.AsObservable();
 
+    /// <inheritdoc cref="ITransport.Received"/>
+    public IObservable<Seq<Input.Receive>> Received => received.AsObservable();
+
+    /// <inheritdoc cref="ITransport.RefusedConnections"/>
+    public IObservable<NodeId> Refusals => refusals.AsObservable();
+
     /// <inheritdoc cref="ITransport.ForeignPeers"/>
-    public ISubject<NodeId> ForeignPeers { get; } = Subject.Synchronize(new Subject<NodeId>());
+    public ISubject<NodeId> ForeignPeers { get; } = new Subject<NodeId>();
 
     /// <inheritdoc cref="ITransport.BusyLinks"/>
-    public ISubject<NodeId> BusyLinks { get; } = Subject.Synchronize(new Subject<NodeId>());
+    public ISubject<NodeId> BusyLinks { get; } = new Subject<NodeId>();
 
     /// <inheritdoc cref="ITransport.Alarms"/>
     public IObservable<IReadOnlyList<Alarm>> Alarms => alarms.Select(IReadOnlyList<Alarm> (active) => [.. active]);
@@ -55,10 +64,37 @@ internal sealed class TransportMonitor
 
     public void CountFailedAttempt() => Interlocked.Increment(ref failedAttempts);
 
-    public void ReportRejected(TransportEvent.Rejected rejected)
+    public void PublishReceived(Seq<Input.Receive> messages) => received.OnNext(messages);
+
+    public void PublishRefusal(NodeId peer)
     {
-        Interlocked.Increment(ref rejections[(int)rejected.Reason]);
-        Report(rejected);
+        try
+        {
+            refusals.OnNext(peer);
+        }
+        catch (Exception failure)
+        {
+            // An exception of an observer must not end the attempts to connect.
+            Report(new TransportEvent.OperationFailed("report a refused connection", failure.Message));
+        }
+    }
+
+    /// <summary>Halts the node, because a defect has left the connections in an unknown state.</summary>
+    public void Halt(Exception defect)
+    {
+        Publish(new TransportEvent.OperationFailed("run the connections", $"{defect}"));
+        received.OnError(defect);
+    }
+
+    /// <summary>Reports the end of an inbound connection if the other side is to blame for it, and returns whether it is.</summary>
+    public bool ReportIfRejected(EndPoint remote, Option<NodeId> peer, Exception cause)
+    {
+        var blamed = (cause as ConnectionRejectedException)?.Reason ?? (cause as InvalidFrameException)?.Reason;
+        if (blamed is not { } reason || reason == ConnectionRejectionReason.NodeStarting) return false;
+
+        Interlocked.Increment(ref rejections[(int)reason]);
+        Report(new TransportEvent.Rejected(remote, peer, reason, cause.Message));
+        return true;
     }
 
     public void ReportConnected(TransportEvent.Connected connected)
@@ -83,7 +119,7 @@ internal sealed class TransportMonitor
     /// <summary>Raises an event, or only counts it if there were too many in this second.</summary>
     public void Report(TransportEvent transportEvent)
     {
-        var now = Environment.TickCount64 / 1_000;
+        var now = (long)getTime().SinceStart.TotalSeconds;
         if (Interlocked.Exchange(ref currentSecond, now) != now) Interlocked.Exchange(ref eventsThisSecond, 0);
         if (Interlocked.Increment(ref eventsThisSecond) <= MaxEventsPerSecond) Publish(transportEvent);
         else Interlocked.Increment(ref suppressedEvents);
@@ -95,8 +131,12 @@ internal sealed class TransportMonitor
         if (Interlocked.Exchange(ref suppressedEvents, 0) is > 0 and var count) Publish(new TransportEvent.EventsSuppressed(count));
     }
 
-    /// <summary>Completes <see cref="Events"/>.</summary>
-    public void Complete() => events.OnCompleted();
+    public void Complete()
+    {
+        received.OnCompleted();
+        refusals.OnCompleted();
+        events.OnCompleted();
+    }
 
     /// <summary>Passes an event to the observers, also beyond the limit. An exception of an observer must not stop the transport.</summary>
     public void Publish(TransportEvent transportEvent)

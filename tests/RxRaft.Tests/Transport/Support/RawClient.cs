@@ -1,7 +1,4 @@
-using System.IO;
-using System.Net;
 using System.Net.Sockets;
-using System.Threading;
 using System.Threading.Tasks;
 using static RxRaft.Tests.TestTransport;
 
@@ -23,22 +20,5 @@ internal static class RawClient
         var hello = Handshake.CreateHello(TestClusterId, S2, S1);
         change?.Invoke(hello);
         return Handshake.EncodeWithPreface(Proto.Kind.Hello, hello).ToArray();
-    }
-
-    public static int GetLocalPort(TcpClient client) => ((IPEndPoint)client.Client.LocalEndPoint!).Port;
-
-    /// <summary>Waits until the other side has closed the connection.</summary>
-    public static async Task ReadUntilClosed(TcpClient client)
-    {
-        using var timeout = new CancellationTokenSource(MaxWait);
-        var buffer = new byte[1_000];
-        try
-        {
-            while (await client.GetStream().ReadAsync(buffer, timeout.Token) > 0) { }
-        }
-        catch (IOException)
-        {
-            // The connection was reset, because the other side had not read all data.
-        }
     }
 }

@@ -7,7 +7,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary>A TCP transport on a loopback port. Records all received messages and all events.</summary>
+/// <summary>A TCP transport on a loopback port, or on a <see cref="VirtualNetwork"/>. Records all received messages and all events.</summary>
 internal sealed class TestTransport : IAsyncDisposable
 {
     /// <summary>Maximum time to wait for something that must happen.</summary>
@@ -36,6 +36,9 @@ internal sealed class TestTransport : IAsyncDisposable
 
     public IReadOnlyCollection<TransportEvent> RaisedEvents => raisedEvents;
 
+    /// <summary>Only on a <see cref="VirtualNetwork"/>.</summary>
+    public SocketProcess Process => (SocketProcess)Transport.Clients.Options.Network;
+
     /// <summary>Options with short reconnect delays. Port 0 selects a free port.</summary>
     public static TcpTransportOptions CreateOptions(NodeId self, int port = 0) => new(TestClusterId, self, new(IPAddress.Loopback, port))
     {
@@ -54,6 +57,8 @@ internal sealed class TestTransport : IAsyncDisposable
             foreach (var peer in transports.Where(other => other != transport))
                 transport.Transport.AddPeer(peer.Transport.NodeId, peer.Transport.LocalEndPoint);
     }
+
+    public T[] GetEvents<T>() where T : TransportEvent => [.. raisedEvents.OfType<T>()];
 
     /// <summary>Returns the first event of a type, past or future.</summary>
     public async Task<T> WaitForEvent<T>(Func<T, bool>? condition = null) where T : TransportEvent

@@ -1,16 +1,20 @@
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Net;
-using System.Net.Sockets;
-using System.Threading;
 using System.Threading.Tasks;
 using static RxRaft.Tests.TestTransport;
+using static RxRaft.Tests.VirtualNetwork;
 
 namespace RxRaft.Tests;
 
 /// <summary>The addresses at which a node listens, and the limits on the number of connections.</summary>
 public sealed class ConnectionListenerTests
 {
+    private static readonly byte[] ClientHello = RawClient.EncodeHello(hello => hello.IsClient = true);
+
+    private readonly VirtualNetwork network = new();
+
     [Theory]
     [InlineData(true, "127.0.0.1")]
     [InlineData(true, "::1")]
@@ -23,7 +27,7 @@ public sealed class ConnectionListenerTests
         {
             Listen = new(IPAddress.IPv6Any, 0),
             Tls = TestCertificates.CreateTlsOptions(S1),
-            Platform = supportsIPv6 ? new() : new() { SupportsIPv6 = false },
+            Network = new SocketNetwork { SupportsIPv6 = supportsIPv6 },
         });
         await using var peer = TestTransport.Start(CreateOptions(S2) with { Tls = TestCertificates.CreateTlsOptions(S2) });
         node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
@@ -34,170 +38,113 @@ public sealed class ConnectionListenerTests
     }
 
     [Fact]
-    public async Task Connections_that_send_nothing_take_no_place_among_the_handshakes()
+    public void Connections_that_send_nothing_take_no_place_among_the_handshakes()
     {
-        await using var node = StartNode();
-        var clients = await ConnectClients(node, 20);
+        var node = StartNode();
+        ConnectClients(20);
 
-        await using var peer = TestTransport.Start(S2);
-        ConnectAll(node, peer);
-
-        await WaitForInboundConnection(node);
-        Assert.DoesNotContain(ConnectionRejectionReason.TooManyHandshakes, node.Transport.Counters.RejectedConnections.Keys);
-        foreach (var client in clients) client.Dispose();
-    }
-
-    [Fact]
-    public async Task New_connections_wait_for_running_handshakes_and_do_not_close_them()
-    {
-        var (threads, allPlacesTaken) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        await using var node = StartNode(platform: new()
-        {
-            StartThread = thread =>
-            {
-                if (++threads == 4) allPlacesTaken.SetResult();
-                thread.Start();
-            },
-        });
-        node.Transport.Clients.Handler = (_, _, _) => Task.CompletedTask;
-        var hello = RawClient.EncodeHello(message => message.IsClient = true);
-        var clients = await ConnectClients(node, 20);
-        foreach (var client in clients) await client.GetStream().WriteAsync(hello.AsMemory(..1));
-        await allPlacesTaken.Task.WaitAsync(MaxWait);
-
-        // The node closes this one without a thread. Meanwhile it has had the time to start too many.
-        using var last = await RawClient.Connect(node);
-        var stream = last.GetStream();
-        last.Client.Shutdown(SocketShutdown.Send);
-        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
-        Assert.Equal(4, threads);
-
-        foreach (var client in clients) await client.GetStream().WriteAsync(hello.AsMemory(1..));
-        var preface = new byte[Handshake.Preface.Length];
-        foreach (var client in clients) await client.GetStream().ReadExactlyAsync(preface).AsTask().WaitAsync(MaxWait);
+        Assert.Equal(2, ConnectPeer());
         Assert.Empty(node.Transport.Counters.RejectedConnections);
-        foreach (var client in clients) client.Dispose();
     }
 
     [Fact]
-    public async Task Stalled_handshakes_lose_their_places_to_connections_that_arrive_steadily()
+    public void New_connections_wait_for_running_handshakes_and_do_not_close_them()
     {
-        await using var node = StartNode(handshakeTimeout: TimeSpan.FromSeconds(1));
-        var clients = new List<TcpClient>();
-        var evicted = node.WaitForEvent<TransportEvent.Rejected>(rejected =>
-            rejected.Detail == "Closed to make room for a new connection: the handshake was not complete within 00:00:00.5000000");
-        using var arrivals = new PeriodicTimer(TimeSpan.FromMilliseconds(40));
-        while (!evicted.IsCompleted)
+        var node = StartNode();
+        var clients = ConnectClients(20, ClientHello[..1]);
+        network.Run(100);
+        Assert.Equal(4, node.Process.OpenSockets.Count(socket => socket.BytesReceived > 0));
+
+        foreach (var client in clients) client.Write(ClientHello.AsSpan(1));
+        network.Run(2);
+
+        Assert.Equal(20, node.Transport.Clients.Count);
+        Assert.Empty(node.Transport.Counters.RejectedConnections);
+    }
+
+    [Fact]
+    public void Stalled_handshakes_lose_their_places_to_connections_that_arrive_steadily()
+    {
+        var node = StartNode();
+        while (network.Now < 1_000)
         {
-            await arrivals.WaitForNextTickAsync();
-            clients.Add(await RawClient.Connect(node));
-            await clients[^1].GetStream().WriteAsync(RawClient.EncodeHello().AsMemory(..1));
+            network.Connect(ClientHello[..1]);
+            network.Run(39);
         }
 
-        await evicted;
-        await using var peer = TestTransport.Start(S2);
-        ConnectAll(node, peer);
+        network.Run(10);
 
-        await WaitForInboundConnection(node);
-        foreach (var client in clients) client.Dispose();
+        Assert.Equal(32, ConnectPeer());        // when the second handshake has had half of its time
+        Assert.Equal(
+            "Closed to make room for a new connection: the handshake was not complete within 00:00:01",
+            node.GetEvents<TransportEvent.Rejected>()[0].Detail);
     }
 
     [Fact]
-    public async Task Steady_handshakes_of_other_connections_do_not_postpone_the_timeout()
+    public void Steady_handshakes_of_other_connections_do_not_postpone_the_timeout()
     {
-        await using var node = StartNode(handshakeTimeout: TimeSpan.FromSeconds(0.3));
-        node.Transport.Clients.Handler = (_, _, _) => Task.CompletedTask;
-        var hello = RawClient.EncodeHello(message => message.IsClient = true);
-        using var silent = await RawClient.Connect(node);
-        using var stalled = await RawClient.Connect(node);
-        await stalled.GetStream().WriteAsync(hello.AsMemory(..1));
+        var node = StartNode();
+        network.Connect();
+        network.Connect(ClientHello[..1]);
 
-        var closed = Task.WhenAll(RawClient.ReadUntilClosed(silent), RawClient.ReadUntilClosed(stalled));
-        using var arrivals = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!closed.IsCompleted)
+        while (network.Now < 2_003)
         {
-            await arrivals.WaitForNextTickAsync();
-            using var client = await RawClient.Connect(node);
-            await client.GetStream().WriteAsync(hello);
-            await RawClient.ReadUntilClosed(client);
+            using var client = network.Connect(ClientHello);
+            network.Run(28);
         }
 
-        await closed;
-        await node.WaitForEvent<TransportEvent.Rejected>(rejected => rejected.Reason == ConnectionRejectionReason.TimedOut);
+        Assert.Equal(2, node.Transport.Counters.RejectedConnections[ConnectionRejectionReason.TimedOut]);
     }
 
     [Fact]
-    public async Task Only_the_oldest_waiting_connection_is_closed_when_there_is_one_too_many()
+    public void Only_the_oldest_waiting_connection_is_closed_when_there_is_one_too_many()
     {
-        await using var node = StartNode(maxClients: 1);
-        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
-        var clients = await ConnectClients(node, 6);
+        var node = StartNode(maxClients: 1);
 
-        AssertTooManyHandshakes(
-            "Closed to make room for a new connection: 5 were waiting for their handshakes", clients[0],
-            await node.WaitForEvent<TransportEvent.Rejected>());
-        await RawClient.ReadUntilClosed(clients[0]);
-        await clients[1].GetStream().WriteAsync(RawClient.EncodeHello());
-        await WaitForInboundConnection(node);
-        Assert.Equal(1, node.Transport.Counters.RejectedConnections[ConnectionRejectionReason.TooManyHandshakes]);
-        foreach (var client in clients) client.Dispose();
+        var clients = ConnectClients(6);
+        clients[1].Write(RawClient.EncodeHello());
+        network.Run(1);
+
+        const string Detail = "Closed to make room for a new connection: 5 were waiting for their handshakes";
+        Assert.Equal(
+            [new(clients[0].LocalEndPoint, None, ConnectionRejectionReason.TooManyHandshakes, Detail)],
+            node.GetEvents<TransportEvent.Rejected>());
+        Assert.Throws<EndOfStreamException>(() => clients[0].Read(new byte[1]));
+        Assert.Single(node.GetEvents<TransportEvent.Connected>());
     }
 
-    [Theory]
-    [InlineData("1a 1b 1c", "1a")]
-    [InlineData("1a 2a 3a", "1a")]
-    [InlineData("1a 2a 2b", "2a")]
-    [InlineData("1a 2a 3a 3b 2b 2c", "2a")]
-    [InlineData("1a 2a 3a 3b 2b", "2a")]
-    public void Oldest_connection_of_the_host_with_the_most_is_closed(string waiting, string closed) =>
-        Assert.Equal(closed, HandshakeQueue.SelectToEvict(waiting.Split(' '), GetHost));
-
-    [Theory]
-    [InlineData("1a 1b", "1", "1b")]
-    [InlineData("2a 2b 1a 1b", "1 1 2", "2b")]
-    [InlineData("3a 2a 1a", "1 2", "3a")]
-    public void Newest_connection_of_the_host_with_the_fewest_handshakes_is_next(string waiting, string running, string next) =>
-        Assert.Equal(next, HandshakeQueue.SelectToStart(waiting.Split(' '), GetHost, running.Split(' ').Select(GetHost)));
-
     [Fact]
-    public async Task Newer_connection_from_a_peer_replaces_the_older_one()
+    public void Newer_connection_from_a_peer_replaces_the_older_one()
     {
-        await using var node = StartNode();
-        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
-        using var older = await RawClient.Connect(node);
-        await older.GetStream().WriteAsync(RawClient.EncodeHello());
-        await WaitForInboundConnection(node);
-        using var newer = await RawClient.Connect(node);
-        await newer.GetStream().WriteAsync(RawClient.EncodeHello());
+        var node = StartNode();
 
-        var lost = await node.WaitForEvent<TransportEvent.Disconnected>(lost => lost.Direction == ConnectionDirection.Inbound);
+        ConnectClients(2, RawClient.EncodeHello());
+        network.Run(1);
+
+        var lost = Assert.Single(node.GetEvents<TransportEvent.Disconnected>());
         Assert.Equal("A newer connection from S2 replaced this one; if this repeats, two processes run as S2", lost.Detail);
     }
 
-    /// <summary>Starts a node that allows four handshakes at the same time. By default they do not time out during a test.</summary>
-    private static TestTransport StartNode(TimeSpan? handshakeTimeout = null, int maxClients = 100, TransportPlatform? platform = null) =>
-        TestTransport.Start(CreateOptions(S1) with
-        {
-            MaxConcurrentHandshakes = 4,
-            MaxClients = maxClients,
-            HandshakeTimeout = handshakeTimeout ?? 10 * MaxWait,
-            Platform = platform ?? new(),
-        });
-
-    private static IPAddress GetHost(string connection) => new([10, 0, 0, (byte)connection[0]]);
-
-    private static async Task<List<TcpClient>> ConnectClients(TestTransport node, int count)
+    /// <summary>Starts a node that allows four handshakes at the same time.</summary>
+    private TestTransport StartNode(int maxClients = 100)
     {
-        var clients = new List<TcpClient>();
-        while (clients.Count < count) clients.Add(await RawClient.Connect(node));
-        return clients;
+        var node = network.Start(GetOptions(S1) with { MaxConcurrentHandshakes = 4, MaxClients = maxClients });
+        node.Transport.AddPeer(S2, Nowhere);
+        node.Transport.Clients.Handler = (_, _) => { };
+        return node;
     }
+
+    /// <returns>The milliseconds that a new peer needs to connect.</returns>
+    private int ConnectPeer()
+    {
+        var peer = network.Start(S2);
+        peer.Transport.AddPeer(S1, GetAddress(S1));
+        return network.RunUntilConnected(peer, S1);
+    }
+
+    private List<SimulatedSocket> ConnectClients(int count, params byte[] bytes) =>
+        [.. Enumerable.Range(0, count).Select(_ => network.Connect(bytes))];
 
     private static Task<TransportEvent.Connected> WaitForInboundConnection(TestTransport node) =>
         node.WaitForEvent<TransportEvent.Connected>(connected => connected.Direction == ConnectionDirection.Inbound);
-
-    private static void AssertTooManyHandshakes(string detail, TcpClient client, TransportEvent.Rejected rejected) =>
-        Assert.Equal(
-            (ConnectionRejectionReason.TooManyHandshakes, detail, RawClient.GetLocalPort(client)),
-            (rejected.Reason, rejected.Detail, ((IPEndPoint)rejected.RemoteEndPoint).Port));
 }

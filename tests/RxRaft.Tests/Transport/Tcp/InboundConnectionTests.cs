@@ -1,6 +1,6 @@
-using System.Threading;
-using System.Threading.Tasks;
+using System.Linq;
 using static RxRaft.Tests.TestTransport;
+using static RxRaft.Tests.VirtualNetwork;
 
 namespace RxRaft.Tests;
 
@@ -8,125 +8,118 @@ namespace RxRaft.Tests;
 public sealed class InboundConnectionTests
 {
     private static readonly byte[] Preface = Handshake.Preface.ToArray();
-    private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(300);
-    private static readonly TimeSpan NoTimeout = 10 * MaxWait;                     // longer than any test runs
+
+    private readonly VirtualNetwork network = new();
 
     [Fact]
-    public Task Connection_with_another_protocol_is_rejected() =>
+    public void Connection_with_another_protocol_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.NotRaft, "GET / HTTP/1.1\r\n\r\n"u8.ToArray());
 
     [Fact]
-    public Task Connection_that_converts_line_ends_is_rejected() =>
+    public void Connection_that_converts_line_ends_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.NotRaft, "RxRaft\n\n"u8.ToArray());
 
     [Fact]
-    public Task Connection_whose_first_message_is_not_Hello_is_rejected() =>
+    public void Connection_whose_first_message_is_not_Hello_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.NotRaft,
             [.. Preface, .. TestFrames.Encode(new RaftMessage.TimeoutNow(new(9), new(9)))]);
 
     [Fact]
-    public Task Hello_over_the_size_limit_is_rejected() =>
+    public void Hello_over_the_size_limit_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.FrameTooLarge, [.. Preface, 0, 0x10, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0]);
 
     [Fact]
-    public Task Malformed_Hello_is_rejected() =>
+    public void Malformed_Hello_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.Malformed, [.. Preface, 2, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0x0a, 0xff]);
 
     [Fact]
-    public Task Handshake_without_any_data_times_out() => AssertRejected(ConnectionRejectionReason.TimedOut, []);
+    public void Handshake_without_any_data_times_out() => AssertRejected(ConnectionRejectionReason.TimedOut, [], after: 1_999);
 
     [Fact]
-    public Task Handshake_with_an_incomplete_Hello_times_out() =>
-        AssertRejected(ConnectionRejectionReason.TimedOut, RawClient.EncodeHello()[..20]);
+    public void Handshake_with_an_incomplete_Hello_times_out() =>
+        AssertRejected(ConnectionRejectionReason.TimedOut, RawClient.EncodeHello()[..20], after: 2_000);
 
     [Fact]
-    public async Task Handshake_times_out_even_while_single_bytes_arrive()
+    public void Handshake_times_out_even_while_single_bytes_arrive()
     {
-        await using var node = StartNode(ShortTimeout);
-        using var client = await RawClient.Connect(node);
-        var stream = client.GetStream();
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        var rejected = node.WaitForEvent<TransportEvent.Rejected>();
-        foreach (var value in RawClient.EncodeHello())
-        {
-            if (rejected.IsCompleted) break;
-            await timer.WaitForNextTickAsync();
-            await stream.WriteAsync(new[] { value }).AsTask().ContinueWith(_ => { }, TaskScheduler.Default);
-        }
+        var (node, client) = (StartNode(), network.Connect());
 
-        Assert.Equal(ConnectionRejectionReason.TimedOut, (await rejected).Reason);
+        SendSlowly(client, RawClient.EncodeHello()[..20], milliseconds: 2_001);
+
+        Assert.Equal(ConnectionRejectionReason.TimedOut, Assert.Single(node.GetEvents<TransportEvent.Rejected>()).Reason);
     }
 
     [Fact]
-    public Task Unknown_node_is_rejected() =>
+    public void Unknown_node_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.UnknownNode, RawClient.EncodeHello(hello => hello.From = 77));
 
     [Fact]
-    public Task Node_of_another_cluster_is_rejected() =>
+    public void Node_of_another_cluster_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.WrongCluster, RawClient.EncodeHello(hello => hello.Cluster = "Other"));
 
     [Fact]
-    public Task Frame_over_the_size_limit_closes_the_connection() =>
+    public void Frame_over_the_size_limit_closes_the_connection() =>
         AssertRejected(ConnectionRejectionReason.FrameTooLarge, [.. RawClient.EncodeHello(), 0, 0, 0, 0x7f, 0, 0, 0, 0, 20, 0, 0, 0]);
 
     [Fact]
-    public Task Malformed_frame_closes_the_connection() =>
+    public void Malformed_frame_closes_the_connection() =>
         AssertRejected(ConnectionRejectionReason.Malformed,
             [.. RawClient.EncodeHello(), 2, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 0xff, 0xff]);
 
     [Fact]
-    public Task Incomplete_frame_times_out() =>
-        AssertRejected(ConnectionRejectionReason.TimedOut, [.. RawClient.EncodeHello(), 9, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 1]);
+    public void Incomplete_frame_times_out() =>
+        AssertRejected(ConnectionRejectionReason.TimedOut, [.. RawClient.EncodeHello(), 9, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 1], after: 1_049);
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public async Task Frame_may_take_longer_than_the_timeout_while_its_bytes_keep_arriving()
+    public void Frame_may_take_longer_than_the_timeout_while_its_bytes_keep_arriving()
     {
-        await using var node = TestTransport.Start(CreateOptions(S1) with { FrameTimeout = TimeSpan.FromSeconds(1) });
-        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
-        using var client = await RawClient.Connect(node);
-        await client.GetStream().WriteAsync(RawClient.EncodeHello());
+        var (node, client) = (StartNode(), network.Connect(RawClient.EncodeHello()));
         var vote = new RaftMessage.RequestVoteReply(new(3), VoteGranted: true);
-        var frame = TestFrames.Encode(vote);
 
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.6) / frame.Length);
-        for (var i = 0; i < frame.Length && await timer.WaitForNextTickAsync(); i++)
-            await client.GetStream().WriteAsync(frame.AsMemory(i, 1));
+        SendSlowly(client, TestFrames.Encode(vote), milliseconds: 5_000);
 
-        await node.WaitForMessage(vote);
+        Assert.Equal([new(S2, vote)], node.ReceivedMessages);
     }
 
     [Fact]
-    public async Task Unknown_message_is_skipped_and_the_connection_stays_open()
+    public void Unknown_message_is_skipped_and_the_connection_stays_open()
     {
-        await using var node = StartNode(NoTimeout);
-        using var client = await RawClient.Connect(node);
+        var node = StartNode();
         var vote = new RaftMessage.RequestVoteReply(new(3), VoteGranted: true);
-        await client.GetStream().WriteAsync((byte[])
-            [.. RawClient.EncodeHello(), .. TestFrames.Encode(999, new Proto.TimeoutNow(), 1), .. TestFrames.Encode(vote)]);
 
-        Assert.Equal(S2, (await node.WaitForMessage(vote)).From);
-        Assert.Equal(new TransportEvent.UnknownMessageSkipped(S2, 999), await node.WaitForEvent<TransportEvent.UnknownMessageSkipped>());
+        network.Connect([.. RawClient.EncodeHello(), .. TestFrames.Encode(999, new Proto.TimeoutNow(), 1), .. TestFrames.Encode(vote)]);
+        network.Run(1);
+
+        Assert.Equal([new(S2, vote)], node.ReceivedMessages);
+        Assert.Equal([new(S2, 999)], node.GetEvents<TransportEvent.UnknownMessageSkipped>());
         Assert.Equal(1, node.Transport.Counters.MessagesSkipped);
     }
 
-    private static async Task AssertRejected(ConnectionRejectionReason reason, byte[] bytes)
+    private void AssertRejected(ConnectionRejectionReason reason, byte[] bytes, int after = 0)
     {
-        await using var node = StartNode(reason == ConnectionRejectionReason.TimedOut ? ShortTimeout : NoTimeout);
-        using var client = await RawClient.Connect(node);
-        await client.GetStream().WriteAsync(bytes);
+        var (node, client) = (StartNode(), network.Connect(bytes));
 
-        Assert.Equal(reason, (await node.WaitForEvent<TransportEvent.Rejected>()).Reason);
+        Assert.Equal(after, network.RunUntil(() => node.RaisedEvents.OfType<TransportEvent.Rejected>().Any()));
+        Assert.Equal(reason, Assert.Single(node.GetEvents<TransportEvent.Rejected>()).Reason);
         Assert.Equal(1, node.Transport.Counters.RejectedConnections[reason]);
         Assert.Empty(node.ReceivedMessages);
-        await RawClient.ReadUntilClosed(client);
+        Assert.DoesNotContain(node.Process.OpenSockets, socket => socket.RemoteEndPoint.Equals(client.LocalEndPoint));
+    }
+
+    private void SendSlowly(SimulatedSocket client, byte[] bytes, double milliseconds)
+    {
+        foreach (var value in bytes)
+        {
+            client.Write([value]);
+            network.Run(milliseconds / bytes.Length);
+        }
     }
 
     /// <summary>Starts S1 with S2 as a peer that is not running.</summary>
-    private static TestTransport StartNode(TimeSpan timeout)
+    private TestTransport StartNode()
     {
-        var node = TestTransport.Start(CreateOptions(S1) with { HandshakeTimeout = timeout, FrameTimeout = timeout });
-        node.Transport.AddPeer(S2, FreePorts.GetEndPoint());
+        var node = network.Start(GetOptions(S1) with { FrameTimeout = TimeSpan.FromSeconds(1) });
+        node.Transport.AddPeer(S2, Nowhere);
         return node;
     }
 }

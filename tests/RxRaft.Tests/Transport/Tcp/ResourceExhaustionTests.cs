@@ -1,8 +1,7 @@
-using System.Linq;
+using System.IO;
 using System.Net.Sockets;
-using System.Threading;
-using System.Threading.Tasks;
 using static RxRaft.Tests.TestTransport;
+using static RxRaft.Tests.VirtualNetwork;
 
 namespace RxRaft.Tests;
 
@@ -10,73 +9,57 @@ namespace RxRaft.Tests;
 public sealed class ResourceExhaustionTests
 {
     private static readonly SocketException TooManySockets = new((int)SocketError.TooManyOpenSockets);
+    private static readonly TransportEvent.OperationFailed AcceptFailed = new("accept", TooManySockets.Message);
+
+    private readonly VirtualNetwork network = new();
 
     [Fact]
-    public async Task Failure_to_create_a_socket_is_reported_and_retried()
+    public void Failure_to_create_a_socket_is_reported_and_retried()
     {
-        var failuresLeft = 3;
-        await using var node2 = TestTransport.Start(S2);
-        await using var node1 = StartNode(TransportPlatform.Default with
-        {
-            CreateSocket = address => Interlocked.Decrement(ref failuresLeft) >= 0
-                ? throw new SocketException(TooManySockets.ErrorCode)
-                : TransportPlatform.Default.CreateSocket(address),
-        });
-        ConnectAll(node1, node2);
+        var node = network.Start(S1);
+        node.Transport.AddPeer(S2, network.StartPeer().Transport.LocalEndPoint);
 
-        await node1.WaitForConnection(S2);
-        Assert.Equal(3, node1.Transport.Counters.FailedConnectionAttempts);
-        Assert.Equal($"TCP handshake: {TooManySockets.Message}", (await node1.WaitForEvent<TransportEvent.ConnectFailed>()).Detail);
+        Exhaust(node, milliseconds: 149);
+
+        Assert.Equal(3, network.RunUntilConnected(node, S2));
+        Assert.Equal(3, node.Transport.Counters.FailedConnectionAttempts);
+        Assert.Equal($"TCP handshake: {TooManySockets.Message}", Assert.Single(node.GetEvents<TransportEvent.ConnectFailed>()).Detail);
     }
 
     [Fact]
-    public async Task Failure_to_accept_a_connection_is_reported_and_retried()
+    public void Failure_to_accept_a_connection_is_reported_and_retried()
     {
-        var (failuresLeft, hasStarted) = (2, new TaskCompletionSource());
-        await using var node1 = StartNode(TransportPlatform.Default with
-        {
-            AcceptSocket = (listener, cancellationToken) =>
-            {
-                hasStarted.Task.Wait(cancellationToken);
-                return Interlocked.Decrement(ref failuresLeft) >= 0
-                    ? throw new SocketException(TooManySockets.ErrorCode)
-                    : TransportPlatform.Default.AcceptSocket(listener, cancellationToken);
-            },
-        });
-        hasStarted.SetResult();
-        await using var node2 = TestTransport.Start(S2);
-        ConnectAll(node1, node2);
+        var (node, peer) = (network.Start(S1), network.Start(S2));
+        ConnectAll(node, peer);
 
-        await node2.WaitForConnection(S1);
-        var failures = node1.RaisedEvents.OfType<TransportEvent.OperationFailed>().ToArray();
-        Assert.Equal(2, failures.Length);
-        Assert.All(failures, failure => Assert.Equal(new TransportEvent.OperationFailed("accept", TooManySockets.Message), failure));
+        Exhaust(node, milliseconds: 100);
+
+        Assert.Equal(1, network.RunUntilConnected(peer, S1));
+        Assert.Equal([AcceptFailed, AcceptFailed], node.GetEvents<TransportEvent.OperationFailed>());
     }
 
     [Fact]
-    public async Task Failure_to_start_a_thread_closes_only_that_connection()
+    public void Failure_to_start_a_thread_closes_only_that_connection()
     {
-        var failuresLeft = 1;
-        await using var node1 = StartNode(TransportPlatform.Default with
-        {
-            StartThread = thread =>
-            {
-                if (Interlocked.Decrement(ref failuresLeft) >= 0) throw new InvalidOperationException("no thread");
-                thread.Start();
-            },
-        });
-        using var client = await RawClient.Connect(node1);
-        await client.GetStream().WriteAsync(RawClient.EncodeHello());
-        Assert.Equal(
-            new TransportEvent.OperationFailed("accept", "no thread"), await node1.WaitForEvent<TransportEvent.OperationFailed>());
-        await RawClient.ReadUntilClosed(client);
+        var node = network.Start(S1);
+        node.Transport.AddPeer(S2, GetAddress(S2));
+        var client = network.Connect(RawClient.EncodeHello());
 
-        await using var node2 = TestTransport.Start(S2);
-        ConnectAll(node1, node2);
-        await node2.WaitForConnection(S1);
-        Assert.Empty(node1.Transport.Counters.RejectedConnections);
+        Exhaust(node, milliseconds: 2);
+
+        Assert.Equal([AcceptFailed], node.GetEvents<TransportEvent.OperationFailed>());
+        client.Read(new byte[1_000]);       // the Welcome
+        Assert.Throws<EndOfStreamException>(() => client.Read(new byte[1]));
+        var peer = network.Start(S2);
+        ConnectAll(node, peer);
+        Assert.Equal(2, network.RunUntilConnected(peer, S1));
+        Assert.Empty(node.Transport.Counters.RejectedConnections);
     }
 
-    private static TestTransport StartNode(TransportPlatform platform) =>
-        TestTransport.Start(CreateOptions(S1) with { Platform = platform });
+    private void Exhaust(TestTransport node, int milliseconds)
+    {
+        node.Process.IsExhausted = true;
+        network.Run(milliseconds);
+        node.Process.IsExhausted = false;
+    }
 }

@@ -9,7 +9,7 @@ using static RxRaft.Tests.TestTransport;
 
 namespace RxRaft.Tests;
 
-/// <summary>Transports that are connected by real sockets.</summary>
+/// <summary>Transports that are connected by real sockets, unless a test would only wait.</summary>
 public sealed class TcpTransportTests
 {
     /// <summary>The term and round of a message that <see cref="GeneratedMessages"/> never creates.</summary>
@@ -95,22 +95,22 @@ public sealed class TcpTransportTests
     }
 
     [Fact]
-    public async Task Only_the_latest_message_is_kept_for_a_peer_that_is_not_connected()
+    public void Only_the_latest_message_is_kept_for_a_peer_that_is_not_connected()
     {
-        var port = FreePorts.GetEndPoint().Port;
-        await using var node1 = TestTransport.Start(S1);
-        node1.Transport.AddPeer(S2, new IPEndPoint(IPAddress.Loopback, port));
-        Assert.Equal(default, node1.Transport.SendQueueSizes[S2]);
-        node1.Send(S2, CreateMessage(1), CreateMessage(2), CreateMessage(3));
-        await node1.WaitForEvent<TransportEvent.MessagesDropped>();
-        Assert.Equal(2, node1.Transport.Counters.MessagesDropped);
-        Assert.Equal(new SendQueueSize(1, 0), node1.Transport.SendQueueSizes[S2]);
+        var network = new VirtualNetwork();
+        var node = network.Start(S1);
+        node.Transport.AddPeer(S2, VirtualNetwork.GetAddress(S2));
+        Assert.Equal(default, node.Transport.SendQueueSizes[S2]);
+        node.Send(S2, CreateMessage(1), CreateMessage(2), CreateMessage(3));
+        network.Run(500);
+        Assert.Equal([new(S2, 2)], node.GetEvents<TransportEvent.MessagesDropped>());
+        Assert.Equal(2, node.Transport.Counters.MessagesDropped);
+        Assert.Equal(new SendQueueSize(1, 0), node.Transport.SendQueueSizes[S2]);
 
-        await using var node2 = TestTransport.Start(S2, port);
-        node2.Transport.AddPeer(S1, node1.Transport.LocalEndPoint);
+        var peer = network.StartPeer();
+        network.Run(100);
 
-        await node2.WaitForMessage(CreateMessage(3));
-        Assert.Equal([CreateMessage(3)], node2.ReceivedMessages.Select(received => received.Message));
+        Assert.Equal([CreateMessage(3)], peer.ReceivedMessages.Select(received => received.Message));
     }
 
     [Fact]

@@ -1,0 +1,123 @@
+using LanguageExt.ClassInstances;
+using Next = RxRaft.Links.Decision<RxRaft.Links.Admission, RxRaft.Links.AdmissionEffect>;
+
+namespace RxRaft.Links;
+
+/// <summary>What happens to the <see cref="Admission"/>. Each connection has its own number.</summary>
+internal abstract record AdmissionInput
+{
+    private AdmissionInput() { }
+
+    public sealed record Tick : AdmissionInput;
+
+    /// <summary>A new connection has come from the host with this IP address.</summary>
+    public sealed record Accepted(long Connection, string Host) : AdmissionInput;
+
+    public sealed record BytesArrived(long Connection) : AdmissionInput;
+
+    /// <summary>Its handshake has succeeded or failed, or it has ended before that.</summary>
+    public sealed record Left(long Connection) : AdmissionInput;
+}
+
+/// <summary>What the <see cref="Admission"/> wants done.</summary>
+internal abstract record AdmissionEffect
+{
+    private AdmissionEffect() { }
+
+    public sealed record ShakeHands(long Connection) : AdmissionEffect;
+
+    public sealed record TimeOut(long Connection, string Reason) : AdmissionEffect;
+
+    /// <summary>Closes a connection to make room for another.</summary>
+    public sealed record Evict(long Connection, string Reason) : AdmissionEffect;
+}
+
+/// <summary>Decides which of the accepted connections may shake hands, and for how long.</summary>
+/// <remarks>
+/// If a new connection took the place of a running handshake, many clients that return at once would close each other's. So it waits.
+/// A connection that sends nothing never gets a place, and one that stalls loses it after half of the timeout if another one waits.
+/// </remarks>
+/// <param name="MaxHandshakes">The number of places.</param>
+/// <param name="MaxWaiting">The number of connections that may wait for a place, or for their first bytes.</param>
+/// <param name="Timeout">The limit for the first bytes, and then again for the handshake.</param>
+internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Timeout) : IReducer<Admission, AdmissionInput, AdmissionEffect>
+{
+    private const string Evicted = "Closed to make room for a new connection";
+
+    public MonotonicTime Deadline => MonotonicTime.Min(
+        Waiting.GetEarliest(entry => entry.HasBytes ? MonotonicTime.Never : entry.Since + Timeout),
+        Running.IsEmpty ? MonotonicTime.Never : Running.Head.Since + (IsCrowded ? Timeout / 2 : Timeout));
+
+    /// <summary>Oldest first, as are the two others.</summary>
+    private Seq<Entry> Waiting { get; init; }
+
+    private Seq<Entry> Running { get; init; }
+
+    /// <summary>Closed handshakes keep their places until they have left, because the check of a certificate may still run.</summary>
+    private Seq<Entry> Closing { get; init; }
+
+    private Seq<Entry> Ready => Waiting.Keep(entry => entry.HasBytes);
+
+    /// <summary>Whether a connection waits for a place that is not about to become free.</summary>
+    private bool IsCrowded => Ready.Count > Closing.Count;
+
+    public Next Step(AdmissionInput input, MonotonicTime now) => Apply(input, now).Then(state => state.FillPlace(now));
+
+    private static Map<OrdStringOrdinal, string, int> CountByHost(Seq<Entry> entries) =>
+        entries.Fold(Map<OrdStringOrdinal, string, int>(), (counts, entry) => counts.AddOrUpdate(entry.Host, count => count + 1, 1));
+
+    private Next Apply(AdmissionInput input, MonotonicTime now) => input switch
+    {
+        AdmissionInput.Accepted(var id, var host) => (this with { Waiting = Waiting.Add(new(id, host, now)) }).LimitWaiting(),
+        AdmissionInput.BytesArrived(var id) =>
+            this with { Waiting = Waiting.Update(entry => entry.Id == id, entry => entry with { HasBytes = true }) },
+        AdmissionInput.Left(var id) => Remove(id),
+        AdmissionInput.Tick => TimeOutSilent(now).ThenEach(Running, (state, entry) => state.CheckHandshake(entry, now)),
+        _ => throw Unreachable.Case(input),
+    };
+
+    /// <summary>Closes the oldest connection of the host that has the most. So a host that floods replaces only its own.</summary>
+    private Next LimitWaiting()
+    {
+        if (Waiting.Count <= MaxWaiting) return this;
+
+        var counts = CountByHost(Waiting);
+        var oldest = (Entry)Waiting.FindBest(entry => counts[entry.Host]);
+        var reason = TextFormat.Invariant($"{Evicted}: {MaxWaiting} were waiting for their handshakes");
+        return new(Remove(oldest.Id), new AdmissionEffect.Evict(oldest.Id, reason));
+    }
+
+    /// <summary>Starts the newest connection of the hosts with the fewest handshakes. Under overload, the oldest have given up.</summary>
+    private Next FillPlace(MonotonicTime now)
+    {
+        if (Running.Count + Closing.Count >= MaxHandshakes || Ready is not { IsEmpty: false } ready) return this;
+
+        var counts = CountByHost(Running.ConcatStrict(Closing));
+        var next = (Entry)ready.FindBest(entry => (-counts.Find(entry.Host).IfNone(0), entry.Id));
+        return new(Remove(next.Id) with { Running = Running.Add(next with { Since = now }) }, new AdmissionEffect.ShakeHands(next.Id));
+    }
+
+    private Next TimeOutSilent(MonotonicTime now) => new Next(this).ThenEach(
+        Waiting.Keep(entry => !entry.HasBytes && now >= entry.Since + Timeout),
+        (state, entry) => new(state.Remove(entry.Id), new AdmissionEffect.TimeOut(entry.Id, $"Nothing arrived within {Timeout}")));
+
+    private Next CheckHandshake(Entry entry, MonotonicTime now)
+    {
+        if (now >= entry.Since + Timeout)
+            return Close(entry, new AdmissionEffect.TimeOut(entry.Id, $"The handshake was not complete within {Timeout}"));
+        if (now >= entry.Since + Timeout / 2 && IsCrowded)
+            return Close(entry, new AdmissionEffect.Evict(entry.Id, $"{Evicted}: the handshake was not complete within {Timeout / 2}"));
+        return this;
+    }
+
+    private Next Close(Entry entry, AdmissionEffect effect) => new(Remove(entry.Id) with { Closing = Closing.Add(entry) }, effect);
+
+    private Admission Remove(long id) => this with
+    {
+        Waiting = Waiting.Keep(entry => entry.Id != id),
+        Running = Running.Keep(entry => entry.Id != id),
+        Closing = Closing.Keep(entry => entry.Id != id),
+    };
+
+    private sealed record Entry(long Id, string Host, MonotonicTime Since, bool HasBytes = false);
+}

@@ -1,0 +1,156 @@
+using static RxRaft.Links.LinkCondition;
+using Next = RxRaft.Links.Decision<RxRaft.Links.ClientRoute, RxRaft.Links.RouteEffect>;
+
+namespace RxRaft.Links;
+
+/// <summary>What happens to a <see cref="ClientRoute"/>.</summary>
+internal abstract record RouteInput
+{
+    private RouteInput() { }
+
+    public sealed record Start(Seq<string> Addresses) : RouteInput;
+
+    public sealed record Tick : RouteInput;
+
+    public sealed record LinkChanged(long Link, LinkCondition Condition) : RouteInput;
+}
+
+/// <summary>What a <see cref="ClientRoute"/> wants done.</summary>
+internal abstract record RouteEffect
+{
+    private RouteEffect() { }
+
+    /// <summary>Connects to an address, and reconnects until the link is removed.</summary>
+    public sealed record AddLink(long Link, string Address) : RouteEffect;
+
+    public sealed record RemoveLink(long Link) : RouteEffect;
+
+    /// <summary>Tells the application that a connection has opened, or has a new problem.</summary>
+    public sealed record Report(string Address, Option<string> Problem) : RouteEffect;
+
+    /// <summary>Sends all requests to this link from now on, also the open ones.</summary>
+    public sealed record Switch(Option<OpenLink> Best) : RouteEffect;
+}
+
+/// <summary>Decides to which nodes a client connects, and which of them gets its requests (§6.2).</summary>
+/// <remarks>It keeps a connection to every member, so that a fail-over needs no handshake.</remarks>
+/// <param name="ProbeInterval">While the best node cannot serve, the client looks for a better one this often.</param>
+internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRoute, RouteInput, RouteEffect>
+{
+    /// <summary>The link that gets the requests.</summary>
+    public Option<OpenLink> Best { get; private init; }
+
+    /// <summary>Grows whenever that link, its term or its leader changes.</summary>
+    public long Version { get; private init; }
+
+    /// <summary>The time of the next probes.</summary>
+    public MonotonicTime Deadline { get; private init; } = MonotonicTime.Never;
+
+    public Seq<OpenLink> OpenLinks =>
+        Links.Choose(link => link.Condition is Open(var status) ? Some(new OpenLink(link.Id, status)) : None).Strict();
+
+    /// <summary>Whether the first attempt at some address has not ended.</summary>
+    public bool IsConnecting => Links.Exists(link => link is { Condition: Connecting, Origin: not LinkOrigin.Probe });
+
+    /// <summary>Says why some addresses are not connected; empty if all are.</summary>
+    public string Problems => string.Join("; ", Links
+        .Filter(link => link is { Condition: not Open, Origin: not LinkOrigin.Probe })
+        .Map(link => $"{link.Address}: {(link.Condition as Failed)?.Problem ?? "connecting"}"));
+
+    /// <summary>The end of subscriptions that would wait for ever, because every address has said that it serves no clients.</summary>
+    public Option<RequestOutcome.Rejected> Refusal =>
+        !Links.IsEmpty && Links.ForAll(link => link.Condition is Failed { ServesNoClients: true })
+            ? new RequestOutcome.Rejected(RejectionCause.InvalidRequest, Problems)
+            : None;
+
+    private Seq<ClientLink> Links { get; init; }
+
+    private long AddedLinks { get; init; }
+
+    public Next Step(RouteInput input, MonotonicTime now) => Apply(input, now)
+        .Then(route => route.SelectBest())
+        .Then(route => route.FollowMembers())
+        .Then(route => route.PlanProbes(now));
+
+    /// <summary>Of equal nodes, the current one stays.</summary>
+    public Option<OpenLink> FindBest(Seq<OpenLink> candidates) => candidates.FindBest(link => (link.Status.Rank, IsBest(link.Id)));
+
+    private static (long, ulong, ulong) Identify(Option<OpenLink> best) =>
+        best.Case is OpenLink link ? (link.Id, link.Status.Term, link.Status.Leader) : default;
+
+    /// <summary>Whether a link has reached a node that does not call this address its own.</summary>
+    private static bool MayBeBalanced(ClientLink link) => link is { Origin: LinkOrigin.Configured, Condition: Open(var status) }
+        && !status.Members.Exists(new MemberAddress(status.Node, link.Address).Equals);
+
+    private Next Apply(RouteInput input, MonotonicTime now) => input switch
+    {
+        RouteInput.Start(var addresses) => AddAll(addresses, LinkOrigin.Configured),
+        RouteInput.Tick => now < Deadline ? this : Probe(now),
+        RouteInput.LinkChanged(var id, var condition) =>
+            Links.Find(link => link.Id == id).Case is ClientLink changed ? OnChange(changed, condition) : this,
+        _ => throw Unreachable.Case(input),
+    };
+
+    private Next OnChange(ClientLink link, LinkCondition condition) => (link, condition) switch
+    {
+        ({ Origin: LinkOrigin.Probe }, Open { Status.CanServe: true }) => Adopt(link with { Condition = condition }),
+        ({ Origin: LinkOrigin.Probe }, _) => RemoveAll(other => other.Id == link.Id),
+        ({ Condition: not Open }, Open) => Set(link with { Condition = condition }).With(new RouteEffect.Report(link.Address, None)),
+        (_, Failed(var problem, _)) when problem != (link.Condition as Failed)?.Problem =>
+            Set(link with { Condition = condition }).With(new RouteEffect.Report(link.Address, problem)),
+        _ => Set(link with { Condition = condition }),
+    };
+
+    /// <summary>Opens a second connection to each address that may be a load balancer. The first one still serves stale reads.</summary>
+    private Next Probe(MonotonicTime now) =>
+        (this with { Deadline = now + ProbeInterval }).AddAll(Links.Filter(MayBeBalanced).Map(link => link.Address), LinkOrigin.Probe);
+
+    private Next Adopt(ClientLink probe) => Set(probe with { Origin = LinkOrigin.Configured })
+        .Then(route => route.RemoveAll(link => link.Address == probe.Address && link.Id != probe.Id))
+        .With(new RouteEffect.Report(probe.Address, None));
+
+    private Next PlanProbes(MonotonicTime now) => Best.Exists(best => !best.Status.CanServe)
+        ? this with { Deadline = MonotonicTime.Min(Deadline, now + ProbeInterval) }
+        : (this with { Deadline = MonotonicTime.Never }).RemoveAll(link => link.Origin == LinkOrigin.Probe);
+
+    private Next SelectBest()
+    {
+        var best = FindBest(OpenLinks);
+        return Identify(best) == Identify(Best)
+            ? this with { Best = best }
+            : new Next(this with { Best = best, Version = Version + 1 }, new RouteEffect.Switch(best));
+    }
+
+    /// <summary>Connects to the members that no configured address reaches, and disconnects from former ones.</summary>
+    private Next FollowMembers()
+    {
+        if (Best.Case is not OpenLink { Status.Members: { IsEmpty: false } members }) return this;
+
+        // The node that has sent the list stays: it may not know its own address.
+        var wanted = members.Filter(member => !IsReachedAsConfigured(member.Node)).Map(member => member.Address).Strict();
+        return RemoveAll(link => link.Origin == LinkOrigin.Learned && !wanted.Exists(link.Address.Equals) && !IsBest(link.Id))
+            .Then(route => route.AddAll(wanted, LinkOrigin.Learned));
+    }
+
+    private bool IsReachedAsConfigured(NodeId node) =>
+        Links.Exists(link => link is { Origin: LinkOrigin.Configured, Condition: Open(var status) } && status.Node == node);
+
+    private bool IsBest(long link) => Best.Exists(best => best.Id == link);
+
+    private Next AddAll(Seq<string> addresses, LinkOrigin origin) =>
+        new Next(this).ThenEach(addresses, (route, address) => route.Add(address, origin));
+
+    private Next Add(string address, LinkOrigin origin)
+    {
+        if (origin != LinkOrigin.Probe && Links.Exists(link => link.Address == address)) return this;
+
+        var added = new ClientLink(AddedLinks + 1, address, origin, new Connecting());
+        return new(this with { Links = Links.Add(added), AddedLinks = added.Id }, new RouteEffect.AddLink(added.Id, address));
+    }
+
+    private Next RemoveAll(Func<ClientLink, bool> isSelected) => new(
+        this with { Links = Links.Keep(link => !isSelected(link)) },
+        Links.Filter(isSelected).Map(RouteEffect (link) => new RouteEffect.RemoveLink(link.Id)).Strict());
+
+    private Next Set(ClientLink link) => this with { Links = Links.Update(other => other.Id == link.Id, _ => link) };
+}

@@ -1,0 +1,22 @@
+namespace RxRaft.Links;
+
+/// <summary>The times of <see cref="Dialing"/>.</summary>
+/// <param name="Timeout">The limit for each lookup, and for all steps with one IP address.</param>
+/// <param name="Backoff">The delays after failures. The answer to a lookup is used again for the longest of them.</param>
+internal sealed record DialSettings(TimeSpan Timeout, Backoff Backoff)
+{
+    /// <summary>The time between two attempts while the network fails. They overlap if they get no answer.</summary>
+    /// <remarks>
+    /// For peers: TCP repeats a lost request to connect only after a second or more. Clients are too many for that. They have none, make
+    /// one attempt at a time, and back off after every failure.
+    /// </remarks>
+    public Option<TimeSpan> ProbeInterval { get; init; }
+
+    /// <summary>After so many handshakes without a connection, each further one backs off.</summary>
+    public long MaxQuickHandshakes { get; init; } = long.MaxValue;
+
+    /// <summary>The time in one step after which the next IP address of a name is tried too (RFC 8305, §5).</summary>
+    public TimeSpan AttemptDelay { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    public bool SupportsIPv6 { get; init; } = true;
+}

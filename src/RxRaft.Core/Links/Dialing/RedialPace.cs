@@ -1,0 +1,73 @@
+namespace RxRaft.Links;
+
+/// <summary>The rules of reconnecting, for peers and clients: when the next attempt may start.</summary>
+internal sealed record RedialPace(DialSettings Settings, Randomness Random)
+{
+    private const int MaxImmediateRetries = 2;
+
+    public MonotonicTime NextAttempt { get; private init; }
+
+    /// <summary>Whether any attempt has succeeded so far.</summary>
+    public bool HasConnected { get; private init; }
+
+    private int Failures { get; init; }
+
+    /// <summary>The number of handshakes that have begun since the dialing last stopped.</summary>
+    private long Handshakes { get; init; }
+
+    private int ImmediateRetriesLeft { get; init; }
+
+    private MonotonicTime NextImmediateRedial { get; init; }
+
+    public RedialPace OnAttemptStarted(MonotonicTime now) => this with { NextAttempt = now + Settings.ProbeInterval.IfNone(TimeSpan.Zero) };
+
+    /// <remarks>
+    /// Unlike a lost request to connect, a handshake costs the other side processor time. If it is slower than these attempts, it would
+    /// only ever get to those that have already timed out.
+    /// </remarks>
+    public RedialPace OnHandshakeStarted(MonotonicTime now) =>
+        Handshakes < Settings.MaxQuickHandshakes ? this with { Handshakes = Handshakes + 1 } : BackOff(now);
+
+    public RedialPace OnFailure(ConnectOutcome outcome, MonotonicTime now) => outcome switch
+    {
+        _ when Settings.ProbeInterval.IsNone => BackOff(now),
+
+        // A dying process closes its sockets one by one, and may still be listening. The next attempt shows that it has ended.
+        ConnectOutcome.Closed when ImmediateRetriesLeft > 0 =>
+            this with { NextAttempt = now, ImmediateRetriesLeft = ImmediateRetriesLeft - 1 },
+
+        // The network may recover at any moment. A relay shows its failure by closing the connection to a peer that has worked before.
+        ConnectOutcome.TimedOut or ConnectOutcome.Refused or ConnectOutcome.Unreachable => this,
+        ConnectOutcome.Closed when HasConnected => this,
+
+        // These persist, and each attempt costs the other side a log message, or the name server a query.
+        ConnectOutcome.Closed or ConnectOutcome.NotFound or ConnectOutcome.Rejected => BackOff(now),
+        _ => throw Unreachable.Case(outcome),
+    };
+
+    public RedialPace OnConnected() => this with { HasConnected = true };
+
+    public RedialPace OnStopped() => this with { Handshakes = 0 };
+
+    /// <summary>Lets the next attempt start at once: it ends a short interruption, or shows that the other process has ended.</summary>
+    /// <remarks>The other side may close each new connection at once. Then the delay grows, until a connection has lasted.</remarks>
+    public RedialPace OnConnectionEnded(TimeSpan lifetime, MonotonicTime now)
+    {
+        var ended = this with
+        {
+            Failures = lifetime > 2 * Settings.Backoff.Max ? 0 : Failures,
+            NextImmediateRedial = now + Settings.Backoff.Max,
+        };
+        return now < NextImmediateRedial
+            ? ended.BackOff(now) with { ImmediateRetriesLeft = 0 }
+            : ended with { NextAttempt = now, ImmediateRetriesLeft = MaxImmediateRetries };
+    }
+
+    public RedialPace RetryNow() => this with { Failures = 0, NextAttempt = MonotonicTime.Zero };
+
+    private RedialPace BackOff(MonotonicTime now)
+    {
+        var (delay, random) = Settings.Backoff.Draw(Failures + 1, Random);
+        return this with { Failures = Failures + 1, NextAttempt = now + delay, Random = random };
+    }
+}

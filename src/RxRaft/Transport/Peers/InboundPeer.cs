@@ -1,0 +1,109 @@
+using System.Net;
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+
+namespace RxRaft.Transport;
+
+/// <summary>The connection from one peer: reads its messages, and answers as <see cref="InboundLink"/> decides.</summary>
+/// <remarks>Use it on the transport's loop. The reader has a loop of its own, because the node runs its steps there.</remarks>
+internal sealed class InboundPeer : IDisposable
+{
+    private static readonly TimeSpan PauseCheckInterval = TimeSpan.FromMilliseconds(1);
+
+    private readonly TransportContext context;
+    private readonly Connection connection;
+    private readonly MessageDecoder decoder;
+    private readonly PeerTable peers;
+    private readonly ReducerRunner<InboundLink, Traffic, InboundEffect> link;
+    private readonly SerialDisposable readerLoop = new();
+    private readonly CompositeDisposable resources;
+
+    /// <summary>Throws if there is no free thread.</summary>
+    public InboundPeer(TransportContext context, Connection connection, MessageDecoder decoder, PeerTable peers)
+    {
+        (this.context, this.connection, this.decoder, this.peers) = (context, connection, decoder, peers);
+        StartReaderLoop();
+        connection.IsReadToEnd = true;
+
+        var liveness = Liveness.Start(context.Options.KeepAliveInterval, context.Loop.Time);
+        link = new(context.Loop, new(context.LinkSettings, liveness), () => connection.Traffic, Execute);
+        resources = [link, connection, readerLoop, connection.CloseWhenUntrusted()];
+    }
+
+    public IPEndPoint RemoteEndPoint => connection.Socket.RemoteEndPoint;
+
+    /// <param name="onEnded">Called with the reason, unless this was disposed of before.</param>
+    public void Start(Action<Exception> onEnded)
+    {
+        resources.Add(connection.WhenClosed(onEnded));
+        ReadOn((IEventLoop)readerLoop.Disposable!);
+    }
+
+    /// <summary>Sends a Pong if one is due, and returns for how long nothing has arrived.</summary>
+    public TimeSpan AnswerNow()
+    {
+        link.Step(connection.Traffic);
+        return link.State.Liveness.Silence;
+    }
+
+    public void Dispose() => resources.Dispose();
+
+    private void Execute(InboundEffect effect)
+    {
+        switch (effect)
+        {
+            case InboundEffect.Pong(var isBusy):
+                connection.WriteControl(isBusy ? KeepAlive.BusyPong : KeepAlive.Pong);
+                if (isBusy) context.Monitor.BusyLinks.OnNext(decoder.Sender);
+                break;
+            case InboundEffect.TimeOut(var reason):
+                connection.Close(new ConnectionRejectedException(ConnectionRejectionReason.TimedOut, reason));
+                break;
+            default: throw Unreachable.Case(effect);
+        }
+    }
+
+    /// <summary>The previous loop ends when the work that has stalled it returns.</summary>
+    private IEventLoop StartReaderLoop()
+    {
+        var loop = context.StartLoop($"from {RemoteEndPoint}");
+        readerLoop.Disposable = loop;
+        return loop;
+    }
+
+    private void ReadOn(IEventLoop loop)
+    {
+        var thread = new ReaderThread(startReplacement: () => connection.RunOrClose(() => ReadOn(StartReaderLoop())));
+        Action<Seq<Input.Receive>> publish = Publish;
+        connection.StartReading(loop, OnBytes);
+
+        void OnBytes()
+        {
+            var messages = decoder.Decode(connection.Frames);
+            var isStillReader = messages.IsEmpty || thread.Deliver(publish, messages);
+            if (!isStillReader) return;
+
+            // Not for long: the sender's operating system closes a connection from which nothing is read for that timeout.
+            if (thread.MustPauseReading) WaitForNode(until: loop.Time + context.Options.UnresponsivePeerTimeout / 8);
+            else Continue();
+        }
+
+        void WaitForNode(MonotonicTime until)
+        {
+            if (thread.MustPauseReading && loop.Time < until) loop.Schedule(PauseCheckInterval, () => WaitForNode(until));
+            else Continue();
+        }
+
+        void Continue()
+        {
+            if (decoder.HasLeftFrames) connection.StartReading(loop, OnBytes);
+            else connection.ReadMore();
+        }
+    }
+
+    private void Publish(Seq<Input.Receive> messages)
+    {
+        peers.Find(decoder.Sender)?.LastReceivedAt = context.Loop.Time;
+        context.Monitor.PublishReceived(messages);
+    }
+}

@@ -1,0 +1,156 @@
+using System.Net;
+using System.Reactive.Disposables;
+
+namespace RxRaft.Transport;
+
+/// <summary>Keeps a connection to one peer, as <see cref="PeerLink"/> decides.</summary>
+/// <remarks>Any thread may create it and use its properties. Call its methods on the transport's loop.</remarks>
+internal sealed class RemotePeer : IDisposable
+{
+    private readonly TransportContext context;
+    private readonly Dialer<WelcomedConnection> dialer;
+    private readonly ReducerRunner<PeerLink, LinkInput, LinkEffect> link;
+    private readonly DropReporter drops;
+    private IDisposable watches = Disposable.Empty;
+    private Connection? current;
+    private WelcomedConnection? offered;
+
+    public RemotePeer(TransportContext context, NodeId id, Seq<HostAddress> addresses)
+    {
+        (this.context, Id, drops) = (context, id, new(id));
+        Queue = new(context.Options, context.Monitor);
+        link = new(context.Loop, new(id, context.LinkSettings), () => new LinkInput.Tick(Traffic), Execute);
+        dialer = new(context.Network, context.Loop, context.DialSettings, addresses)
+        {
+            ShakeHands = ShakeHands,
+            OnConnected = OnWelcomed,
+            OnFailed = ReportFailure,
+            OnRefused = () => Step(new LinkInput.Refused()),
+        };
+    }
+
+    public NodeId Id { get; }
+
+    /// <summary>The messages to the peer.</summary>
+    public SendQueue Queue { get; }
+
+    /// <summary>The address in use.</summary>
+    public EndPoint Address => dialer.Addresses.Current.ToEndPoint();
+
+    /// <inheritdoc cref="PeerLink.IsAnswering"/>
+    public bool IsAnswering => link.State.IsAnswering;
+
+    /// <summary>The time of the last Raft message from the peer.</summary>
+    public MonotonicTime LastReceivedAt { get; set; } = MonotonicTime.Never;
+
+    private Traffic Traffic => current?.Traffic ?? Traffic.None;
+
+    public void Start() => dialer.Step(new DialInput.Start());
+
+    public void Step(LinkInput input) => link.Step(input);
+
+    /// <summary>Sets the addresses for further attempts to connect. A working connection stays: the new addresses may be wrong.</summary>
+    public void SetAddresses(Seq<HostAddress> addresses) => dialer.Step(new DialInput.SetAddresses(addresses));
+
+    /// <summary>Checks that the process at the other end announces one of these addresses. Called periodically.</summary>
+    public void CheckAnnouncement(Seq<string> expected)
+    {
+        if (!expected.IsEmpty && dialer.Addresses.HasAlternative) Step(new LinkInput.ExpectedAt(expected, dialer.Addresses.LastConnected));
+    }
+
+    /// <summary>Called periodically.</summary>
+    public void ReportDrops()
+    {
+        if (drops.Update(context.Loop.Time, Queue.DroppedMessages, isConnected: current is not null) is { } change)
+            context.Monitor.Report(change);
+    }
+
+    public void Dispose()
+    {
+        link.Dispose();
+        dialer.Dispose();
+        offered?.Dispose();
+        if (current is not null) Close("The transport was stopped");
+    }
+
+    private void Execute(LinkEffect effect)
+    {
+        switch (effect)
+        {
+            case LinkEffect.Dial(var input): dialer.Step(input); break;
+            case LinkEffect.Ping: current!.WriteControl(KeepAlive.Ping); break;
+            case LinkEffect.UseNew: Use(TakeOffered()); break;
+            case LinkEffect.DiscardNew: TakeOffered().Dispose(); break;
+            case LinkEffect.Drain: Queue.Drain(); break;
+            case LinkEffect.Close(var reason): Close(reason); break;
+            case LinkEffect.ReportLoss: context.Monitor.PublishRefusal(Id); break;
+            default: throw Unreachable.Case(effect);
+        }
+    }
+
+    private void ShakeHands(DialedSocket<WelcomedConnection> dialed)
+    {
+        var options = context.Options;
+        var hello = Handshake.CreateHello(options.Cluster, options.NodeId, Id, options.GetClusterIdentity());
+        hello.IsTentative = dialed.IsTentative;
+        hello.Addresses.Add(options.GetOwnAddresses());
+        dialed.Socket.SetUnresponsiveTimeout(options.UnresponsivePeerTimeout);
+        OutboundHandshake.Begin(dialed, hello, context.Tls);
+    }
+
+    private void OnWelcomed(WelcomedConnection next)
+    {
+        offered = next;
+        var pongInterval = TimeSpan.FromMilliseconds(next.Welcome.PongIntervalMs);
+        var previousSilence = TimeSpan.FromMilliseconds(next.Welcome.PreviousSilenceMs);
+        Step(new LinkInput.Welcomed(new(next.RoundTrip, pongInterval, previousSilence, next.Welcome.Address), Traffic));
+    }
+
+    private WelcomedConnection TakeOffered()
+    {
+        (var taken, offered) = (offered!, null);
+        return taken;
+    }
+
+    private void Use(WelcomedConnection next)
+    {
+        var connection = current = next.Connection;
+        watches = new CompositeDisposable(
+            connection.WhenClosed(reason => Step(new LinkInput.Closed(reason.Message))),
+            connection.ObserveTrust(trust => Step(new LinkInput.TrustChanged(trust))));
+        connection.StartReading(context.Loop, () => ReadPongs(connection));
+        connection.WriteControl(KeepAlive.Ping);        // confirms a tentative connection
+        Queue.Attach(connection);
+        context.Monitor.ReportConnected(new(Id, ConnectionDirection.Outbound, connection.Socket.RemoteEndPoint, (int)next.Welcome.Version));
+    }
+
+    private void ReadPongs(Connection connection)
+    {
+        while (connection.Frames.TryTake(Handshake.MaxFrameBytes, out var frame))
+        {
+            if (frame.Header.Kind == Proto.Kind.BusyPong) context.Monitor.BusyLinks.OnNext(Id);
+            else if (frame.Header.Kind != Proto.Kind.Pong)
+                throw new InvalidFrameException("The peer sent data after the handshake, which the protocol does not allow");
+        }
+
+        connection.ReadMore();
+    }
+
+    private void Close(string reason)
+    {
+        watches.Dispose();
+        current!.Dispose();
+        current = null;
+        Queue.Detach();
+        context.Monitor.Report(new TransportEvent.Disconnected(Id, ConnectionDirection.Outbound, reason));
+    }
+
+    private void ReportFailure(DialEffect.ReportFailure failure)
+    {
+        var (attempt, monitor) = (failure.Attempt, context.Monitor);
+        var reason = attempt.Failures.Head.RejectionReason.Map(number => (ConnectionRejectionReason)number);
+        monitor.CountFailedAttempt();
+        if (reason.Is(ConnectionRejectionReason.WrongCluster)) monitor.ForeignPeers.OnNext(Id);
+        if (failure.IsNew) monitor.Report(new TransportEvent.ConnectFailed(Id, attempt.Address.ToEndPoint(), reason, attempt.Message));
+    }
+}

@@ -1,0 +1,238 @@
+using System.Linq;
+using System.Net.Sockets;
+using System.Reactive.Linq;
+using System.Threading.Tasks;
+using static RxRaft.Tests.TestTransport;
+
+namespace RxRaft.Tests;
+
+/// <summary>A connection is judged by the answers of the other node.</summary>
+public sealed class KeepAliveTests
+{
+    private static readonly RaftMessage Heartbeat = new RaftMessage.AppendEntries(new(1), new(1), LogPosition.Zero, [], new(0));
+    private static readonly TimeSpan LongerThanOverdue = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Never = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Idle_connection_through_a_dead_relay_is_replaced(bool useTls, bool keepsReturnPath)
+    {
+        await using var link = await Link.Connect(useTls);
+        link.Relay.KeepsReturnPath = keepsReturnPath;
+
+        link.Relay.BreakOnlyExistingConnections();
+        await link.Sender.WaitForConnection(S2, times: 2);
+        link.Sender.Send(S2, Heartbeat);
+
+        await link.Receiver.WaitForMessage(Heartbeat);
+        Assert.Matches(@"^S2 has not answered for [\d.]+ s, but answers on a new connection", link.Disconnections[0]);
+    }
+
+    [Fact]
+    public async Task Latest_heartbeat_is_repeated_on_the_new_connection()
+    {
+        await using var link = await Link.Connect();
+
+        link.Relay.BreakOnlyExistingConnections();
+        link.Sender.Send(S2, Heartbeat);
+
+        await link.Receiver.WaitForMessage(Heartbeat);
+    }
+
+    [Fact]
+    public async Task Latest_heartbeat_is_repeated_after_the_connection_was_closed()
+    {
+        await using var link = await Link.Connect();
+        link.Sender.Send(S2, Heartbeat);
+        await link.Receiver.WaitForMessage(Heartbeat);
+
+        link.Relay.FirstClient!.Socket.Shutdown(SocketShutdown.Both);
+
+        await WaitUntil(() => link.Receiver.ReceivedMessages.Count > 1);
+    }
+
+    [Fact]
+    public async Task Heartbeat_is_repeated_only_once()
+    {
+        await using var sender = Start(S1);
+        var (address, received) = (FreePorts.GetEndPoint(), 0);
+        var marker = new RaftMessage.ReadIndex(new(1), new(1));
+        sender.Transport.AddPeer(S2, address);
+        sender.Send(S2, Heartbeat);
+
+        for (var connection = 1; connection <= 3; connection++)
+        {
+            await using var receiver = Start(S2, address.Port);
+            receiver.Transport.AddPeer(S1, sender.Transport.LocalEndPoint);
+            await sender.WaitForConnection(S2, times: connection);
+            if (connection == 3) sender.Send(S2, marker);
+            await receiver.WaitForMessage(connection == 3 ? marker : Heartbeat);
+            received += receiver.ReceivedMessages.Count(input => input.Message is RaftMessage.AppendEntries);
+        }
+
+        Assert.Equal(2, received);
+    }
+
+    [Fact]
+    public async Task Hanging_handshake_does_not_delay_the_next_attempt()
+    {
+        await using var link = await Link.Connect();
+        link.Relay.BreakAllConnections();
+        await WaitUntil(() => link.Relay.AcceptedConnections > 3);
+
+        link.Relay.BreakOnlyExistingConnections();
+
+        await link.Sender.WaitForConnection(S2, times: 2);
+    }
+
+    [Fact]
+    public async Task Late_pongs_do_not_save_a_connection_on_which_the_peer_receives_nothing()
+    {
+        await using var link = await Link.Connect();
+        link.Relay.BreakAllConnections();
+        await WaitUntil(() => link.Relay.AcceptedConnections > 6);
+        link.Relay.FirstClient!.Write(KeepAlive.Pong.Span);
+        using var pongs = Observable.Interval(TimeSpan.FromMilliseconds(20))
+            .Select(_ => link.Relay.FirstClient.Socket.Send(KeepAlive.Pong.Span)).Subscribe(_ => { }, onError: _ => { });
+
+        link.Relay.BreakOnlyExistingConnections();
+
+        await link.Sender.WaitForConnection(S2, times: 2);
+    }
+
+    [Fact]
+    public async Task Connection_that_ends_without_a_byte_does_not_count_as_rejected()
+    {
+        await using var node = Start(CreateOptions(S1) with { HandshakeTimeout = Never });
+        using var client = await RawClient.Connect(node);
+        var stream = client.GetStream();
+
+        client.Client.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
+
+        Assert.Empty(node.Transport.Counters.RejectedConnections);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Silent_connection_is_closed_even_without_a_replacement(bool sendsSteadily)
+    {
+        await using var link = await Link.Connect(unresponsivePeerTimeout: LongerThanOverdue);
+
+        link.Relay.BreakAllConnections();
+        await WaitUntil(() =>
+        {
+            if (sendsSteadily) link.Sender.Send(S2, Heartbeat);
+            return link.Disconnections.Length > 0;
+        });
+
+        var closed = await link.Sender.WaitForEvent<TransportEvent.Disconnected>();
+        Assert.EndsWith("the node or the network is down", closed.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Idle_connection_that_works_is_kept()
+    {
+        await using var link = await Link.Connect();
+
+        await Observable.Timer(LongerThanOverdue);
+
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Connection_is_kept_while_one_TLS_record_arrives_slowly()
+    {
+        await using var link = await Link.Connect(useTls: true);
+        (link.Relay.BytesPerWrite, link.Relay.Delay) = (200, TimeSpan.FromMilliseconds(20));
+        var large = new RaftMessage.Forward(new(1), Seq1(new Proposal(new Payload.Command(new(new(1), 1), 1, new byte[16_000]))));
+
+        link.Sender.Send(S2, large);
+
+        await link.Receiver.WaitForMessage(large);
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Connection_is_kept_when_the_latency_of_the_network_rises()
+    {
+        await using var link = await Link.Connect();
+
+        link.Relay.Delay = 2 * LongerThanOverdue;
+        link.Sender.Send(S2, Heartbeat);
+
+        await link.Receiver.WaitForMessage(Heartbeat);
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Connection_is_kept_while_the_peer_is_too_busy_to_read()
+    {
+        await using var link = await Link.Connect();
+        using var work = new BlockingWork();
+        using var subscription = link.Receiver.Transport.Received.Subscribe(_ => work.Run());
+
+        link.Sender.Send(S2, Heartbeat);
+        await Observable.Timer(LongerThanOverdue);
+        work.Release();
+
+        Assert.Empty(link.Disconnections);
+    }
+
+    [Fact]
+    public async Task Unused_tentative_connection_does_not_replace_the_current_one()
+    {
+        await using var link = await Link.Connect();
+        using var client = await RawClient.Connect(link.Receiver);
+
+        await client.GetStream().WriteAsync(RawClient.EncodeHello(hello => (hello.From, hello.To, hello.IsTentative) = (1, 2, true)));
+        var stream = client.GetStream();
+        client.Client.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
+
+        Assert.DoesNotContain(
+            link.Receiver.RaisedEvents, raised => raised is TransportEvent.Disconnected or TransportEvent.Rejected { Peer.IsSome: true });
+    }
+
+    private static async Task WaitUntil(Func<bool> condition) =>
+        await Observable.Interval(TimeSpan.FromMilliseconds(10)).FirstAsync(_ => condition()).Timeout(MaxWait);
+
+    /// <summary>S1, connected to S2 through a relay. No timeout ends a connection or an attempt.</summary>
+    private sealed record Link(TestTransport Sender, Relay Relay, TestTransport Receiver) : IAsyncDisposable
+    {
+        public string[] Disconnections => [.. Sender.RaisedEvents.OfType<TransportEvent.Disconnected>().Select(lost => lost.Detail)];
+
+        public static async Task<Link> Connect(bool useTls = false, TimeSpan? unresponsivePeerTimeout = null)
+        {
+            var (sender, receiver) = (StartNode(S1), StartNode(S2));
+            var relay = new Relay(receiver.Transport.LocalEndPoint);
+            receiver.Transport.AddPeer(S1, FreePorts.GetEndPoint());
+            sender.Transport.AddPeer(S2, relay.Address);
+            await sender.WaitForConnection(S2);
+            return new(sender, relay, receiver);
+
+            TestTransport StartNode(NodeId id) => Start(CreateOptions(id) with
+            {
+                HandshakeTimeout = Never,
+                UnresponsivePeerTimeout = unresponsivePeerTimeout ?? Never,
+                Tls = useTls ? TestCertificates.CreateTlsOptions(id) : null,
+            });
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await Sender.DisposeAsync();
+            await Receiver.DisposeAsync();
+            Relay.Dispose();
+        }
+    }
+}
