@@ -6,7 +6,7 @@ namespace RxRaft.Transport;
 /// <param name="FramesSent">Messages that were passed to the operating system.</param>
 /// <param name="BytesSent">Size of these messages, before encryption.</param>
 /// <param name="FramesReceived">Messages that arrived.</param>
-/// <param name="BytesReceived">All bytes that arrived, after decryption.</param>
+/// <param name="BytesReceived">Size of all complete frames that arrived, after decryption.</param>
 /// <param name="MessagesDropped">
 /// Messages that were not sent: the receiver was unknown or not connected, a limit was exceeded, or the connection was
 /// lost.

@@ -1,0 +1,54 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Text.RegularExpressions;
+
+namespace RxRaft.Architecture;
+
+/// <summary>The network code reaches the world only through <c>INetwork</c>, so that all of it runs in virtual time.</summary>
+public sealed class NetworkSeamTests
+{
+    private const string Transport = "src/RxRaft/Transport";
+
+    private static readonly Regex World = new(string.Join('|',
+        @"\b(Stopwatch|NodeClock|TimeProvider|TickCount\w*|DateTime(Offset)?\.\w*Now|Environment)\b",
+        @"\b(Random\.Shared|new Random|Guid|RandomNumberGenerator)\b",
+        @"\b(Thread|ThreadPool|ThreadStarter|ObserverThreads|EventLoop|ProcessHeadroom|SemaphoreSlim|PeriodicTimer|Parallel)\b",
+        @"\b(Task\.(Run|Delay|Yield|Factory)|ConfigureAwait|RunContinuationsAsynchronously|CancelAfter|CancelAsync|Channel\.Create\w+)\b",
+        @"\b((Default|TaskPool|NewThread|ThreadPool|EventLoop)Scheduler|Scheduler\.Default|FromAsync|ToTask)\b",
+        @"\b(Dns|SslStream|NetworkStream|TcpClient|TcpListener|TcpSocket|new Socket|new Timer)\b",
+        @"(Observable\.(Timer|Interval)|\.(Delay|Timeout|Throttle))\((?!.*[Ll]oop)"));     // Rx's default is the thread pool
+
+    private static IEnumerable<SourceFile> AboveTheSeam => Repository.Files("*.cs", Transport, "src/RxRaft.Client")
+        .Where(file => !Regex.IsMatch(file.Path, $"^{Transport}/(Sockets|Tls)/"));
+
+    [Fact]
+    public void Only_the_driver_and_TLS_use_a_real_clock_thread_pool_socket_or_random_number() =>
+        Findings.None(AboveTheSeam.SelectMany(file => Find(World, file)));
+
+    [Fact]
+    public void Only_the_defaults_of_the_options_name_the_driver() => Assert.Equal(
+        ["RemoteClientOptions.cs", "TcpTransportOptions.cs"],
+        AboveTheSeam.Where(file => Find(new(@"\bSocketNetwork\b"), file).Any()).Select(file => file.Path.Split('/')[^1]).Order());
+
+    [Fact]
+    public void Every_reducer_is_in_the_core_where_the_tests_of_purity_cover_it()
+    {
+        var reducers = Repository.Files("*.cs", "src").Where(file => Find(new(@": IReducer<"), file).Any()).ToList();
+
+        Assert.NotEmpty(reducers);
+        Assert.All(reducers, file => Assert.StartsWith("src/RxRaft.Core/Links/", file.Path, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("var now = Environment.TickCount64;", true)]
+    [InlineData("await reply.ConfigureAwait(false);", true)]
+    [InlineData("Observable.Timer(pause)", true)]
+    [InlineData("Observable.Timer(pause, loop)", false)]
+    [InlineData("IEventLoop loop;    // not a Thread", false)]
+    public void Violations_are_found(string line, bool isViolation) => Assert.Equal(isViolation, Find(World, new("F.cs", line)).Any());
+
+    private static IEnumerable<string> Find(Regex pattern, SourceFile file) =>
+        from line in file.Lines
+        from Match found in pattern.Matches(line.Line.Split("//")[0])
+        select $"{line.Where} uses {found.Value}";
+}
