@@ -13,6 +13,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private readonly ReducerRunner<ClientRoute, RouteInput, RouteEffect> routing;
     private readonly Dictionary<long, NodeLink> links = [];
     private readonly Subject<Action> reports = new();
+    private readonly CancellationTokenSource disposed = new();
     private CancellationTokenSource replaced = new();
 
     public ConnectionPool(RemoteClientOptions options, ClientVersion version)
@@ -20,9 +21,17 @@ internal sealed class ConnectionPool : IAsyncDisposable
         this.options = options;
         hello = NodeLink.CreateHello(options.ClusterId, version);
         reports.DeliverOn(options.Network.Workers).Subscribe(RunAndIgnoreFailure);      // a logger may block
-        Loop = options.Network.StartLoop(
-            $"raft client of {options.Cluster}", defect => ObserverGuard.WriteToStandardError(nameof(RemoteClient), defect));
-        tls = options.Network.StartTls(options.TlsSetup with { Report = OnCertificateEvent });
+        Loop = options.Network.StartLoop($"raft client of {options.Cluster}", Halt);
+        try
+        {
+            tls = options.Network.StartTls(options.TlsSetup with { Report = OnCertificateEvent });
+        }
+        catch (Exception)
+        {
+            Loop.Dispose();
+            throw;
+        }
+
         Route = new(Connection: null, Term: 0, Leader: 0, Loop.Time, replaced.Token);
         routing = new(Loop, new(ProbeInterval: options.SilenceTimeout / 2), () => new RouteInput.Tick(), Execute);
 
@@ -31,6 +40,9 @@ internal sealed class ConnectionPool : IAsyncDisposable
     }
 
     public IEventLoop Loop { get; }
+
+    /// <inheritdoc cref="IRequestChannel.Closed"/>
+    public CancellationToken Closed => disposed.Token;
 
     public Route Route { get; private set; }
 
@@ -44,6 +56,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
+        disposed.Cancel();
         Loop.Schedule(Close);
         return new(Loop.Completion);
     }
@@ -93,6 +106,14 @@ internal sealed class ConnectionPool : IAsyncDisposable
             : new(GetConnection(best.Id), best.Status.Term, best.Status.Leader, Loop.Time, replaced.Token);
         previousEnd.Cancel();
         previous.Connection?.EndOverdueRequests();
+    }
+
+    /// <summary>Ends the client, because a defect has left its connections in an unknown state.</summary>
+    private void Halt(Exception defect)
+    {
+        Console.Error.WriteLine($"The client of {options.Cluster} has ended because of a defect in RxRaft. Please report it: {defect}");
+        disposed.Cancel();
+        Loop.Schedule(Close);
     }
 
     private void Close()

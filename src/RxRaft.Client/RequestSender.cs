@@ -11,7 +11,6 @@ namespace RxRaft.Client;
 internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version) : IRequestChannel, IAsyncDisposable
 {
     private readonly ConnectionPool pool = new(options, version);
-    private readonly CancellationTokenSource disposed = new();
     private volatile string? lastCause;
     private volatile bool hasUncheckedAnswer;
 
@@ -32,7 +31,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             $"The client has already used an answer without a check: set {nameof(CheckClusterIdentity)} before the first request");
     }
 
-    public CancellationToken Closed => disposed.Token;
+    public CancellationToken Closed => pool.Closed;
 
     public TaskCreationOptions CallerTaskOptions => Network.CallerTaskOptions;
 
@@ -56,7 +55,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public void ThrowIfClosed(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RemoteClient));
+        ObjectDisposedException.ThrowIf(Closed.IsCancellationRequested, typeof(RemoteClient));
     }
 
     public TimeSpan GetPause(long deadline, int failures) =>
@@ -66,7 +65,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public async Task Pause(long deadline, int failures, CancellationToken cancellationToken)
     {
         var ended = new TaskCompletionSource();
-        using var wake = CancellationTokenSource.CreateLinkedTokenSource(Route.Replaced, disposed.Token, cancellationToken);
+        using var wake = CancellationTokenSource.CreateLinkedTokenSource(Route.Replaced, Closed, cancellationToken);
         using var timer = pool.Loop.Schedule(GetPause(deadline, failures), () => ended.TrySetResult());
         wake.Token.UnsafeRegister(_ => ended.TrySetResult(), state: null);
         await ended.Task.ContinueInline();
@@ -106,11 +105,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         }
     }
 
-    public ValueTask DisposeAsync()
-    {
-        disposed.Cancel();
-        return pool.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => pool.DisposeAsync();
 
     /// <summary>Says why requests do not complete at the moment.</summary>
     public string DescribeDelay()

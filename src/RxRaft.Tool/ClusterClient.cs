@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Http.Json;
-using System.Security.Authentication;
 using System.Text.Json;
 using RxRaft.Links;
 using RxRaft.Transport;

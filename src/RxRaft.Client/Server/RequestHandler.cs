@@ -1,6 +1,5 @@
 using System.Reactive;
 using System.Reactive.Linq;
-using System.Reactive.Subjects;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
 
@@ -15,7 +14,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly Func<RequestOutcome<TResult>, Reply> createCommandReply;
     private readonly Lock gate = new();
-    private AsyncSubject<Unit>? nextState;
+    private CancellationToken nextChange = new(canceled: true);
 
     public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RaftQuery> queries)
     {
@@ -35,21 +34,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public IObservable<Unit> StatusChanges { get; }
 
-    /// <remarks>All observations share one wait, so that a cancelled one leaves nothing behind.</remarks>
-    public IObservable<Unit> NextState
-    {
-        get
-        {
-            lock (gate)
-            {
-                if (nextState is { IsCompleted: false }) return nextState;
-
-                var changed = nextState = new();
-                node.Feed.Signal.Wait(node.Feed.Signal.Version, changed.OnCompleted);
-                return changed;
-            }
-        }
-    }
+    public IObservable<Unit> NextState => Observable.Never<Unit>().TakeUntil(GetNextChange());
 
     private ClientRequests Requests => node.Runtime.Clients;
 
@@ -155,6 +140,20 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         var leader = state.LeaderId.IfNone(default(NodeId));
         return !state.IsServicePaused && (leader == node.Id || transport.IsReachable(leader)) ? leader.Value : 0;
+    }
+
+    /// <summary>Returns a token that the next entry cancels.</summary>
+    /// <remarks>Thousands of observations may share it. A subject would copy all its observers for each one that comes or goes.</remarks>
+    private CancellationToken GetNextChange()
+    {
+        lock (gate)
+        {
+            if (!nextChange.IsCancellationRequested) return nextChange;
+
+            var changed = new CancellationTokenSource();
+            node.Feed.Signal.Wait(node.Feed.Signal.Version, changed.Cancel);
+            return nextChange = changed.Token;
+        }
     }
 
     private static bool IsReady(NodeState state) =>

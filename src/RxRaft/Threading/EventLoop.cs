@@ -1,8 +1,10 @@
+using System.Collections.Generic;
 using System.Diagnostics;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Threading;
 using System.Threading.Tasks;
+using Item = System.Reactive.Concurrency.ScheduledItem<(System.TimeSpan Time, long Number)>;
 
 namespace RxRaft;
 
@@ -15,13 +17,14 @@ namespace RxRaft;
 /// <param name="sleeper">Where the thread waits; by default for a signal. The loop disposes of it.</param>
 internal sealed class EventLoop(string name, ISleeper? sleeper = null) : LocalScheduler, IEventLoop
 {
-    private static readonly TimeSpan Awake = TimeSpan.MinValue, MaxSleep = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan Awake = TimeSpan.MinValue, MaxSleep = TimeSpan.FromMinutes(30), TimeSlice = TimeSpan.FromMilliseconds(2);
     private static readonly IStopwatch ProcessClock = NodeClock.Start(ImmediateScheduler.Instance);
 
     private readonly Lock gate = new();
-    private readonly SchedulerQueue<TimeSpan> queue = new(capacity: 16);
+    private readonly SortedSet<Item> queue = [];        // Rx's SchedulerQueue searches all items to cancel one
     private readonly Stopwatch stopwatch = Stopwatch.StartNew();
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long scheduledCount;
     private Thread? thread;
     private TimeSpan asleepUntil = Awake;
     private volatile bool isDisposed;
@@ -54,8 +57,8 @@ internal sealed class EventLoop(string name, ISleeper? sleeper = null) : LocalSc
             if (isDisposed) return Disposable.Empty;
             if (thread is null) Start();
 
-            var item = new ScheduledItem<TimeSpan, TState>(this, state, action, due);
-            queue.Enqueue(item);
+            var item = new ScheduledItem<(TimeSpan, long), TState>(this, state, action, (due, scheduledCount++));
+            queue.Add(item);
             WakeAt(due);
             return Disposable.Create(() => Cancel(item));
         }
@@ -92,7 +95,7 @@ internal sealed class EventLoop(string name, ISleeper? sleeper = null) : LocalSc
         Sleeper.WakeAt(due);
     }
 
-    private void Cancel(ScheduledItem<TimeSpan> item)
+    private void Cancel(Item item)
     {
         item.Cancel();
         lock (gate) queue.Remove(item);
@@ -117,18 +120,19 @@ internal sealed class EventLoop(string name, ISleeper? sleeper = null) : LocalSc
         Complete();
     }
 
-    /// <summary>Leaves work that becomes due meanwhile for the next turn, so that sockets and timers cannot starve each other.</summary>
+    /// <summary>Leaves further work for the next turn, so that sockets and timers cannot starve each other.</summary>
     private void RunTurn()
     {
-        while (!isDisposed && Sleeper.TakeReadyWork() is { } work) work();
+        var sliceEnd = stopwatch.Elapsed + TimeSlice;
+        while (!isDisposed && stopwatch.Elapsed < sliceEnd && Sleeper.TakeReadyWork() is { } work) work();
 
         var start = Elapsed;
         while (TakeItemDueAt(start) is { } item) item.Invoke();
     }
 
-    private ScheduledItem<TimeSpan>? TakeItemDueAt(TimeSpan time)
+    private Item? TakeItemDueAt(TimeSpan time)
     {
-        lock (gate) return !isDisposed && queue.Count > 0 && queue.Peek().DueTime <= time ? queue.Dequeue() : null;
+        lock (gate) return !isDisposed && queue.Min is { } first && first.DueTime.Time <= time && queue.Remove(first) ? first : null;
     }
 
     /// <returns>The longest time to sleep; null if the thread ends.</returns>
@@ -139,7 +143,7 @@ internal sealed class EventLoop(string name, ISleeper? sleeper = null) : LocalSc
             if (isDisposed) return null;
 
             var now = Elapsed;
-            var due = queue.Count == 0 ? now + MaxSleep : Durations.Min(queue.Peek().DueTime, now + MaxSleep);
+            var due = Durations.Min(queue.Min?.DueTime.Time ?? TimeSpan.MaxValue, now + MaxSleep);
             if (due <= now) return TimeSpan.Zero;
 
             asleepUntil = due;

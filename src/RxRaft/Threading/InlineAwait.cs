@@ -19,7 +19,8 @@ internal readonly struct InlineAwait(Task task) : INotifyCompletion
 
     public void OnCompleted(Action continuation)
     {
-        if (SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default)
+        // An ordinary awaiter would use the thread pool if the task has completed just now, and that pool may be blocked.
+        if (task.CreationOptions.HasFlag(TaskCreationOptions.RunContinuationsAsynchronously))
             task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);        // the same effect at a lower cost
         else
             task.ContinueWith(

@@ -68,7 +68,7 @@ internal sealed class SimulatedRelay
     {
         try
         {
-            Write(pair, from, to, buffer[..from.Read(buffer)]);
+            Write(pair, from, to, buffer.AsSpan(0, from.Read(buffer)).ToArray());
         }
         catch (IOException)
         {

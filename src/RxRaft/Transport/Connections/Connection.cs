@@ -22,7 +22,11 @@ internal sealed class Connection : IDisposable
     private (IEventLoop Loop, Action OnBytes) reader;
     private bool isWithinFrame, isWaitingForBytes, hasEndedWriting;
 
-    public Connection(ISocket socket, IEventLoop loop) => (Socket, Loop, receive) = (socket, loop, Receive);
+    public Connection(ISocket socket, IEventLoop loop)
+    {
+        (Socket, Loop, reader) = (socket, loop, (loop, () => { }));
+        receive = () => RunOrClose(Receive);
+    }
 
     public ISocket Socket { get; }
 
@@ -125,6 +129,7 @@ internal sealed class Connection : IDisposable
         }
 
         Socket.Dispose();
+        reader.Loop.Schedule(Frames.ReleaseAll);
         closed.OnNext(reason);
         closed.OnCompleted();
     }
@@ -138,14 +143,14 @@ internal sealed class Connection : IDisposable
         Socket.WhenReadable(reader.Loop, receive);
     }
 
-    private void Receive() => RunOrClose(() =>
+    private void Receive()
     {
         Volatile.Write(ref isWaitingForBytes, false);
         var count = Socket.Read(Frames.GetFreeSpace());
         Frames.Advance(count);
         if (count > 0) reader.OnBytes();
         else WaitForBytes();
-    });
+    }
 
     private bool Enqueue(ReadOnlyMemory<byte> frames, Action? onWritten)
     {

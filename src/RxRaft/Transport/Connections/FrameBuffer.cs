@@ -47,6 +47,14 @@ internal sealed class FrameBuffer
         (isReading, unread) = (false, default);
     }
 
+    /// <summary>Frees all memory. No read may follow.</summary>
+    public void ReleaseAll()
+    {
+        ReleaseTaken();
+        pipe.Writer.Complete();
+        pipe.Reader.Complete();
+    }
+
     /// <exception cref="InvalidFrameException">The frame is longer than the limit.</exception>
     public bool TryTake(int maxFrameBytes, out Frame frame)
     {

@@ -3,6 +3,7 @@ using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
+using System.Runtime.ExceptionServices;
 
 namespace RxRaft.Transport;
 
@@ -45,10 +46,19 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
         waiting.Enqueue(input);
         if (waiting.Count > 1) return;
 
-        while (!timer.IsDisposed && waiting.TryPeek(out var next))
+        try
         {
-            inputs.OnNext(next);
-            waiting.Dequeue();
+            while (!timer.IsDisposed && waiting.TryPeek(out var next))
+            {
+                inputs.OnNext(next);
+                waiting.Dequeue();
+            }
+        }
+        catch (Exception defect)
+        {
+            // The owner of the loop must learn of it. A reader that has called this would only close its connection.
+            Dispose();
+            loop.Schedule(ExceptionDispatchInfo.Capture(defect).Throw);
         }
     }
 

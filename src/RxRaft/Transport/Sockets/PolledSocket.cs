@@ -7,6 +7,7 @@ namespace RxRaft.Transport;
 internal abstract class PolledSocket(Socket socket) : IDisposable
 {
     private volatile bool isClosed;
+    private volatile EventLoop? reading, writing;       // the loops that have last waited for it
 
     public Socket Socket => socket;
 
@@ -17,7 +18,11 @@ internal abstract class PolledSocket(Socket socket) : IDisposable
         if (isClosed) return;
 
         isClosed = true;
-        if (socket.Connected) TryShutdown(SocketShutdown.Both);     // wakes the threads that wait for it
+        if (socket.Connected) TryShutdown(SocketShutdown.Both);
+
+        // Dispose waits for a Select of another thread, and not every system ends that at a shutdown.
+        Wake(reading);
+        Wake(writing);
         socket.Dispose();
     }
 
@@ -37,10 +42,18 @@ internal abstract class PolledSocket(Socket socket) : IDisposable
 
     protected void Wait(IEventLoop loop, SelectMode mode, Action action)
     {
-        if (loop is EventLoop { IsCurrentThread: true, Sleeper: SocketPoller poller }) poller.Add(this, mode, action);
-        else WaitFromOtherThread((EventLoop)loop, mode, action);
+        var waiting = (EventLoop)loop;
+        if (mode == SelectMode.SelectRead) reading = waiting;
+        else writing = waiting;
+
+        if (waiting.IsCurrentThread) ((SocketPoller)waiting.Sleeper).Add(this, mode, action);
+        else WaitFromOtherThread(loop, mode, action);
     }
 
-    private void WaitFromOtherThread(EventLoop loop, SelectMode mode, Action action) =>
-        loop.Schedule(() => ((SocketPoller)loop.Sleeper).Add(this, mode, action));
+    private static void Wake(EventLoop? loop)
+    {
+        if (loop is { IsCurrentThread: false }) loop.Schedule(static () => { });
+    }
+
+    private void WaitFromOtherThread(IEventLoop loop, SelectMode mode, Action action) => loop.Schedule(() => Wait(loop, mode, action));
 }

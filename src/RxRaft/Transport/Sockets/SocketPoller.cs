@@ -7,8 +7,12 @@ namespace RxRaft.Transport;
 /// <summary>Lets an <see cref="EventLoop"/> wait for sockets. Only <see cref="WakeAt"/> is for other threads.</summary>
 internal sealed class SocketPoller : ISleeper
 {
+    /// <summary>Under a flood, the system may drop the datagram that should end a sleep.</summary>
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromSeconds(1);
+
     private readonly List<SocketWait> waits = [];
     private readonly List<Socket> readable = [], writable = [], failed = [];
+    private readonly System.Collections.Generic.HashSet<Socket> selectedForReading = [];
     private readonly Queue<Action> ready = new();
 
     /// <summary>Sends datagrams to itself, because <c>Socket.Select</c> waits only for sockets.</summary>
@@ -35,7 +39,7 @@ internal sealed class SocketPoller : ISleeper
 
     public void Sleep(TimeSpan duration)
     {
-        var hasSelected = TrySelect(duration);
+        var hasSelected = TrySelect(Durations.Min(duration, MaxSleep));
         var kept = 0;
         for (var i = 0; i < waits.Count; i++)
         {
@@ -70,7 +74,9 @@ internal sealed class SocketPoller : ISleeper
         try
         {
             Socket.Select(readable, writable, failed, hasWork ? TimeSpan.Zero : duration);
-            if (readable.Contains(wakeSocket)) wakeSocket.Receive(stackalloc byte[1], SocketFlags.None, out _);
+            selectedForReading.Clear();
+            foreach (var socket in readable) selectedForReading.Add(socket);
+            if (selectedForReading.Contains(wakeSocket)) wakeSocket.Receive(stackalloc byte[1], SocketFlags.None, out _);
             return true;
         }
         catch (Exception failure) when (failure is ObjectDisposedException or SocketException)
@@ -80,7 +86,7 @@ internal sealed class SocketPoller : ISleeper
     }
 
     private bool IsReady(SocketWait wait) => wait.Mode == SelectMode.SelectRead
-        ? readable.Contains(wait.Owner.Socket)
+        ? selectedForReading.Contains(wait.Owner.Socket)
         : writable.Contains(wait.Owner.Socket) || failed.Contains(wait.Owner.Socket);
 
     private readonly record struct SocketWait(PolledSocket Owner, SelectMode Mode, Action Action);

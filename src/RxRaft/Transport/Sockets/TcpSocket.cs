@@ -25,7 +25,11 @@ internal sealed class TcpSocket(Socket socket, IPEndPoint remoteEndPoint) : Poll
         }
     }
 
-    public void Configure() => (Socket.NoDelay, Socket.Blocking) = (true, false);
+    public void Configure()
+    {
+        Socket.Blocking = false;
+        IgnoreEnd(() => Socket.NoDelay = true);
+    }
 
     /// <inheritdoc cref="INetwork.Connect"/>
     public void Connect(IEventLoop loop, Action onConnected, Action<SocketException> onFailed)

@@ -13,8 +13,8 @@ internal sealed class TransportMonitor(Func<MonotonicTime> getTime)
 
     private readonly ISubject<TransportEvent> events = Subject.Synchronize(new Subject<TransportEvent>());
     private readonly ISubject<Seq<Alarm>> alarms = Subject.Synchronize(new BehaviorSubject<Seq<Alarm>>([]));
-    private readonly ISubject<Seq<Input.Receive>> received = new Subject<Seq<Input.Receive>>();     // readers call it concurrently
-    private readonly ISubject<NodeId> refusals = new Subject<NodeId>();
+    private readonly Subject<Seq<Input.Receive>> received = new();     // readers call it concurrently
+    private readonly Subject<NodeId> refusals = new();
     private readonly Lock alarmGate = new();
     private readonly long[] rejections = new long[Enum.GetValues<ConnectionRejectionReason>().Length];
     private Seq<Alarm> activeAlarms;
@@ -83,7 +83,14 @@ internal sealed class TransportMonitor(Func<MonotonicTime> getTime)
     public void Halt(Exception defect)
     {
         Publish(new TransportEvent.OperationFailed("run the connections", $"{defect}"));
-        received.OnError(defect);
+        try
+        {
+            received.OnError(defect);
+        }
+        catch (Exception)
+        {
+            // Rx throws it again for an observer without an error handler. That must not end the process.
+        }
     }
 
     /// <summary>Reports the end of an inbound connection if the other side is to blame for it, and returns whether it is.</summary>
