@@ -22,6 +22,9 @@ internal sealed class RecordStream(ISocket socket) : MemoryStream
     {
         if (openRead is not var (buffer, result)) return false;
 
+        // With a context, SslStream would continue on the pool, and its bytes would wake no reader. Code of the application may leave one.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
         try
         {
             var count = socket.Read(buffer.Span);
@@ -36,6 +39,10 @@ internal sealed class RecordStream(ISocket socket) : MemoryStream
             openRead = null;
             result.SetException(failure);
             return false;
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
         }
     }
 
