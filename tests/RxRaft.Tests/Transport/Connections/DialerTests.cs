@@ -118,7 +118,7 @@ public sealed class DialerTests
         Dial(Name(Nowhere.Address, Host, OtherHost, V6, IPAddress.Parse("fd00::2")));
         network.Run(20);
 
-        peer.Process.OpenSockets.Single().Abort();
+        peer.Process.OpenSockets.Single(socket => socket.LocalEndPoint.Port == Port).Abort();
         network.Run(20);
 
         Assert.Equal(

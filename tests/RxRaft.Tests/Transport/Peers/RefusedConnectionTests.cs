@@ -133,7 +133,7 @@ public sealed class RefusedConnectionTests
 
         int MeasureRedial()
         {
-            peer.Process.OpenSockets.Single().Abort();
+            peer.Process.OpenSockets.Single(socket => socket.LocalEndPoint.Port == Port).Abort();
             network.Run(1);
             return network.RunUntilConnected(node, S2);
         }

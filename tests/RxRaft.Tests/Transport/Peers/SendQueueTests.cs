@@ -81,6 +81,7 @@ public sealed class SendQueueTests : IDisposable
         queue.Enqueue(CreateVote(0));
         queue.Flush();
         for (var term = 1UL; term <= 10_000; term++) queue.Enqueue(CreateVote(term));
+        queue.Flush();
         CompleteWrite();
 
         Assert.InRange(socket.Writes[1].Length, 1, Options.MaxQueuedBytes + Options.MaxFrameBytes);

@@ -7,7 +7,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary>A TCP transport on a loopback port, or on a <see cref="VirtualNetwork"/>. Records all received messages and all events.</summary>
+/// <summary>A TCP transport on a loopback port, or on a <see cref="VirtualNetwork"/>. Records received messages and events.</summary>
 internal sealed class TestTransport : IAsyncDisposable
 {
     /// <summary>Maximum time to wait for something that must happen.</summary>

@@ -68,7 +68,8 @@ public sealed class InboundConnectionTests
 
     [Fact]
     public void Incomplete_frame_times_out() =>
-        AssertRejected(ConnectionRejectionReason.TimedOut, [.. RawClient.EncodeHello(), 9, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 1], after: 1_049);
+        AssertRejected(ConnectionRejectionReason.TimedOut,
+            [.. RawClient.EncodeHello(), 9, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 1], after: 1_049);
 
     [Fact]
     public void Frame_may_take_longer_than_the_timeout_while_its_bytes_keep_arriving()
