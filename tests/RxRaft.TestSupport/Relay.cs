@@ -17,15 +17,19 @@ public sealed class Relay : IDisposable
 
     public Relay(IPEndPoint target)
     {
+        Target = target;
         listener.Start();
         var cancellationToken = stopping.Token;
         _ = Task.Run(async () =>
         {
-            while (true) _ = Forward(await listener.AcceptTcpClientAsync(cancellationToken), target, cancellationToken);
+            while (true) _ = Forward(await listener.AcceptTcpClientAsync(cancellationToken), Target, cancellationToken);
         });
     }
 
     public EndPoint Address => listener.LocalEndpoint;
+
+    /// <summary>A change affects only new connections, as at a load balancer.</summary>
+    public IPEndPoint Target { get; set; }
 
     public int AcceptedConnections => Volatile.Read(ref accepted);
 

@@ -236,37 +236,35 @@ public sealed class RemoteClientTests
         await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", () => leader.ProposeAsync(command, key[..1]));
     }
 
-    /// <summary>The repetition begins first, so it is in time even on a slow machine.</summary>
     [Fact]
-    public async Task Repetition_that_reaches_the_cluster_after_the_lifetime_of_its_key_is_not_applied_again()
+    public void Repetition_that_reaches_the_cluster_after_the_lifetime_of_its_key_is_not_applied_again()
     {
         var lifetime = TimeSpan.FromMilliseconds(200);
-        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { IdempotencyKeyLifetime = lifetime } };
-        await cluster.StartAll().WaitForLeader();
-        var transport = cluster.GetTransport(S1);
+        var cluster = new VirtualServingCluster(1, ProtocolSettings.Paper with { IdempotencyKeyLifetime = lifetime });
+        var transport = cluster.Members[0].Transport;
         var (serve, client) = (transport.Clients.Handler, cluster.Connect());
-        await client.ProposeAsync(new Put("x", ""));
+        cluster.Run(client.ProposeAsync(new Put("x", "")));
         transport.Clients.Handler = null;
         var repetition = cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
-        await client.ProposeAsync(new Append("x", "a"), "key");
-        await WaitForLeaderClock(cluster, 2 * lifetime);
+        cluster.Run(client.ProposeAsync(new Append("x", "a"), "key"));
+        cluster.Run(2 * lifetime);
 
         transport.Clients.Handler = serve;
 
-        Assert.IsType<RequestOutcome.Unknown>((await Assert.ThrowsAsync<RaftRequestException>(() => repetition)).Outcome);
-        Assert.Equal("a", await client.ReadAsync(GetValue, "x"));
+        Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Run(repetition)).Outcome);
+        Assert.Equal("a", cluster.Run(client.ReadAsync(GetValue, "x")));
     }
 
     [Fact]
-    public async Task New_key_is_applied_after_the_cluster_has_forgotten_others()
+    public void New_key_is_applied_after_the_cluster_has_forgotten_others()
     {
         var lifetime = TimeSpan.FromMilliseconds(100);
-        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { IdempotencyKeyLifetime = lifetime } };
-        var client = cluster.StartAll().Connect(options => options with { SilenceTimeout = MaxWait });       // no pings bring the time
-        await client.ProposeAsync(new Append("x", "a"), "old");
-        await WaitForLeaderClock(cluster, 5 * lifetime);
+        var cluster = new VirtualServingCluster(1, ProtocolSettings.Paper with { IdempotencyKeyLifetime = lifetime });
+        var client = cluster.Connect(options => options with { SilenceTimeout = MaxWait });       // no pings bring the time
+        cluster.Run(client.ProposeAsync(new Append("x", "a"), "old"));
+        cluster.Run(5 * lifetime);
 
-        Assert.Equal("a", await client.ProposeAsync(new Append("x", "b"), "new"));
+        Assert.Equal("a", cluster.Run(client.ProposeAsync(new Append("x", "b"), "new")));
     }
 
     [Fact]
@@ -284,20 +282,19 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
-    public async Task Idle_client_opens_a_new_session_before_the_old_one_expires()
+    public void Idle_client_opens_a_new_session_before_the_old_one_expires()
     {
         var lifetime = TimeSpan.FromMilliseconds(100);
-        await using var cluster = new ServingCluster(1) { ConfigureNode = node => node with { SessionLifetime = lifetime } }.StartAll();
+        var cluster = new VirtualServingCluster(1, ProtocolSettings.Paper with { SessionLifetime = lifetime });
         var client = cluster.Connect();
-        await client.ProposeAsync(new Append("x", "a"));
-        var idleSince = Environment.TickCount64;
-        await WaitUntil(() => Environment.TickCount64 - idleSince > lifetime.TotalMilliseconds);
+        cluster.Run(client.ProposeAsync(new Append("x", "a")));
+        cluster.Run(lifetime);
 
-        await client.ProposeAsync(new Append("x", "b"));
+        cluster.Run(client.ProposeAsync(new Append("x", "b")));
 
-        var sessions = cluster[S1].State.Log.EntriesAfter(LogIndex.Zero).Select(entry => entry.Payload).OfType<Payload.Command>();
-        Assert.Equal(2, sessions.Select(command => command.Request.Session).Distinct().Count());
-        Assert.Equal("ab", await client.ReadAsync(GetValue, "x"));
+        var payloads = cluster.Members[0].Node.State.Log.EntriesAfter(LogIndex.Zero).Select(entry => entry.Payload);
+        Assert.Equal(2, payloads.OfType<Payload.Command>().Select(command => command.Request.Session).Distinct().Count());
+        Assert.Equal("ab", cluster.Run(client.ReadAsync(GetValue, "x")));
     }
 
     [Fact]
@@ -346,17 +343,18 @@ public sealed class RemoteClientTests
     }
 
     [Fact]
-    public async Task Without_a_quorum_only_stale_reads_work_and_the_timeout_says_why()
+    public void Without_a_quorum_only_stale_reads_work_and_the_timeout_says_why()
     {
-        await using var cluster = new ServingCluster(2).StartAll();
-        var leader = await cluster.WaitForLeader();
-        await cluster.Connect().ProposeAsync(new Put("x", "1"));
-        await cluster.Stop(cluster.Addresses.Keys.Single(id => id != leader));
+        var cluster = new VirtualServingCluster(2);
+        var client = cluster.Connect(options => options with { RequestTimeout = TimeSpan.FromSeconds(1) });
+        cluster.Run(client.ProposeAsync(new Put("x", "1")));
+        cluster.Members.Single(member => !member.IsLeader).Process.Crash();
 
-        var impatient = cluster.Connect(options => options with { RequestTimeout = TimeSpan.FromSeconds(1) });
-        Assert.Equal("1", (await cluster.Connect().ReadStaleAsync(GetValue, "x")).Result);
-        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => impatient.ReadAsync(GetValue, "x"));
+        Assert.Equal("1", cluster.Run(client.ReadStaleAsync(GetValue, "x")).Result);
+        var read = client.ReadAsync(GetValue, "x");
 
+        Assert.InRange(cluster.RunUntil(() => read.IsCompleted), 1_000, 1_002);
+        var failure = Assert.Throws<RaftRequestException>(() => cluster.Run(read));
         Assert.Contains("refused", Assert.IsType<RequestOutcome.Unknown>(failure.Outcome).TimeoutCause, StringComparison.Ordinal);
     }
 
@@ -527,10 +525,6 @@ public sealed class RemoteClientTests
             options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) });
         return await first.Task.WaitAsync(MaxWait) ?? "connected";
     }
-
-    /// <summary>Waits until the next command would advance the cluster's clock by this time. Remote clients have no virtual time.</summary>
-    private static Task WaitForLeaderClock(ServingCluster cluster, TimeSpan time) =>
-        WaitUntil(() => cluster[S1].State is var state && state.Now - state.LastCommandTime > time);
 
     private static async Task AssertRejected(string error, Task request) => Assert.Contains(
         error, Assert.IsType<RequestOutcome.Rejected>((await Assert.ThrowsAsync<RaftRequestException>(() => request)).Outcome).Reason,
