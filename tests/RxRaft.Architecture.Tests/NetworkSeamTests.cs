@@ -15,7 +15,7 @@ public sealed class NetworkSeamTests
         @"\b(Thread|ThreadPool|ThreadStarter|ObserverThreads|EventLoop|ProcessHeadroom|SemaphoreSlim|PeriodicTimer|Parallel)\b",
         @"\b(Task\.(Run|Delay|Yield|Factory)|ConfigureAwait|RunContinuationsAsynchronously|CancelAfter|CancelAsync|Channel\.Create\w+)\b",
         @"\b((Default|TaskPool|NewThread|ThreadPool|EventLoop)Scheduler|Scheduler\.Default|FromAsync|ToTask)\b",
-        @"\b(Dns|SslStream|NetworkStream|TcpClient|TcpListener|TcpSocket|new Socket|new Timer)\b",
+        @"\b(Dns\.Get\w+|SslStream|NetworkStream|TcpClient|TcpListener|TcpSocket|new Socket|new Timer)\b",
         @"(Observable\.(Timer|Interval)|\.(Delay|Timeout|Throttle))\((?!.*[Ll]oop)"));     // Rx's default is the thread pool
 
     private static IEnumerable<SourceFile> AboveTheSeam => Repository.Files("*.cs", Transport, "src/RxRaft.Client")

@@ -114,7 +114,8 @@ internal sealed class ClientConnection : IDisposable
         hasQueuedCommands |= request.Command is not null;
         if (request.Command is { } command) CloseOnFailure(handler.EnqueueAsync(command, client, In(commandReplies), ended.Token));
         else if (request.Read is { } query) arrivedReads.Add((In(readReplies), query));
-        else if (request is not { Observe: null, Subscribe: null }) CloseOnFailure(subscriptions.AddAsync(request, In(replies), ended.Token));
+        else if (request is not { Observe: null, Subscribe: null })
+            CloseOnFailure(subscriptions.AddAsync(request, In(replies), ended.Token));
         else CloseOnFailure(AnswerAsync(request, In(request.ReadStale is null ? replies : readReplies)));
 
         ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost);

@@ -17,7 +17,8 @@ namespace RxRaft;
 /// <param name="sleeper">Where the thread waits; by default for a signal. The loop disposes of it.</param>
 internal sealed class EventLoop(string name, ISleeper? sleeper = null) : LocalScheduler, IEventLoop
 {
-    private static readonly TimeSpan Awake = TimeSpan.MinValue, MaxSleep = TimeSpan.FromMinutes(30), TimeSlice = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan Awake = TimeSpan.MinValue, MaxSleep = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan TimeSlice = TimeSpan.FromMilliseconds(2);
     private static readonly IStopwatch ProcessClock = NodeClock.Start(ImmediateScheduler.Instance);
 
     private readonly Lock gate = new();

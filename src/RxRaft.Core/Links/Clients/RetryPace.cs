@@ -6,7 +6,7 @@ internal static class RetryPace
     public static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(250));
 
     /// <param name="failures">The number of attempts that have failed, at least 1.</param>
-    /// <param name="routeAge">The attempt may have failed because of the change that has led to this route. Then the pause is short.</param>
+    /// <param name="routeAge">The attempt may have failed because of the change that led to this route. Then the pause is short.</param>
     /// <param name="timeLeft">The time until the deadline of the request.</param>
     /// <param name="random">The source of the jitter.</param>
     public static TimeSpan GetPause(int failures, TimeSpan routeAge, TimeSpan timeLeft, Randomness random)

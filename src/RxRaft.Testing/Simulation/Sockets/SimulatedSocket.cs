@@ -165,7 +165,8 @@ internal sealed class SimulatedSocket : ISocket
         }
 
         listener?.Add(other = new(listener.Process, RemoteEndPoint, LocalEndPoint) { other = this });
-        Scheduler.Schedule(inward.Latency + (listener is null ? World.RefusalDelay : TimeSpan.Zero), () => onAnswered(listener is not null));
+        var delay = inward.Latency + (listener is null ? World.RefusalDelay : TimeSpan.Zero);
+        Scheduler.Schedule(delay, () => onAnswered(listener is not null));
     }
 
     /// <summary>The keep-alive of TCP: two probes without an answer end the connection.</summary>

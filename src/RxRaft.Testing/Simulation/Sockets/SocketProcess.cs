@@ -47,7 +47,7 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
     /// <summary>Ends the process. Its host closes its sockets.</summary>
     public void Crash() => End(socket => socket.Dispose());
 
-    /// <summary>Ends the process without a word, which leaves its connections half open. The host answers later bytes with resets.</summary>
+    /// <summary>Ends the process silently, which leaves its connections half open. The host answers later bytes with resets.</summary>
     public void PowerOff() => End(socket => socket.Vanish());
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => Workers.Run(continuation.Execute);

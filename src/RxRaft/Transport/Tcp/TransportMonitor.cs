@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -7,6 +8,7 @@ using System.Threading;
 namespace RxRaft.Transport;
 
 /// <summary>The outputs of a transport: its messages, hints, counters, and a limited number of events. Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The subjects hold no resource, and readers may call them after the end.")]
 internal sealed class TransportMonitor(Func<MonotonicTime> getTime)
 {
     private const int MaxEventsPerSecond = 100;
