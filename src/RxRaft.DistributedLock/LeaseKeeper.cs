@@ -195,6 +195,13 @@ internal sealed class LeaseKeeper : IDisposable
         subscription.Disposable = connection.Grants.Subscribe(OnGrants, _ => StopObserving(), StopObserving);
     }
 
+    /// <summary>In virtual time the callbacks run at once, because another thread would leave that time.</summary>
+    private void CancelLost(CancellationTokenSource[] sources)
+    {
+        if (scheduler is LocalScheduler) LeaseScheduler.CancelLostLeases(sources);
+        else System.Array.ForEach(sources, source => source.Cancel());
+    }
+
     private void StopObserving()
     {
         lock (gate) (isObserving, observation.Disposable) = (false, null);
@@ -231,7 +238,7 @@ internal sealed class LeaseKeeper : IDisposable
                 if (leases.Remove(number, out var lease)) ended.Add(lease);
         }
 
-        LeaseScheduler.CancelLostLeases([.. ended.Where(lease => lease.IsHeld).Select(lease => lease.Lost)]);
+        CancelLost([.. ended.Where(lease => lease.IsHeld).Select(lease => lease.Lost)]);
         foreach (var lease in ended)
         {
             lease.WaitEnded.TrySetResult(false);
