@@ -64,6 +64,9 @@ internal sealed class SimulatedSocket : ISocket
 
     private int Room => (int)Math.Max(0, World.BufferBytes - (BytesSent - other!.BytesReceived));
 
+    /// <summary>A writer waits for this. Otherwise partial reads would shrink all segments to single bytes (RFC 1122, 4.2.3.4).</summary>
+    private bool HasRoomForPacket => Room >= Math.Min(1_460, World.BufferBytes);
+
     /// <param name="onAnswered">Gets whether the connection was accepted.</param>
     public void Connect(Action<bool> onAnswered) => Scheduler.Schedule(outward.Latency, () => Knock(onAnswered, FirstConnectRetry));
 
@@ -89,7 +92,7 @@ internal sealed class SimulatedSocket : ISocket
         }
 
         BytesReceived += count;
-        if (count > 0) other!.writer.Wake();
+        if (count > 0 && other!.HasRoomForPacket) other.writer.Wake();
         return count;
     }
 
@@ -103,12 +106,13 @@ internal sealed class SimulatedSocket : ISocket
         for (var offset = 0; offset < count; offset += segmentBytes)
             Send(SegmentKind.Data, bytes[offset..Math.Min(count, offset + segmentBytes)].ToArray());
         BytesSent += count;
+        World.OnWritten?.Invoke(this, bytes[..count]);
         return count;
     }
 
     public void WhenReadable(IEventLoop loop, Action action) => reader.Wait(loop, action, HasFailed || HasUnreadBytes || hasReceivedEnd);
 
-    public void WhenWritable(IEventLoop loop, Action action) => writer.Wait(loop, action, HasFailed || hasSentEnd || Room > 0);
+    public void WhenWritable(IEventLoop loop, Action action) => writer.Wait(loop, action, HasFailed || hasSentEnd || HasRoomForPacket);
 
     public void EndWriting()
     {

@@ -34,6 +34,9 @@ internal sealed class SimulatedSockets(IScheduler scheduler, ulong seed)
     /// <summary>The sockets that are not closed, oldest first.</summary>
     public List<SimulatedSocket> OpenSockets { get; } = [];
 
+    /// <summary>Called with the bytes that a socket has taken.</summary>
+    public Action<SimulatedSocket, ReadOnlySpan<byte>>? OnWritten { get; set; }
+
     internal Dictionary<IPEndPoint, SimulatedListener> Listeners { get; } = [];
 
     /// <summary>Starts a process, which is an <c>INetwork</c>.</summary>

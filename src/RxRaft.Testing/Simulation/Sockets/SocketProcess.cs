@@ -36,6 +36,9 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
     /// <summary>Called with the target of each attempt to connect.</summary>
     public Action<IPEndPoint>? OnConnecting { get; set; }
 
+    /// <summary>Says what the process will soon run out of; null if it has enough.</summary>
+    public string? Shortage { get; set; }
+
     public int ProcessorCount => 2;
 
     public ObserverScheduler Workers => field ??= new VirtualWorkers(this);
@@ -54,7 +57,7 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
 
     public Randomness CreateRandomness() => new(world.DrawBits());
 
-    public string? FindShortage(Headroom reserve) => null;
+    public string? FindShortage(Headroom reserve) => Shortage;
 
     /// <remarks>A defect is not reported to the owner, but fails the test.</remarks>
     public IEventLoop StartLoop(string name, Action<Exception> onFailure)
@@ -118,6 +121,8 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
     private sealed class VirtualWorkers(SocketProcess process) : ObserverScheduler
     {
         public override bool IsConcurrent => false;
+
+        public override long TickCount => (long)process.clock.Elapsed.TotalMilliseconds;
 
         public override void Run(Action action) => process.scheduler.Schedule(() =>
         {
