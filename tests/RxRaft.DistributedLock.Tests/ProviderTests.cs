@@ -1,7 +1,9 @@
 using System.Linq;
+using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.Logging.Abstractions;
 using static RxRaft.DistributedLock.SimulatedLocks;
 
 namespace RxRaft.DistributedLock;
@@ -133,17 +135,16 @@ public sealed class ProviderTests
     [Fact]
     public void Callback_of_a_lost_handle_does_not_need_the_thread_pool()
     {
-        using var group = new SimulatedLocks();
+        using var locks = CreateInRealTime();
         using var called = new SemaphoreSlim(0);
-        var (process, usesPool) = (group.AddProcess(), true);
-        group.Await(process.Acquire()).HandleLostToken.Register(() =>
+        var usesPool = true;
+        locks.CreateLock("a").Acquire().HandleLostToken.Register(() =>
         {
             usesPool = Thread.CurrentThread.IsThreadPoolThread;
             called.Release();
         });
 
-        process.LosesCommands = true;
-        group.RunFor(Expiry);
+        ThreadPool.QueueUserWorkItem(_ => locks.Dispose());
 
         Assert.True(called.Wait(TimeSpan.FromMinutes(2)));
         Assert.False(usesPool);
@@ -152,13 +153,13 @@ public sealed class ProviderTests
     [Fact]
     public void Callback_that_blocks_or_throws_does_not_delay_the_loss_of_other_locks()
     {
-        using var group = new SimulatedLocks();
-        var (process, unblocked) = (group.AddProcess(), new TaskCompletionSource());
-        var tokens = "abc".Select(name => group.Await(process.Acquire($"{name}")).HandleLostToken).ToList();
+        using var locks = CreateInRealTime();
+        var unblocked = new TaskCompletionSource();
+        var tokens = "abc".Select(name => locks.CreateLock($"{name}").Acquire().HandleLostToken).ToList();
         tokens[0].Register(() => throw new InvalidOperationException());
         tokens[1].Register(unblocked.Task.Wait);
 
-        process.Locks.Dispose();
+        locks.Dispose();
 
         Assert.All(tokens, token => Assert.True(token.IsCancellationRequested));
         unblocked.SetResult();
@@ -206,13 +207,26 @@ public sealed class ProviderTests
     [Fact]
     public void Invalid_arguments_are_refused_at_once()
     {
-        using var group = new SimulatedLocks();
-        var locks = group.AddProcess().Locks;
+        using var locks = CreateInRealTime();
 
         Assert.Throws<ArgumentNullException>(() => locks.CreateLock(null!));
         Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateSemaphore("a", 0));
         Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateLock("a").TryAcquire(Seconds(-1)));
         Assert.ThrowsAny<OperationCanceledException>(() => locks.CreateLock("a").Acquire(cancellationToken: new(canceled: true)));
+    }
+
+    /// <summary>For rules about threads, which virtual time does not have. Its group grants everything at once.</summary>
+    private static RaftLockProvider CreateInRealTime()
+    {
+        var timers = new LeaseScheduler("test");
+        var granted = Task.FromResult<LockResult>(new LockResult.Granted(1));
+        var connection = new LockConnection(Guid.Empty, (_, _) => granted, Observable.Never<Grant[]>());
+        var metrics = new LockMetrics("test", meterFactory: null, NullLoggerFactory.Instance);
+        return new(new(connection, TimeSpan.FromDays(1), clockDriftBound: 0.05, timers, metrics), () =>
+        {
+            timers.Dispose();
+            return default;
+        });
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
