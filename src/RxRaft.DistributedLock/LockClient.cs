@@ -15,7 +15,12 @@ internal sealed class LockClient(
     private readonly CancellationTokenSource disposed = new();
     private readonly SharedTimeout releaseTimeout = new(expiry, scheduler);
 
-    public static T Wait<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();
+    /// <summary>False in virtual time, which stands still while a thread waits.</summary>
+    public bool CanBlock => scheduler is LocalScheduler;
+
+    public T Wait<T>(Func<ValueTask<T>> attempt) => CanBlock
+        ? attempt().AsTask().GetAwaiter().GetResult()
+        : throw new NotSupportedException("Virtual time stands still while a thread waits for a lock: use the method that ends in Async");
 
     public static async ValueTask<IDistributedSynchronizationHandle?> ToInterface(ValueTask<RaftLockHandle?> attempt) =>
         await attempt.ConfigureAwait(false);

@@ -23,7 +23,7 @@ public abstract class RaftLockBase
     /// </exception>
     /// <exception cref="ObjectDisposedException">The provider was disposed.</exception>
     public RaftLockHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        LockClient.Wait(TryAcquireAsync(timeout, cancellationToken));
+        client.Wait(() => TryAcquireAsync(timeout, cancellationToken));
 
     /// <inheritdoc cref="TryAcquire"/>
     public ValueTask<RaftLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -35,7 +35,7 @@ public abstract class RaftLockBase
     /// <exception cref="TimeoutException">It was not free in time.</exception>
     /// <inheritdoc cref="TryAcquire" path="/exception"/>
     public RaftLockHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        LockClient.Wait(AcquireAsync(timeout, cancellationToken));
+        client.Wait(() => AcquireAsync(timeout, cancellationToken));
 
     /// <inheritdoc cref="Acquire"/>
     public ValueTask<RaftLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>

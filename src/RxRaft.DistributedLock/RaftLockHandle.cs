@@ -45,7 +45,8 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     public void Dispose()
     {
         GC.SuppressFinalize(this);
-        ReleaseAsync().GetAwaiter().GetResult();
+        var release = ReleaseAsync();
+        if (client.CanBlock) release.GetAwaiter().GetResult();
     }
 
     /// <summary>Releases the lock, and waits for the group at most for the expiry. Never fails; further calls do nothing.</summary>

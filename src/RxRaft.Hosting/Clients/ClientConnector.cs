@@ -15,12 +15,13 @@ internal static class ClientConnector
         IServiceProvider services, RemoteClientOptions options, ClientVersion version, bool logsCertificateProblems)
     {
         var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
-        var logged = options with
+        var hosted = options with
         {
+            Network = services.GetRequiredService<IProcessEnvironment>().Network,
             OnConnectionChanged = LogChange,
             OnCertificateProblem = logsCertificateProblems ? problem => logger.ClientCertificateProblem(options.Cluster, problem) : null,
         };
-        return new(logged, version);
+        return new(hosted, version);
 
         void LogChange(ConnectionChange change)
         {

@@ -28,6 +28,9 @@ internal static class ClientRegistration
     {
         Add(services, provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>());
         services.AddSingleton(provider => new RemoteClient<TState, TCommand, TResult>(connect(provider), stateMachine));
+        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
+        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
     }
 
     /// <summary>Implements <c>AddRaftClient</c>.</summary>
@@ -39,8 +42,6 @@ internal static class ClientRegistration
         AddRemote(services, stateMachine, Connect);
         services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
         services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, stateMachine.GetType().Name));
-        services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
 
         RequestSender Connect(IServiceProvider provider)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Linq;
+using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,6 +24,8 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
 
     private readonly RaftGroupOptions options;
     private readonly ResolvedGroupOptions resolved;
+    private readonly INetwork network;
+    private readonly Lazy<IScheduler> leaseScheduler;
     private readonly ILogger logger;
     private readonly ServiceProvider? nodeServices;
     private readonly Lazy<RequestSender> sender;
@@ -37,6 +40,10 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         string key, RaftGroupOptions options, ClientVersion version, IServiceProvider application, Action<IServiceCollection> addNode)
     {
         (Key, this.options, resolved) = (key, options, ResolvedGroupOptions.Resolve(options).SuccessToSeq().Head);
+        var environment = application.GetRequiredService<IProcessEnvironment>();
+        network = environment.Network;
+        ClientId = environment.CreateId();
+        leaseScheduler = new(() => environment.CreateLeaseScheduler($"RxRaft {key}"));
         var loggerFactory = application.GetRequiredService<ILoggerFactory>();
         logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
         sender = new(() => ClientConnector.Connect(application, resolved.Client, version, logsCertificateProblems: resolved.Node is null));
@@ -48,6 +55,7 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
             .AddSingleton(application.GetRequiredService<IHostApplicationLifetime>())
             .AddSingleton(Options.Create(node));
         addNode(services);
+        environment.PrepareGroupNode(services, node);
         nodeServices = services.BuildServiceProvider();
     }
 
@@ -56,6 +64,16 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
 
     /// <summary>The services of <c>AddRaft</c>, among them the <see cref="RaftNode"/>; null unless this process is a voter.</summary>
     public IServiceProvider? NodeServices => nodeServices;
+
+    /// <summary>A random id for this process in the library's commands, new at every start. In a simulation, the seed repeats it.</summary>
+    public Guid ClientId { get; }
+
+    /// <summary>The clock and the timers for leases that the library holds. It ends with the group.</summary>
+    /// <remarks>
+    /// A <see cref="RxRaft.LeaseScheduler"/>, whatever scheduler the application has registered. In a simulation it is the virtual time of
+    /// this process.
+    /// </remarks>
+    public IScheduler LeaseScheduler => leaseScheduler.Value;
 
     /// <summary>Connects at its first use.</summary>
     internal RequestSender Sender => sender.Value;
@@ -95,6 +113,7 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
 
     async ValueTask IAsyncDisposable.DisposeAsync()
     {
+        if (leaseScheduler.IsValueCreated) (LeaseScheduler as IDisposable)?.Dispose();
         if (sender.IsValueCreated) await Sender.DisposeAsync().ConfigureAwait(false);
         if (nodeServices is not null) await nodeServices.DisposeAsync().ConfigureAwait(false);
     }
@@ -103,7 +122,7 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
     private async Task RequireUnusedNameAsync(RaftOptions node, CancellationToken cancellationToken)
     {
         var address = options.Voters.Values.First(voter => voter.Name.Equals(options.Name, StringComparison.OrdinalIgnoreCase)).Address;
-        var (network, hello) = (resolved.Client.Network, NodeLink.CreateHello(resolved.Client.ClusterId, ClientVersion.Unknown));
+        var hello = NodeLink.CreateHello(resolved.Client.ClusterId, ClientVersion.Unknown);
         using var tls = network.StartTls(resolved.Client.TlsSetup);
         var probe = network.ConnectOnceAsync<WelcomedConnection>(
             PeerAddress.Parse(address)!, ProbeTimeout, dialed => OutboundHandshake.Begin(dialed, hello, tls), cancellationToken);
