@@ -1,3 +1,4 @@
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using Medallion.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -31,7 +32,13 @@ public sealed class RaftLockProvider
         if (lockOptions.FindProblems().FirstOrDefault() is { } problem) throw new ArgumentException(problem);
 
         var remote = RemoteClient.Connect(options, LockStateMachine.Instance);
-        return Create(remote, lockOptions, new(options.Cluster, meterFactory: null, NullLoggerFactory.Instance), ownsRemote: true);
+        var metrics = new LockMetrics(options.Cluster, meterFactory: null, NullLoggerFactory.Instance);
+        var timers = new LeaseScheduler("RxRaft locks");
+        return Create(remote, lockOptions, metrics, Guid.NewGuid(), timers, () =>
+        {
+            timers.Dispose();
+            return remote.DisposeAsync();
+        });
     }
 
     /// <summary>Creates a lock. That costs nothing: the group knows a lock only while it has holders or waiters.</summary>
@@ -68,18 +75,13 @@ public sealed class RaftLockProvider
     IDistributedSemaphore IDistributedSemaphoreProvider.CreateSemaphore(string name, int maxCount) => CreateSemaphore(name, maxCount);
 
     internal static RaftLockProvider Create(
-        RemoteClient<LockTable, LockCommand, LockResult> remote, RaftLockOptions options, LockMetrics metrics, bool ownsRemote)
+        RemoteClient<LockTable, LockCommand, LockResult> remote, RaftLockOptions options, LockMetrics metrics, Guid id, IScheduler timers,
+        Func<ValueTask> disposeResources)
     {
-        var id = Guid.NewGuid();
         var grants = remote.Observe(LockStateMachine.Grants, id).Select(value => value.Result);
         var connection = new LockConnection(id, remote.ProposeAsync, grants);
-        var timers = new LeaseScheduler("RxRaft locks");
         var client = new LockClient(connection, options.Expiry, options.Settings.ClockDriftBound, timers, metrics);
         remote.CheckClusterIdentity = client.CheckIdentity;
-        return new(client, () =>
-        {
-            timers.Dispose();
-            return ownsRemote ? remote.DisposeAsync() : default;
-        });
+        return new(client, disposeResources);
     }
 }

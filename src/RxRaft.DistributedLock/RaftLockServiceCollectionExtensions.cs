@@ -40,18 +40,24 @@ public static class RaftLockServiceCollectionExtensions
             .AddSingleton<IValidateOptions<RaftLockOptions>, Validator>()
             .AddSingleton(provider => new LockMetrics(
                 GetOptions(provider).Cluster, provider.GetRequiredService<IMeterFactory>(), provider.GetRequiredService<ILoggerFactory>()))
-            .AddSingleton(provider => RaftLockProvider.Create(
-                provider.GetRequiredService<RemoteClient<LockTable, LockCommand, LockResult>>(), GetOptions(provider),
-                provider.GetRequiredService<LockMetrics>(), ownsRemote: false))
+            .AddSingleton(CreateProvider)
             .AddSingleton<IDistributedLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
             .AddSingleton<IDistributedReaderWriterLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
             .AddSingleton<IDistributedSemaphoreProvider>(provider => provider.GetRequiredService<RaftLockProvider>());
     }
 
+    private static RaftLockProvider CreateProvider(IServiceProvider provider)
+    {
+        var group = provider.GetRequiredKeyedService<RaftGroup>(Key);
+        return RaftLockProvider.Create(
+            provider.GetRequiredService<RemoteClient<LockTable, LockCommand, LockResult>>(), GetOptions(provider),
+            provider.GetRequiredService<LockMetrics>(), group.ClientId, group.LeaseScheduler, disposeResources: () => default);
+    }
+
     private static RaftLockOptions GetOptions(IServiceProvider provider) => provider.GetRequiredService<IOptions<RaftLockOptions>>().Value;
 
     /// <summary>Adds the services that only voters have.</summary>
-    internal static void AddToNode(RaftBuilder node, LockMetrics metrics)
+    private static void AddToNode(RaftBuilder node, LockMetrics metrics)
     {
         node.Services.AddSingleton(metrics).AddHostedService<MetricsService>();
         node.ServeClients(LockStateMachine.Grants);

@@ -1,24 +1,53 @@
+using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Testing;
 
-/// <summary>The hosts of one cluster, through all their restarts.</summary>
+/// <summary>The hosts of the nodes and the clients of one cluster, through all their restarts.</summary>
 internal sealed class SimulatedHosts(SimulatedCluster cluster, Action<NodeId, IServiceCollection> register, bool failOnExceptions)
     : INodeHosts
 {
-    private readonly CooperativeExecutor executor =
+    private readonly List<SimulatedApplication> applications = [];
+    private bool isDisposed;
+
+    public SimulatedCluster Cluster => cluster;
+
+    public bool FailsOnExceptions => failOnExceptions;
+
+    public ClientNetwork Network { get; } = new(cluster);
+
+    public CooperativeExecutor Executor { get; } =
         new((property, detail, cause) => new PropertyViolationException(property, detail, cluster.Now, cluster.Seed, cause));
 
-    /// <summary>All hosts, including the dead ones, so that no finalizer runs their code during the test.</summary>
-    private readonly List<SimulatedHost> hosts = [];
-
-    public INodeHost Create(SimulatedNode node)
+    /// <exception cref="InvalidOperationException">The cluster has no services.</exception>
+    /// <exception cref="ObjectDisposedException">The cluster was disposed.</exception>
+    public static SimulatedHosts Of(SimulatedCluster cluster)
     {
-        hosts.Add(new(cluster, node, executor, register, failOnExceptions));
-        return hosts[^1];
+        ArgumentNullException.ThrowIfNull(cluster);
+        var hosts = (SimulatedHosts?)cluster.Hosts
+            ?? throw new InvalidOperationException("The cluster has no services: create it from options.WithServices(...)");
+        ObjectDisposedException.ThrowIf(hosts.isDisposed, cluster);
+        return hosts;
     }
 
-    public void Settle() => executor.Settle();
+    public INodeHost Create(SimulatedNode node) => new SimulatedHost(this, node, register);
 
-    public void Dispose() => executor.Dispose();
+    /// <summary>Creates an application. It is kept also when it is dead, so that no finalizer runs its code during the test.</summary>
+    public SimulatedApplication AddApplication(
+        SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused, Action<IServiceCollection> addServices)
+    {
+        applications.Add(new(this, deployment, clock, isPaused, addServices));
+        return applications[^1];
+    }
+
+    public void OnKilled(NodeId node) => Network.SetPower($"{node}", isOn: true);
+
+    public void Settle() => Executor.Settle();
+
+    public void Dispose()
+    {
+        isDisposed = true;
+        foreach (var application in applications.Where(application => !application.Process.HasEnded)) application.Dispose();
+        Executor.Dispose();
+    }
 }

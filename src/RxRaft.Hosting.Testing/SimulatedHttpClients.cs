@@ -60,7 +60,7 @@ internal sealed class SimulatedHttpClients(VirtualProcess process) : IPostConfig
 
         private HttpRequestException Refuse(HttpRequestMessage request)
         {
-            var message = $"{process.Node} has tried to send a real HTTP request to {request.RequestUri?.Host}. "
+            var message = $"{process.Name} has tried to send a real HTTP request to {request.RequestUri?.Host}. "
                 + "Give its client a fake with ConfigurePrimaryHttpMessageHandler";
             process.Executor.Fail(CooperativeExecutor.VirtualTime, message);
             return new(message);

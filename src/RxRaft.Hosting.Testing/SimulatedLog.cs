@@ -24,12 +24,12 @@ internal sealed class SimulatedLog(SimulatedCluster cluster, VirtualProcess proc
         var isOfHost = category == LogMessages.HostingCategory || category.StartsWith(HostCategory, StringComparison.Ordinal);
         var isFailure = level >= LogLevel.Error || eventId.Name == nameof(LogMessages.ObserverFailed);
         if (isOfHost && isFailure && exception is not null) Fail($"{message}. {exception.Message}", exception);
-        cluster.PublishEvent(new SimulationEvent.Logged(cluster.Now, process.Node, $"{level}", category, message, exception));
+        cluster.PublishEvent(new SimulationEvent.Logged(cluster.Now, process.Name, $"{level}", category, message, exception));
     }
 
     private void Fail(string message, Exception? exception)
     {
-        if (failOnExceptions) process.Executor.Fail(VirtualProcess.ServiceHealth, $"{process.Node}: {message}", exception);
+        if (failOnExceptions) process.Executor.Fail(VirtualProcess.ServiceHealth, $"{process.Name}: {message}", exception);
     }
 
     private sealed class Logger(SimulatedLog log, string category) : ILogger

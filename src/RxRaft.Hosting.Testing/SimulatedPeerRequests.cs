@@ -17,15 +17,12 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
     public SimulatedPeerRequests(SimulatedCluster cluster, NodeId self, SimulatedHost host, IObservable<Unit> processEnded)
     {
         (this.cluster, this.self, this.host) = (cluster, self, host);
-        Addresses = cluster.Nodes.ToDictionary(node => node, GetAddress);
+        Addresses = cluster.Nodes.ToDictionary(node => node, ClientNetwork.GetAddress);
         cluster.Events.OfType<SimulationEvent.Delivered>().Where(delivery => delivery.To == self).TakeUntil(processEnded)
             .Subscribe(delivery => lastMessages[delivery.From] = delivery.At);
     }
 
     public IReadOnlyDictionary<NodeId, string> Addresses { get; }
-
-    /// <summary>Returns an address that is valid, and is never connected to.</summary>
-    public static string GetAddress(NodeId node) => $"s{node.Value}.invalid:7000";
 
     public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => this.reply = reply;
 
@@ -49,6 +46,6 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
 
     private void Send(SimulatedPeerRequests to, Action receive) => cluster.Schedule(cluster.Network.Faults.MaxLatency, () =>
     {
-        if (cluster.Network.IsLinkUp(self, to.self)) to.host.Post(_ => receive());
+        if (cluster.Network.IsLinkUp(self, to.self)) to.host.Application.Post(_ => receive());
     });
 }

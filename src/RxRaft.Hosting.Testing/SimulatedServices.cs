@@ -1,6 +1,5 @@
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 
 namespace RxRaft.Testing;
@@ -14,9 +13,9 @@ public static class SimulatedServices
     /// of a real node, <see cref="ProtocolSettings.Default"/>. The <see cref="RaftOptions"/> of the registration override them.
     /// </param>
     /// <param name="register">
-    /// Adds the services of a node, as in production. It must call <c>AddRaft</c>. Called for every start, with a new collection. The
-    /// simulation sets the id, the addresses, the storage, TLS and the journal, and replaces <see cref="TimeProvider"/> and
-    /// <see cref="IScheduler"/>.
+    /// Adds the services of a node, as in production. It must call <c>AddRaft</c>, or add a group as <c>AddRxRaftLocks</c> does. Called
+    /// for every start, with a new collection. The simulation sets the id, the addresses, the storage, TLS and the journal, and replaces
+    /// <see cref="TimeProvider"/> and <see cref="IScheduler"/>.
     /// </param>
     /// <param name="failOnExceptions">
     /// Whether the test fails if a hosted service, a leader service or an observer of the node throws. If not, the exception is logged and
@@ -49,7 +48,7 @@ public static class SimulatedServices
     public static T Invoke<T>(this SimulatedCluster cluster, NodeId node, Func<IServiceProvider, T> call)
     {
         ArgumentNullException.ThrowIfNull(call);
-        return GetHost(cluster, node).Invoke(call);
+        return GetApplication(cluster, node).Invoke(call);
     }
 
     /// <summary>Calls services of a running node now, without a result.</summary>
@@ -67,15 +66,10 @@ public static class SimulatedServices
     /// <summary>Begins the graceful shutdown of a node's host, as SIGTERM does. A leader first transfers its leadership.</summary>
     /// <remarks>It takes virtual time: the host is disposed when <see cref="SimulatedCluster.IsRunning"/> is false.</remarks>
     /// <exception cref="InvalidOperationException">The cluster has no services, or the node is not running.</exception>
-    public static void Stop(this SimulatedCluster cluster, NodeId node) => GetHost(cluster, node).Post(services =>
-        services.GetRequiredService<IHostApplicationLifetime>().StopApplication());
+    public static void Stop(this SimulatedCluster cluster, NodeId node) => GetApplication(cluster, node).Stop();
 
-    private static SimulatedHost GetHost(SimulatedCluster cluster, NodeId node)
-    {
-        ArgumentNullException.ThrowIfNull(cluster);
-        if (cluster.Hosts is null)
-            throw new InvalidOperationException($"The cluster has no services: create it from options.{nameof(WithServices)}(...)");
-
-        return (SimulatedHost?)cluster.GetHost(node) ?? throw new InvalidOperationException($"{node} is not running");
-    }
+    private static SimulatedApplication GetApplication(SimulatedCluster cluster, NodeId node) =>
+        SimulatedHosts.Of(cluster).Cluster.GetHost(node) is SimulatedHost host
+            ? host.Application
+            : throw new InvalidOperationException($"{node} is not running");
 }

@@ -22,4 +22,5 @@ internal interface INodeEnvironment
 /// <summary>What a host has opened for its node.</summary>
 /// <param name="Journal">Records the inputs of the node; null if recording is off.</param>
 /// <param name="CloseAsync">Closes the journal, the transport and the storage. May block.</param>
-internal sealed record NodeResources(IStorage Storage, ITransport Transport, IPeerRequests Peers, Journal? Journal, Func<Task> CloseAsync);
+internal sealed record NodeResources(
+    IStorage Storage, ITransport Transport, IPeerRequests Peers, ClientAdmission Clients, Journal? Journal, Func<Task> CloseAsync);

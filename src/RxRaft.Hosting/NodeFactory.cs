@@ -31,7 +31,7 @@ internal sealed class NodeFactory(
             log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.TransportCategory)));
 
         var resources = environment.Open(options, resolved, eventLogger);
-        if (resources.Transport is TcpTransport tcp) tcp.Clients.IsHandlerPromised = willServeClients;
+        resources.Clients.IsHandlerPromised = willServeClients;
 
         RaftNode? node = null;
         try

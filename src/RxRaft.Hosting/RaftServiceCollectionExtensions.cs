@@ -204,10 +204,8 @@ public static class RaftServiceCollectionExtensions
             provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value));
         builder.StartServing = (host, queries) =>
         {
-            // A simulated node has no port, so no client could connect.
             var node = (RaftNode<TState, TCommand, TResult>)host.Node;
-            if (host.Resources.Transport is TcpTransport tcp) node.ServeClients(tcp, queries);
-            else node.Queries.Offer(queries);
+            node.ServeClients(host.Resources.Clients, () => host.Resources.Peers.Addresses, queries);
         };
         return builder;
     }

@@ -28,7 +28,8 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
             var identity  = (storage as FileStorage)?.RecoveredIdentity ?? ClusterIdentity.None;
             var transport = TcpTransport.Start(
                 resolved.Transport with { OnEvent = eventLogger.LogTransportEvent, GetClusterIdentity = () => identity });
-            return new(storage, transport, new TcpPeerRequests(transport), journal, () => CloseAsync(journal, transport, closeStorage));
+            var peers = new TcpPeerRequests(transport);
+            return new(storage, transport, peers, transport.Clients, journal, () => CloseAsync(journal, transport, closeStorage));
         }
         catch (Exception)
         {

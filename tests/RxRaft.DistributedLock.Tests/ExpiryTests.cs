@@ -1,6 +1,4 @@
 using System.Linq;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Reactive.Testing;
 
 namespace RxRaft.DistributedLock;
@@ -11,9 +9,7 @@ public sealed class ExpiryTests
     [Fact]
     public void Next_leader_frees_a_lock_that_expires_after_the_first_was_killed()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
-            RaftLockServiceCollectionExtensions.AddToNode(
-                services.AddRaft(_ => { }, LockStateMachine.Instance), new("test", meterFactory: null, NullLoggerFactory.Instance)));
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services.AddRxRaftLocks(_ => { }));
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
         var leader = cluster.Leader.Single();
@@ -28,14 +24,5 @@ public sealed class ExpiryTests
         Assert.Single(follower.ReadStale().State.Requests);
         cluster.RunFor(TimeSpan.FromSeconds(3));
         Assert.Empty(follower.ReadStale().State.Requests);
-    }
-
-    [Fact]
-    public void Simulation_explains_that_it_cannot_run_the_client_of_the_locks()
-    {
-        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) => services.AddRxRaftLocks(_ => { }));
-        using var cluster = new SimulatedCluster(options, new TestScheduler());
-
-        Assert.Contains("register a fake", Assert.Throws<NotSupportedException>(cluster.Start).Message);
     }
 }

@@ -19,9 +19,17 @@ public static class ClientServing
         ArgumentNullException.ThrowIfNull(queries);
         if (transport.NodeId != node.Id) throw new ArgumentException($"The transport is that of {transport.NodeId}, not of {node.Id}");
 
+        node.ServeClients(transport.Clients, () => transport.PeerAddresses, queries);
+    }
+
+    /// <summary>Serves the clients of a port. That of a simulated node has no peers, so the members' addresses come separately.</summary>
+    internal static void ServeClients<TState, TCommand, TResult>(
+        this RaftNode<TState, TCommand, TResult> node, ClientAdmission clients, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
+        IEnumerable<RaftQuery> queries)
+    {
         var byName = node.Queries.Offer(queries);
-        var handler = new RequestHandler<TState, TCommand, TResult>(node, transport, byName);
-        transport.Clients.FindRejection = handler.FindRejection;
-        transport.Clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, handler, transport.Clients.Options);
+        var handler = new RequestHandler<TState, TCommand, TResult>(node, clients.Options, getAddresses, byName);
+        clients.FindRejection = handler.FindRejection;
+        clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, handler, clients.Options);
     }
 }

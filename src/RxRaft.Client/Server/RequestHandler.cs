@@ -9,16 +9,19 @@ namespace RxRaft.Client;
 internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandler
 {
     private readonly RaftNode<TState, TCommand, TResult> node;
-    private readonly TcpTransport transport;
+    private readonly TcpTransportOptions options;
+    private readonly Func<IReadOnlyDictionary<NodeId, string>> getAddresses;
     private readonly Dictionary<string, RaftQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly Func<RequestOutcome<TResult>, Reply> createCommandReply;
     private readonly Lock gate = new();
     private CancellationToken nextChange = new(canceled: true);
 
-    public RequestHandler(RaftNode<TState, TCommand, TResult> node, TcpTransport transport, Dictionary<string, RaftQuery> queries)
+    public RequestHandler(
+        RaftNode<TState, TCommand, TResult> node, TcpTransportOptions options, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
+        Dictionary<string, RaftQuery> queries)
     {
-        (this.node, this.transport, this.queries) = (node, transport, queries);
+        (this.node, this.options, this.getAddresses, this.queries) = (node, options, getAddresses, queries);
         createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome);
         var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
@@ -27,7 +30,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         StatusChanges = node.Runtime.Observers.States
             .DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
             .Select(_ => Unit.Default)
-            .DeliverLatestOn(transport.Clients.Options.Network.Workers)
+            .DeliverLatestOn(options.Network.Workers)
             .Publish()
             .AutoConnect(0);
     }
@@ -40,7 +43,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
-    private int MaxFrameBytes => transport.Clients.Options.MaxFrameBytes;
+    private int MaxFrameBytes => options.MaxFrameBytes;
 
     private int FeatureLevel => node.State.CommittedMetadata.FeatureLevel;
 
@@ -48,7 +51,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         var state = node.State;
         var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
-        foreach (var (id, address) in transport.PeerAddresses)
+        foreach (var (id, address) in getAddresses())
             if (state.Configuration.MemberSet.Contains(id)) status.Members[id.Value] = address;
         return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };
     }
@@ -139,7 +142,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private ulong GetLeader(NodeState state)
     {
         var leader = state.LeaderId.IfNone(default(NodeId));
-        return !state.IsServicePaused && (leader == node.Id || transport.IsReachable(leader)) ? leader.Value : 0;
+        return !state.IsServicePaused && (leader == node.Id || node.Runtime.Options.Transport.IsReachable(leader)) ? leader.Value : 0;
     }
 
     /// <summary>Returns a token that the next entry cancels.</summary>

@@ -98,7 +98,7 @@ internal sealed class CooperativeExecutor : IDisposable
         {
             RunItem(item);
             if (count == MaxItemsPerInstant && item.Process is { } process)
-                End($"{process.Node} queues work to the thread pool without end, so virtual time stands still. Let its loop wait");
+                End($"{process.Name} queues work to the thread pool without end, so virtual time stands still. Let its loop wait");
         }
 
         if (isFailureThrown || Volatile.Read(ref failure) is not { } first) return;
@@ -154,7 +154,7 @@ internal sealed class CooperativeExecutor : IDisposable
     {
         if (hasEnded) return;
 
-        Fail(VirtualTime, $"{process.Node} has started a timer in real time. Inject TimeProvider or IScheduler and pass it on, as in "
+        Fail(VirtualTime, $"{process.Name} has started a timer in real time. Inject TimeProvider or IScheduler and pass it on, as in "
             + "Task.Delay(delay, time), new CancellationTokenSource(delay, time) or Observable.Interval(period, scheduler). Get an "
             + $"HttpClient from AddHttpClient, and set its Timeout only there. The timer was started{DescribeCaller()}");
     }
@@ -164,7 +164,7 @@ internal sealed class CooperativeExecutor : IDisposable
     {
         if (process != CallingProcess && !process.IsRunnable)
         {
-            Fail(VirtualTime, $"code of {process.Node} was resumed although the node is dead or paused. It has waited with "
+            Fail(VirtualTime, $"code of {process.Name} was resumed although its process is dead or paused. It has waited with "
                 + "ConfigureAwait(false), or with a callback, for an object that it shares with the test or with other nodes. "
                 + $"Await such an object directly, or give each start of a node its own. It was resumed{DescribeCaller()}");
         }
@@ -190,7 +190,7 @@ internal sealed class CooperativeExecutor : IDisposable
         if (CallingProcess is not null) return true;
         if (turn is Turn.OfTest(var thread) && (thread == Thread.CurrentThread || caller?.Executor == this)) return true;
 
-        Fail(VirtualTime, $"code of {process.Node} was started or woken by a thread outside the simulation. Replace real I/O by a fake, "
+        Fail(VirtualTime, $"code of {process.Name} was started or woken by a thread outside the simulation. Replace real I/O by a fake, "
             + "use Task.Run instead of a thread of its own, and give Rx the injected IScheduler. If the test itself has woken it, do "
             + $"that within cluster.Invoke. It was woken{DescribeCaller()}");
         return false;
@@ -215,7 +215,7 @@ internal sealed class CooperativeExecutor : IDisposable
     }
 
     private void EndBlocked(VirtualProcess process) =>
-        End($"{process.Node} blocks a thread, and nothing else can run meanwhile. Use await instead of Wait, Result or Parallel.For");
+        End($"{process.Name} blocks a thread, and nothing else can run meanwhile. Use await instead of Wait, Result or Parallel.For");
 
     /// <summary>Gives up the order after a failure, so that no worker is held back for ever.</summary>
     private void End(string detail)

@@ -26,7 +26,7 @@ internal sealed class PoolWorkItem
     public PoolWorkItem(long id, int? taskId, CooperativeExecutor executor, VirtualProcess? process)
     {
         (this.id, this.taskId, Executor, Process) = (id, taskId, executor, process);
-        workerName = $"Simulated {process?.Node.ToString() ?? "test"}";
+        workerName = $"Simulated {process?.Name ?? "test"}";
         lock (Queued)
         {
             Queued.Add(this);

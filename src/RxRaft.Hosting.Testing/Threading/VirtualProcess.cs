@@ -17,20 +17,20 @@ internal sealed class VirtualProcess : IDisposable
     private readonly AsyncSubject<Unit> ended = new();
     private readonly Func<bool> isPaused;
 
-    /// <param name="node">The node that the process contains.</param>
+    /// <param name="name">That of its node or client.</param>
     /// <param name="executor">Runs its code.</param>
     /// <param name="clock">The clock of its machine.</param>
     /// <param name="isPaused">Returns whether the clock defers its actions at the moment.</param>
-    public VirtualProcess(NodeId node, CooperativeExecutor executor, IScheduler clock, Func<bool> isPaused)
+    public VirtualProcess(string name, CooperativeExecutor executor, IScheduler clock, Func<bool> isPaused)
     {
-        (Node, Executor, this.isPaused) = (node, executor, isPaused);
+        (Name, Executor, this.isPaused) = (name, executor, isPaused);
         var dateOffset = clock.Now < FirstDay ? FirstDay - DateTimeOffset.MinValue : TimeSpan.Zero;
         Scheduler = new ProcessScheduler(this, clock, dateOffset, isForServices: true);
         Time = new SchedulerTimeProvider(Scheduler);
         Context = new ProcessContext(Scheduler);
     }
 
-    public NodeId Node { get; }
+    public string Name { get; }
 
     public CooperativeExecutor Executor { get; }
 
@@ -62,7 +62,7 @@ internal sealed class VirtualProcess : IDisposable
         }
         catch (Exception failure)
         {
-            Executor.Fail(ServiceHealth, $"{Node} has an unhandled exception: {failure.Message}", failure);
+            Executor.Fail(ServiceHealth, $"{Name} has an unhandled exception: {failure.Message}", failure);
         }
     });
 

@@ -108,7 +108,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
             [.. state.Configuration.Members.Select(member => DescribeMember(state, member))])
         {
-            Clients = running.Resources.Transport is TcpTransport tcp ? ClientStatuses.Describe(tcp.Clients) : [],
+            Clients = ClientStatuses.Describe(running.Resources.Clients),
         };
     }
 

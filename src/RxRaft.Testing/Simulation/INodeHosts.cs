@@ -8,6 +8,9 @@ internal interface INodeHosts : IDisposable
     /// <summary>Creates the process for one start of a node. It does not run yet.</summary>
     INodeHost Create(SimulatedNode node);
 
+    /// <summary>Called after a crash that has ended only the process of a node, and not its machine.</summary>
+    void OnKilled(NodeId node);
+
     /// <summary>Finishes the work that is due at this instant.</summary>
     /// <exception cref="PropertyViolationException">A service has failed, or has left virtual time. Thrown only once.</exception>
     void Settle();

@@ -176,6 +176,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     {
         Crash(node);
         RefuseConnectionsTo(node);
+        Hosts?.OnKilled(node);
     }
 
     /// <summary>
@@ -307,6 +308,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         field |= options.Configuration.MemberSet.ForAll(member => !GetDurableState(member).Log.Configuration.IsEmpty);
 
     internal SimulatedClusterOptions Options => options;
+
+    internal IScheduler Scheduler => scheduler;
 
     internal bool IsPaused(NodeId node) => nodesById[node].IsPaused;
 

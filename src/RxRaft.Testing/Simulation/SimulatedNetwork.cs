@@ -17,6 +17,7 @@ public sealed class SimulatedNetwork
     private readonly Action<SimulationEvent> publishEvent;
     private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
     private Set<Ascending<NodeId>, NodeId> isolatedNodes = [];
+    private ImmutableSortedSet<string> isolatedClients = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
 
     internal SimulatedNetwork(
@@ -32,7 +33,18 @@ public sealed class SimulatedNetwork
     }
 
     /// <summary>Latency and random faults. A change applies to messages that are sent after it.</summary>
-    public NetworkFaults Faults { get; set; }
+    public NetworkFaults Faults
+    {
+        get;
+        set
+        {
+            field = value;
+            OnChanged?.Invoke();
+        }
+    }
+
+    /// <summary>Called after a change of the links or of <see cref="Faults"/>.</summary>
+    internal Action? OnChanged { get; set; }
 
     /// <summary>Counters of all messages since the cluster was created.</summary>
     public NetworkTraffic Traffic { get; private set; }
@@ -52,14 +64,18 @@ public sealed class SimulatedNetwork
     public void HealLink(NodeId from, NodeId to) =>
         UpdateLinks(cutLinks.Remove((from, to)), isolatedNodes, $"link from {from} to {to} restored");
 
-    /// <summary>Isolates a node from all others, in both directions. Messages in flight are lost too.</summary>
+    /// <summary>Isolates a node from all others and from all clients, in both directions. Messages in flight are lost too.</summary>
     public void IsolateNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.TryAdd(node), $"{node} isolated");
 
     /// <summary>Ends the isolation of a node. Links that were cut by <see cref="CutLink"/> stay cut.</summary>
     public void ReconnectNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.Remove(node), $"{node} reconnected");
 
-    /// <summary>Restores all links and ends the isolation of all nodes.</summary>
-    public void HealAll() => UpdateLinks([], [], "all links restored");
+    /// <summary>Restores all links and ends the isolation of all nodes and clients.</summary>
+    public void HealAll()
+    {
+        UpdateLinks([], [], "all links restored");
+        foreach (var client in isolatedClients) SetIsolated(client, isIsolated: false);
+    }
 
     /// <summary>Ends the connection from one node to another and refuses a new one, as an ended process or a proxy does.</summary>
     /// <param name="from">Gets <see cref="Input.ConnectionRefused"/>, after the messages that are in flight to it in order.</param>
@@ -69,6 +85,16 @@ public sealed class SimulatedNetwork
         var latency = random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
         var untilLastMessage = lastArrivals.GetValueOrDefault((to, from)) - stopwatch.Elapsed;
         scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals[from].OnNext(to));
+    }
+
+    internal bool IsClientIsolated(string client) => isolatedClients.Contains(client);
+
+    internal void SetIsolated(string client, bool isIsolated)
+    {
+        if (isIsolated == IsClientIsolated(client)) return;
+
+        isolatedClients = isIsolated ? isolatedClients.Add(client) : isolatedClients.Remove(client);
+        PublishChange(isIsolated ? $"{client} isolated" : $"{client} reconnected");
     }
 
     /// <summary>Gives <see cref="Input.LinkBusy"/> to both ends of a link, whether or not messages pass.</summary>
@@ -87,6 +113,12 @@ public sealed class SimulatedNetwork
         if (links.SetEquals(cutLinks) && nodes.Equals(isolatedNodes)) return;
 
         (cutLinks, isolatedNodes) = (links, nodes);
+        PublishChange(description);
+    }
+
+    private void PublishChange(string description)
+    {
+        OnChanged?.Invoke();
         publishEvent(new SimulationEvent.LinksChanged(stopwatch.Elapsed, description));
     }
 
@@ -168,7 +200,7 @@ public sealed class SimulatedNetwork
         public bool IsKnownNode(NodeId node) => network.inboxes.ContainsKey(node);
 
         public bool IsReachable(NodeId node) =>
-            network.IsLinkUp(self, node) && network.IsLinkUp(node, self) && network.inboxes[node].HasObservers;
+            IsKnownNode(node) && network.IsLinkUp(self, node) && network.IsLinkUp(node, self) && network.inboxes[node].HasObservers;
 
         public void Send(NodeId to, RaftMessage message) => network.Send(self, to, message);
 

@@ -30,11 +30,12 @@ public abstract record SimulationEvent(TimeSpan At)
     /// <summary>A node stopped on request: it was disposed, or its host shut down.</summary>
     public sealed record Stopped(TimeSpan At, NodeId Node) : SimulationEvent(At);
 
-    /// <summary>The application around a node wrote to its log. Only in a cluster with services.</summary>
+    /// <summary>The application of a node or a client wrote to its log. Only in a cluster with services.</summary>
+    /// <param name="Process">The name of the client, or the node as text, such as <c>S1</c>.</param>
     /// <param name="Level">The name of the <c>LogLevel</c>: Information, Warning, Error or Critical.</param>
     /// <param name="Category">The category of the logger, usually the full name of a class.</param>
     /// <param name="Exception">The logged exception; null if there is none.</param>
-    public sealed record Logged(TimeSpan At, NodeId Node, string Level, string Category, string Message, Exception? Exception)
+    public sealed record Logged(TimeSpan At, string Process, string Level, string Category, string Message, Exception? Exception)
         : SimulationEvent(At);
 
     /// <summary>The process of a node is paused for some time, and then continues.</summary>
@@ -54,6 +55,11 @@ public abstract record SimulationEvent(TimeSpan At)
     /// <summary>A message was lost.</summary>
     [Experimental("RXRAFT001")]
     public sealed record Lost(TimeSpan At, NodeId From, NodeId To, RaftMessage Message, LossCause Cause) : SimulationEvent(At);
+
+    /// <summary>The process of a client started, paused or ended. Only in a cluster with services.</summary>
+    /// <param name="Client">Its name.</param>
+    /// <param name="Description">What happened, in English.</param>
+    public sealed record ClientChanged(TimeSpan At, string Client, string Description) : SimulationEvent(At);
 
     /// <summary>Links were cut or restored.</summary>
     public sealed record LinksChanged(TimeSpan At, string Description) : SimulationEvent(At);

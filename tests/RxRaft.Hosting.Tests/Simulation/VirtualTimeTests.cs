@@ -255,7 +255,7 @@ public sealed class VirtualTimeTests
     public void Blocking_wait_for_the_thread_pool_fails_the_test()
     {
         using var executor = new CooperativeExecutor((_, detail, _) => new TimeoutException(detail)) { BlockingLimit = Second / 20 };
-        using var process = new VirtualProcess(S1, executor, new TestScheduler(), isPaused: () => false);
+        using var process = new VirtualProcess("S1", executor, new TestScheduler(), isPaused: () => false);
         var done = new TaskCompletionSource();
 
         var failure = Assert.Throws<TimeoutException>(() => process.Run(() =>

@@ -11,6 +11,9 @@ internal sealed record SocketNetwork : INetwork
 {
     public static readonly SocketNetwork Default = new();
 
+    /// <summary>Called before a loop starts. Simulated hosts set it, to throw if their code would reach real addresses.</summary>
+    public static Action? CheckCaller { get; set; }
+
     public bool SupportsIPv6 { get; init; } = Socket.OSSupportsIPv6;
 
     /// <summary>Returns the addresses of a name, and blocks meanwhile. The asynchronous lookup of .NET needs the thread pool.</summary>
@@ -36,6 +39,7 @@ internal sealed record SocketNetwork : INetwork
 
     public IEventLoop StartLoop(string name, Action<Exception> onFailure)
     {
+        CheckCaller?.Invoke();
         var loop = new EventLoop(name, new SocketPoller()) { OnFailure = onFailure };
         return Initialize(loop, loop.Start);
     }

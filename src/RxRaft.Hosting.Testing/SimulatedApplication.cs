@@ -1,0 +1,160 @@
+using System.Diagnostics.Metrics;
+using System.Reactive.Concurrency;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RxRaft.Client;
+using RxRaft.Hosting;
+using RxRaft.Transport;
+
+namespace RxRaft.Testing;
+
+/// <summary>The real .NET host of one start of a node or a client, on the sockets, threads and clock of the simulation.</summary>
+/// <remarks>Disposing it kills it: none of its code runs afterwards.</remarks>
+internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
+{
+    private readonly IScheduler scheduler;
+    private readonly SimulatedLog log;
+    private readonly IHost host;
+    private IMeterFactory? meters;
+    private TimeSpan shutdownTimeout;
+
+    /// <exception cref="NotSupportedException">The registration uses several clusters.</exception>
+    public SimulatedApplication(
+        SimulatedHosts hosts, SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused, Action<IServiceCollection> register)
+    {
+        Process = new(deployment.Name, hosts.Executor, clock, isPaused);
+        scheduler = Process.Bind(clock);
+        log = new(hosts.Cluster, Process, hosts.FailsOnExceptions);
+
+        // Loggers are created here. The console logger has a thread, which does no harm.
+        host = hosts.Executor.RunAsTest(() => Build(deployment, register));
+        Sockets = hosts.Network.StartProcess(deployment.Name, scheduler);
+    }
+
+    public VirtualProcess Process { get; }
+
+    public SocketProcess Sockets { get; }
+
+    INetwork IProcessEnvironment.Network => Sockets;
+
+    /// <summary>Returns the key of the group in these services; null if they have none.</summary>
+    public static string? FindGroup(IServiceCollection services) =>
+        services.FirstOrDefault(service => service.IsKeyedService && service.ServiceType == typeof(RaftGroup))?.ServiceKey as string;
+
+    /// <summary>Returns whether a service is from <c>AddRaft</c>.</summary>
+    public static bool IsNode(ServiceDescriptor service) => service.ServiceType == typeof(RaftHost);
+
+    /// <summary>Returns whether a service is from <c>AddRaftClient</c> or <c>AddRaftGroup</c>.</summary>
+    public static bool IsRemoteClient(ServiceDescriptor service) =>
+        service.ServiceType.IsGenericType && service.ServiceType.GetGenericTypeDefinition() == typeof(RemoteClient<,,>);
+
+    /// <param name="onExited">Called if the host ends by itself.</param>
+    public void Start(Action onExited) => Process.Run(() => _ = RunAsync(onExited));
+
+    /// <summary>Begins the graceful shutdown.</summary>
+    public void Stop() => Post(services => services.GetRequiredService<IHostApplicationLifetime>().StopApplication());
+
+    public void Dispose()
+    {
+        Process.Dispose();
+        Sockets.Crash();
+        log.Dispose();
+        meters?.Dispose();      // else listeners in the whole test process would measure the dead node for ever
+    }
+
+    /// <summary>Runs a call of the test as code of the process.</summary>
+    public T Invoke<T>(Func<IServiceProvider, T> call)
+    {
+        T result = default!;
+        Process.Executor.Run(Process, () => result = call(host.Services));
+        return result;
+    }
+
+    /// <summary>Lets the process run an action as soon as it is not paused.</summary>
+    public void Post(Action<IServiceProvider> action) => scheduler.Schedule(() => action(host.Services));
+
+    public Guid CreateId() =>
+        new([.. BitConverter.GetBytes(Sockets.World.DrawBits()), .. BitConverter.GetBytes(Sockets.World.DrawBits())]);
+
+    public IScheduler CreateLeaseScheduler(string threadName) => Process.Scheduler;
+
+    public void PrepareGroupNode(IServiceCollection services, RaftOptions options)
+    {
+        options.DataDirectory = null;
+        services.AddSingleton(Process.Time).AddSingleton(Process.Scheduler);
+        services.AddSingleton(host.Services.GetRequiredService<INodeEnvironment>());
+    }
+
+    private IHost Build(SimulatedDeployment deployment, Action<IServiceCollection> register)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var services = builder.Services;
+        services.AddSingleton(deployment).AddSingleton(typeof(IConfigureOptions<>), typeof(DeploymentOptions<>));
+        RealSockets.Forbid(Process, () => register(services));
+        if (services.Count(service => IsNode(service) || IsRemoteClient(service)) > 1)
+            throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "
+                + "AddRaft, AddRaftClient or a library such as AddRxRaftLocks, and register fakes of what you use from the others");
+
+        services.AddSingleton(Process.Time).AddSingleton(Process.Scheduler);
+        services.AddSingleton<IProcessEnvironment>(this).AddSingleton<IHostLifetime, NoSignals>();
+        services.AddSingleton(typeof(IPostConfigureOptions<>), typeof(DeploymentOptions<>));
+        services.PostConfigure<HostOptions>(ReplaceTimeouts);
+        services.ConfigureOptions(new SimulatedHttpClients(Process));
+        builder.Logging.AddProvider(log).AddFilter<SimulatedLog>(category: null, LogLevel.Information);
+        builder.Logging.AddFilter<SimulatedLog>(SimulatedHttpClients.LogCategory, LogLevel.Warning);
+        var built = builder.Build();
+        var isShared = services.Any(service => service.ServiceType == typeof(IMeterFactory) && service.ImplementationInstance is not null);
+        meters = isShared ? null : built.Services.GetRequiredService<IMeterFactory>();
+        return built;
+    }
+
+    /// <summary>Turns off the host's own timeouts, because it would measure them in real time.</summary>
+    private void ReplaceTimeouts(HostOptions options)
+    {
+        shutdownTimeout = options.ShutdownTimeout;
+        options.ShutdownTimeout = Timeout.InfiniteTimeSpan;
+        options.StartupTimeout = Timeout.InfiniteTimeSpan;
+    }
+
+    /// <summary>Does what <c>IHost.RunAsync</c> does, in virtual time.</summary>
+    private async Task RunAsync(Action onExited)
+    {
+        await LogFailureAsync(async () =>
+        {
+            var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+            await host.StartAsync(CancellationToken.None);
+            await Task.Delay(Timeout.Infinite, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            using var timeout = new CancellationTokenSource(shutdownTimeout, Process.Time);
+            await host.StopAsync(timeout.Token);
+        });
+        await LogFailureAsync(() => ((IAsyncDisposable)host).DisposeAsync().AsTask());
+        if (!Process.HasEnded) onExited();
+    }
+
+    private async Task LogFailureAsync(Func<Task> run)
+    {
+        try
+        {
+            await run();
+        }
+        catch (OperationCanceledException)
+        {
+            // The host was stopped during its start, or a service has used up the shutdown timeout.
+        }
+        catch (Exception failure)
+        {
+            log.ReportHostFailure(failure);
+        }
+    }
+
+    /// <summary>Replaces the lifetime that handles Ctrl+C and SIGTERM for the whole process.</summary>
+    private sealed class NoSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

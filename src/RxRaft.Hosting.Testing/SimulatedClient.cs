@@ -1,0 +1,90 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Testing;
+
+/// <summary>A process outside a simulated cluster, through all its restarts. See <see cref="SimulatedClients"/>.</summary>
+public sealed class SimulatedClient
+{
+    private readonly Action<IServiceCollection> register;
+    private readonly PausingScheduler pauses;
+    private readonly DriftingScheduler clock;
+    private SimulatedApplication? application;
+
+    internal SimulatedClient(SimulatedHosts hosts, string name, Action<IServiceCollection> register)
+    {
+        (Hosts, Name, this.register) = (hosts, name, register);
+        var maxDeviation = Cluster.Options.MaxClockDrift / 2;
+        pauses = new(Cluster.Scheduler);
+        clock = new(pauses, hosts.Network.CreateRandom().NextBetween(1 - maxDeviation, 1 + maxDeviation));
+    }
+
+    /// <summary>Its name in transcripts and errors.</summary>
+    public string Name { get; }
+
+    internal SimulatedHosts Hosts { get; }
+
+    internal bool IsRunning => application is { Process.HasEnded: false };
+
+    internal SimulatedApplication Application =>
+        IsRunning ? application! : throw new InvalidOperationException($"{Name} is not running: call cluster.Restart first");
+
+    private SimulatedCluster Cluster => Hosts.Cluster;
+
+    /// <summary>Returns the <see cref="Name"/>.</summary>
+    public override string ToString() => Name;
+
+    internal void Start()
+    {
+        if (IsRunning) throw new InvalidOperationException($"{Name} is already running: call cluster.Crash, Kill or Stop first");
+
+        application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Settings), clock, () => pauses.IsPaused, Register);
+        Publish("started");
+        application.Start(onExited: () => End("stopped"));
+    }
+
+    internal void Crash()
+    {
+        Hosts.Settle();
+
+        // Otherwise the machine would still send the bytes of the dead process when it is on again.
+        foreach (var socket in Application.Sockets.OpenSockets) socket.IsBlackHole = true;
+        Hosts.Network.SetPower(Name, isOn: false);
+        End("crashed");
+    }
+
+    internal void Kill()
+    {
+        Hosts.Settle();
+        End("killed");
+    }
+
+    internal void Pause(TimeSpan duration)
+    {
+        Application.Process.Executor.Settle();
+        pauses.Pause(duration);
+        Publish($"paused for {Transcript.FormatTime(duration)}");
+    }
+
+    private void End(string description)
+    {
+        Application.Dispose();
+        pauses.DiscardDeferredActions();
+        Publish(description);
+    }
+
+    private void Publish(string description) => Cluster.PublishEvent(new SimulationEvent.ClientChanged(Cluster.Now, Name, description));
+
+    private void Register(IServiceCollection services)
+    {
+        register(services);
+        if (services.Any(SimulatedApplication.IsNode))
+            throw new InvalidOperationException($"{Name} is a client, and can have no node: call AddRaftClient instead of AddRaft");
+        if (!services.Any(SimulatedApplication.IsRemoteClient))
+            throw new InvalidOperationException($"The services of {Name} have no client: call AddRaftClient or AddRxRaftLocks");
+
+        var nodes = Cluster.Nodes.Select(Cluster.GetHost).OfType<SimulatedHost>();
+        if (SimulatedApplication.FindGroup(services) is { } group && nodes.Any(node => node.Group != group))
+            throw new InvalidOperationException(
+                $"{Name} uses the group '{group}', but the nodes are not its voters: add it in WithServices too, instead of AddRaft");
+    }
+}

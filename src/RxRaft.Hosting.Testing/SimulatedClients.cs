@@ -1,0 +1,110 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Testing;
+
+/// <summary>Runs processes outside a <see cref="SimulatedCluster"/>, such as workers and holders of locks, in its virtual time.</summary>
+/// <remarks>
+/// They run the shipped remote client against the shipped server, over simulated sockets. Call these methods on the thread of the test.
+/// A client of another cluster is an <see cref="ArgumentException"/>, and a disposed cluster an <see cref="ObjectDisposedException"/>.
+/// </remarks>
+public static class SimulatedClients
+{
+    /// <summary>Starts a .NET host on a machine of its own, whose clock drifts like that of a node. The nodes need not run yet.</summary>
+    /// <param name="cluster">A cluster with services. Its nodes must call <c>ServeClients</c>, or add the same group.</param>
+    /// <param name="name">Names the client in transcripts and errors.</param>
+    /// <param name="register">
+    /// Adds its services, as in production. It must call <c>AddRaftClient</c>, or add a group as <c>AddRxRaftLocks</c> does. Called for
+    /// every start, with a new collection. The simulation sets the cluster's name, the addresses and TLS. Time, threads and exceptions
+    /// are handled as in <see cref="SimulatedServices.WithServices"/>.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is empty, or that of another client or a node.</exception>
+    /// <exception cref="InvalidOperationException">The cluster has no services; or the registration has a node, or no client.</exception>
+    /// <exception cref="NotSupportedException">The registration has several clients, or connects one by hand.</exception>
+    /// <exception cref="PropertyViolationException">The host has failed at once, for example because an option is wrong.</exception>
+    public static SimulatedClient AddClient(this SimulatedCluster cluster, string name, Action<IServiceCollection> register)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentNullException.ThrowIfNull(register);
+        var hosts = SimulatedHosts.Of(cluster);
+        if (hosts.Network.Contains(name))
+            throw new ArgumentException($"A client or a node already has the name '{name}': choose another, or call Restart", nameof(name));
+
+        var client = new SimulatedClient(hosts, name, register);
+        client.Start();
+        return client;
+    }
+
+    /// <summary>Returns whether the process of a client runs at the moment. One that is paused or shuts down does.</summary>
+    public static bool IsRunning(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).IsRunning;
+
+    /// <summary>Crashes the machine of a client. None of its code runs again, and its connections are silent.</summary>
+    /// <exception cref="InvalidOperationException">The client is not running.</exception>
+    public static void Crash(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Crash();
+
+    /// <summary>Like <see cref="Crash"/>, but only the process ends: its machine closes its connections.</summary>
+    /// <exception cref="InvalidOperationException">The client is not running.</exception>
+    public static void Kill(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Kill();
+
+    /// <summary>Begins a client's graceful shutdown, as SIGTERM does. It has ended when <see cref="IsRunning"/> is false.</summary>
+    /// <exception cref="InvalidOperationException">The client is not running.</exception>
+    public static void Stop(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Application.Stop();
+
+    /// <summary>Starts a client again, with new services. One that is isolated stays so.</summary>
+    /// <exception cref="InvalidOperationException">The client is running.</exception>
+    public static void Restart(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Start();
+
+    /// <summary>Pauses a client for some simulated time, like a garbage collection. Its clock continues, and its work waits.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
+    /// <exception cref="InvalidOperationException">The client is not running.</exception>
+    public static void Pause(this SimulatedCluster cluster, SimulatedClient client, TimeSpan duration)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
+        Check(cluster, client).Pause(duration);
+    }
+
+    /// <summary>Cuts a client off from all nodes, running or not. Nobody is told: packets are lost, and TCP sends them again.</summary>
+    public static void Isolate(this SimulatedCluster cluster, SimulatedClient client)
+    {
+        Check(cluster, client);
+        cluster.Network.SetIsolated(client.Name, isIsolated: true);
+    }
+
+    /// <summary>Ends the isolation of a client, as <see cref="SimulatedNetwork.HealAll"/> does for all.</summary>
+    public static void Reconnect(this SimulatedCluster cluster, SimulatedClient client)
+    {
+        Check(cluster, client);
+        cluster.Network.SetIsolated(client.Name, isIsolated: false);
+    }
+
+    /// <summary>Calls services of a client now, as a web request would. No virtual time passes.</summary>
+    /// <param name="cluster">The cluster of the client.</param>
+    /// <param name="client">The client.</param>
+    /// <param name="call">Gets the root services of the client. What it starts belongs to the client, and dies with it.</param>
+    /// <returns>The result of the call. If it is a task, advance time until it has completed before you await it.</returns>
+    /// <exception cref="InvalidOperationException">The client is not running.</exception>
+    public static T Invoke<T>(this SimulatedCluster cluster, SimulatedClient client, Func<IServiceProvider, T> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        return Check(cluster, client).Application.Invoke(call);
+    }
+
+    /// <summary>Calls services of a client now, without a result.</summary>
+    /// <inheritdoc cref="Invoke{T}"/>
+    public static void Invoke(this SimulatedCluster cluster, SimulatedClient client, Action<IServiceProvider> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        cluster.Invoke(client, services =>
+        {
+            call(services);
+            return true;
+        });
+    }
+
+    private static SimulatedClient Check(SimulatedCluster cluster, SimulatedClient client)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.Hosts == SimulatedHosts.Of(cluster)
+            ? client
+            : throw new ArgumentException($"{client} belongs to another cluster: use the one that has added it", nameof(client));
+    }
+}

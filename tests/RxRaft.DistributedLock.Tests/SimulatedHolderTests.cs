@@ -1,0 +1,143 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Reactive.Testing;
+using static RxRaft.DistributedLock.SimulatedLocks;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Holders with the registration of production, in virtual time, through public API.</summary>
+public sealed class SimulatedHolderTests
+{
+    [Fact]
+    public void Isolated_holder_loses_its_lock_before_the_next_one_gets_it()
+    {
+        using var cluster = Start();
+        var holder = cluster.AddClient("w1", Register);
+        var first = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        var lost = first.HandleLostToken;
+        var next = cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync);
+
+        cluster.Isolate(holder);
+
+        Assert.True(cluster.RunUntil(_ => lost.IsCancellationRequested, Expiry));
+        Assert.False(next.IsCompleted);
+        Assert.True(Complete(cluster, next).FencingToken > first.FencingToken);
+    }
+
+    [Fact]
+    public void Paused_holder_is_fenced_off_and_learns_it_when_it_continues()
+    {
+        using var cluster = Start();
+        var holder = cluster.AddClient("w1", Register);
+        var first = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        var (lost, end) = (first.HandleLostToken, cluster.Now + Seconds(12));
+
+        cluster.Pause(holder, Seconds(12));
+        var next = Complete(cluster, cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync));
+
+        Assert.False(lost.IsCancellationRequested);
+        cluster.RunFor(end - cluster.Now);
+        Assert.True(lost.IsCancellationRequested);
+        Assert.True(next.FencingToken > first.FencingToken);
+    }
+
+    [Fact]
+    public void Holder_keeps_its_lock_while_all_voters_restart_in_turn()
+    {
+        using var cluster = Start();
+        var handle = Complete(cluster, cluster.Invoke(cluster.AddClient("w1", Register), AcquireAsync));
+
+        foreach (var voter in cluster.Nodes)
+        {
+            cluster.Stop(voter);
+            cluster.RunFor(Seconds(2));
+            cluster.Restart(voter);
+            cluster.RunFor(Seconds(2));
+        }
+
+        Assert.False(handle.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Isolated_voter_loses_its_lock_to_another_voter()
+    {
+        using var cluster = Start();
+        var first = Complete(cluster, cluster.Invoke(cluster.Nodes[0], AcquireAsync));
+        var lost = first.HandleLostToken;
+
+        cluster.Network.IsolateNode(cluster.Nodes[0]);
+        var next = Complete(cluster, cluster.Invoke(cluster.Nodes[1], AcquireAsync));
+
+        Assert.True(lost.IsCancellationRequested);
+        Assert.True(next.FencingToken > first.FencingToken);
+    }
+
+    [Fact]
+    public void Synchronous_calls_do_not_hang_the_test()
+    {
+        using var cluster = Start();
+        var holder = cluster.AddClient("w1", Register);
+        var handle = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        var start = cluster.Now;
+
+        Assert.Throws<NotSupportedException>(() => cluster.Invoke(holder, services => GetLock(services).Acquire()));
+        cluster.Invoke(holder, _ => handle.Dispose());
+
+        Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        Assert.InRange(cluster.Now - start, TimeSpan.Zero, Seconds(1));
+    }
+
+    [Fact]
+    public void Seed_repeats_the_holders_with_their_ids_and_tokens()
+    {
+        Assert.Equal(Run(), Run());
+
+        static List<string> Run()
+        {
+            using var cluster = Start();
+            List<string> lines = [];
+            Transcript.Describe(cluster, messages: true).Subscribe(lines.Add);
+            var holder = cluster.AddClient("w1", Register);
+            var first = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+            cluster.Crash(holder);
+            cluster.Restart(holder);
+            var next = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+            var table = cluster.GetNode<LockTable, LockCommand, LockResult>(cluster.Leader.Single()).ReadStale().State;
+            return [.. lines, $"{first.FencingToken} {next.FencingToken} {table.Requests.Keys.Single()}"];
+        }
+    }
+
+    [Fact]
+    public void Client_of_the_locks_needs_nodes_that_are_their_voters()
+    {
+        using var cluster = Start(services => services.AddRaft(_ => { }));
+
+        Assert.Contains("not its voters", Assert.Throws<InvalidOperationException>(() => cluster.AddClient("w1", Register)).Message);
+    }
+
+    private static SimulatedCluster Start(Action<IServiceCollection>? register = null)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => (register ?? Register)(services));
+        return new SimulatedCluster(options, new TestScheduler()).Start();
+    }
+
+    private static void Register(IServiceCollection services) => services.AddRxRaftLocks(options =>
+    {
+        options.Cluster = "shop-locks";
+        options.Name = "web-1";
+        options.Tls = new() { CertificatePath = "no.pem" };
+        options.AddVoter(1, "web-1", "web-1.example:7000");
+    });
+
+    private static RaftLock GetLock(IServiceProvider services) => services.GetRequiredService<RaftLockProvider>().CreateLock("invoices");
+
+    private static Task<RaftLockHandle> AcquireAsync(IServiceProvider services) => GetLock(services).AcquireAsync().AsTask();
+
+    private static T Complete<T>(SimulatedCluster cluster, Task<T> task)
+    {
+        Assert.True(cluster.RunUntil(_ => task.IsCompleted, 2 * Expiry));
+        return task.GetAwaiter().GetResult();
+    }
+}

@@ -1,0 +1,64 @@
+using System.Collections.Generic;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Reactive.Testing;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting.Simulation;
+
+/// <summary>Three simulated nodes that serve a counter to clients. A fourth one waits to be added.</summary>
+internal sealed class ClientCluster : IDisposable
+{
+    public static readonly RaftQuery<int, int> Total = new("total", total => total);
+    public static readonly NodeId Spare = new(4);
+
+    public ClientCluster(bool servesClients = true)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { NewMembers = [Spare], MaxClockDrift = 0.04 };
+        Cluster = new(options.WithServices(Register), new TestScheduler());
+        Transcript.Describe(Cluster).Subscribe(Lines.Add);
+        Cluster.Start();
+
+        void Register(NodeId node, IServiceCollection services)
+        {
+            var raft = services.AddRaft(own => own.Cluster = "counter", new ServiceCluster.Counter());
+            if (servesClients) raft.ServeClients(Total);
+        }
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    public List<string> Lines { get; } = [];
+
+    public static void AddCounter(IServiceCollection services) =>
+        services.AddRaftClient(TestOptions.CreateSection(), new ServiceCluster.Counter());
+
+    /// <summary>Adds a client that is connected to the leader, and has a session.</summary>
+    public SimulatedClient Connect(string name = "w1")
+    {
+        var client = Cluster.AddClient(name, AddCounter);
+        Complete(Propose(client, 0));
+        return client;
+    }
+
+    public T Call<T>(SimulatedClient client, Func<IRaftClient<int, int, int>, T> call) =>
+        Cluster.Invoke(client, services => call(services.GetRequiredService<IRaftClient<int, int, int>>()));
+
+    public Task<int> Propose(SimulatedClient client, int amount) => Call(client, counter => counter.ProposeAsync(amount));
+
+    public void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
+
+    public T Complete<T>(Task<T> task)
+    {
+        Complete((Task)task);
+        return task.Result;
+    }
+
+    public void Complete(Task task)
+    {
+        Assert.True(Cluster.RunUntil(_ => task.IsCompleted, TimeSpan.FromSeconds(15)), string.Join('\n', Lines));
+        task.GetAwaiter().GetResult();
+    }
+
+    public void Dispose() => Cluster.Dispose();
+}
