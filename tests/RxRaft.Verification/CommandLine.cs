@@ -9,6 +9,7 @@ internal static class CommandLine
     {
         CheckCommand.Create(),
         SwarmCommand.Create(),
+        Network.NetworkCommand.Create(),
         DeployCommand.Create(),
         OrdersCommand.Create(),
         DrillsCommand.Create(),

@@ -11,6 +11,9 @@ namespace RxRaft.Testing;
 /// <param name="owner">The node that its certificate names; 0 for a client.</param>
 internal sealed class SimulatedTls(NodeId owner) : ITls
 {
+    /// <summary>An owner that stands for a trusted certificate without a name of the cluster.</summary>
+    public const int Nameless = int.MaxValue;
+
     private const byte HandshakeRecordType = 22;        // RFC 8446, 5.1
     private const string Untrusted = "The simulated certificate is not trusted";
 
@@ -111,7 +114,7 @@ internal sealed class SimulatedTls(NodeId owner) : ITls
 
         public string? FindNodeProblem(NodeId node) => node == remote ? null : $"The certificate names {remote}; expected {node}";
 
-        public string? FindClientProblem() => null;
+        public string? FindClientProblem() => remote.Value == Nameless ? "The certificate names no client" : null;
 
         public int Read(Span<byte> buffer) => socket.Read(buffer);
 

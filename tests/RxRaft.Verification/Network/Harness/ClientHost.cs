@@ -1,0 +1,52 @@
+using System.Collections.Generic;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using RxRaft.Client;
+
+namespace RxRaft.Verification.Network;
+
+/// <summary>A process with a shipped remote client.</summary>
+internal abstract class ClientHost(World world, int number) : Host(world, number)
+{
+    public List<ConnectionChange> Changes { get; } = [];
+
+    public override void Stop()
+    {
+        if (Process.IsRunning) CheckDisposal(DisposeClient().AsTask());
+    }
+
+    protected abstract ValueTask DisposeClient();
+
+    protected RemoteClientOptions CreateOptions(int[] hosts, double? timeout) => new()
+    {
+        Cluster = World.ClusterName,
+        Addresses = [.. hosts.Select(host => $"{World.GetAddress(host)}")],
+        AllowPlaintext = true,
+        Network = Process,
+        SilenceTimeout = TimeSpan.FromMilliseconds(World.Plan.Silence),
+        RequestTimeout = timeout is { } limit ? TimeSpan.FromMilliseconds(limit) : null,
+        OnConnectionChanged = change =>
+        {
+            Changes.Add(change);
+            World.Log($"{Process.Host} {change}");
+            if (Changes.Count == 1) throw new IOException("A logger that fails must get the later changes");
+        },
+    };
+}
+
+/// <summary>A client of the <see cref="Counter"/>.</summary>
+internal sealed class CounterClient : ClientHost
+{
+    public CounterClient(World world, int number, int[] hosts, double? timeout = null, Counter? version = null) : base(world, number) =>
+        Remote = RemoteClient.Connect(CreateOptions(hosts, timeout), version ?? Counter.Plain);
+
+    public RemoteClient<Padded, Padded, Padded> Remote { get; }
+
+    /// <summary>0 if it has none.</summary>
+    public int Node => (int)(Remote.CurrentNode?.Value ?? 0);
+
+    public Task<Padded> Propose(int padding = 0) => Remote.ProposeAsync(new(World.NextNumber(), padding));
+
+    protected override ValueTask DisposeClient() => Remote.DisposeAsync();
+}
