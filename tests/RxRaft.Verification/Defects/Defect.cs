@@ -18,6 +18,8 @@ internal sealed record Defect(
     /// <summary>Whether the defect is in the running node, of which simulations execute only a small part.</summary>
     public bool IsInRuntime => !File.StartsWith("src/RxRaft.Core/", StringComparison.Ordinal);
 
+    public bool IsInNetwork => File.Split('/') is [_, "RxRaft.Client", ..] or [_, _, "Links" or "Transport", ..];
+
     /// <summary>The folder of the library with the defect, such as <c>src/RxRaft.Core</c>.</summary>
     public string Project => string.Join('/', File.Split('/').Take(2));
 

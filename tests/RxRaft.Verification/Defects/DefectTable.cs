@@ -79,7 +79,7 @@ internal sealed class DefectTable(DefectsOptions options, string repository, Res
     private Seq<Detector> FindPendingDetectors(Defect defect) =>
         !options.RunAllDetectors && IsDetected(defect)
             ? []
-            : toSeq(options.Detectors.OrderBy(detector => detector.RunsRuntime != defect.IsInRuntime))
+            : toSeq(options.Detectors.OrderBy(detector => detector.GetRank(defect)))
                 .Filter(detector => results.Find(defect, detector).IsNone).Strict();
 
     private bool IsDetected(Defect defect) =>
