@@ -10,7 +10,7 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
     private static readonly Action<World>[] Scenarios =
     [
         .. HealthyLinks.All, .. BrokenLinks.All, .. SendQueues.All, .. Redialing.All, .. NameLookups.All, .. Certificates.All,
-        .. Strangers.All, .. Crowds.All, .. ChangingPeers.All, .. Settings.All, .. ClientRouting.All, .. ClientCalls.All,
+        .. Strangers.All, .. Crowds.All, .. ChangingPeers.All, .. Settings.All, .. Reports.All, .. ClientRouting.All, .. ClientCalls.All,
         .. ClientFeeds.All, .. ServedRequests.All, .. ServedCredits.All, .. ServedSubscriptions.All, .. SlowClients.All,
         .. WholeClusters.All, .. Locks.All,
     ];

@@ -22,6 +22,8 @@ internal sealed class SimulatedTls(NodeId owner) : ITls
     /// <summary>The time that this side needs to check a certificate.</summary>
     public TimeSpan CheckTime { get; set; } = TimeSpan.FromMilliseconds(5);
 
+    public bool IsDisposed { get; private set; }
+
     public string LikelyDisconnectReason => "it may not trust this side's simulated certificate";
 
     public DateTimeOffset Expiry => DateTimeOffset.MaxValue;
@@ -44,7 +46,7 @@ internal sealed class SimulatedTls(NodeId owner) : ITls
         exchange.Receive(() => exchange.Send(CreateRecord(), exchange.Check));
     }
 
-    public void Dispose() { }
+    public void Dispose() => IsDisposed = true;
 
     private byte[] CreateRecord() => [HandshakeRecordType, .. BitConverter.GetBytes(owner.Value)];
 

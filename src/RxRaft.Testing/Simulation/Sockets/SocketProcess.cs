@@ -39,6 +39,9 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
     /// <summary>Says what the process will soon run out of; null if it has enough.</summary>
     public string? Shortage { get; set; }
 
+    /// <summary>That of its latest transport or client, through which a test can report problems of certificates.</summary>
+    public TlsSetup? TlsSetup { get; private set; }
+
     public int ProcessorCount => 2;
 
     public ObserverScheduler Workers => field ??= new VirtualWorkers(this);
@@ -104,7 +107,11 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
         return socket;
     }
 
-    public ITls? StartTls(TlsSetup setup) => Tls;
+    public ITls? StartTls(TlsSetup setup)
+    {
+        TlsSetup = setup;
+        return Tls;
+    }
 
     internal void ThrowIfExhausted()
     {

@@ -32,6 +32,8 @@ internal static class ClientCalls
         var repeated = client.Remote.ReadStateAsync();
         world.Await(repeated.IsUnknown, timeout - 1, timeout + 5, "Retries end at RequestTimeout");
         world.CheckRange(nodes[0].Requests.Count, 3 + timeout / 260, 7 + timeout / 125, "Retries back off to 250 ms");
+        var late = client.Remote.ReadStateAsync(cancellation.Token);
+        world.Check(late.IsCanceled, "A cancelled token ends a request at once");
         var moved = client.Remote.ReadStateAsync();
         world.Run(world.Draw(700, 1_200));
         nodes[1].Announce(2, 2);
@@ -46,7 +48,13 @@ internal static class ClientCalls
         client.Stop();
         world.Check(moved.GetError() is ObjectDisposedException, "Disposal ends open requests");
         world.Check(client.Remote.ReadStateAsync().GetError() is ObjectDisposedException, "A disposed client takes no request");
-        var lonely = new CounterClient(world, 21, [7], timeout).Propose();
+        client = new(world, 21, [7], timeout);
+        using var impatience = new CancellationTokenSource();
+        var pausing = client.Remote.ReadStateAsync(impatience.Token);
+        world.Run(world.Draw(700, 900));
+        impatience.Cancel();
+        world.Await(() => pausing.IsCanceled, 0.5, "Cancellation ends a pause at once");
+        var lonely = client.Propose();
         world.Await(() => lonely.IsFaulted, timeout - 1, timeout + 5, "A request without a connection ends at RequestTimeout");
         world.Check(lonely.GetError()!.Message.Contains("10.0.0.7"), "A timeout names its cause");
     }

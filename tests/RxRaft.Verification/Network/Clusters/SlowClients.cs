@@ -28,8 +28,15 @@ internal static class SlowClients
         var cluster = new Cluster(world, 1) { StatePadding = 33_000 }.Start();
         var client = new CounterClient(world, 20, [1]);
         var feeds = Enumerable.Range(0, 12).Select(_ => new FeedAudit(cluster, client)).ToList();
+        var (first, second) = (client.Remote.Changes().Record(), client.Remote.Changes().Record());
+        world.Run(300);
         world.Await(client.Propose(), 500, "A command completes");
         world.Await(() => feeds.All(feed => feed.IsCurrent), 500, "Feeds become current");
+        world.Run(20);
+        var items = first.Items.Concat(second.Items).OfType<FeedItem<Padded, Padded, Padded>.Applied>().ToList();
+        world.Check(items is [var one, var other] && ReferenceEquals(one, other), "Subscriptions share their items");
+        first.Unsubscribe();
+        second.Unsubscribe();
         world.Sockets.BufferBytes = 16_000;
         cluster.Leader.PathTo(client).BytesPerSecond = 1_000_000;
         cluster.Propose(3, padding: 33_000);

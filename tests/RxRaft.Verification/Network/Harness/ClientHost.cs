@@ -11,6 +11,8 @@ internal abstract class ClientHost(World world, int number) : Host(world, number
 {
     public List<ConnectionChange> Changes { get; } = [];
 
+    public List<string> CertificateProblems { get; } = [];
+
     public override void Stop()
     {
         if (Process.IsRunning) CheckDisposal(DisposeClient().AsTask());
@@ -26,6 +28,7 @@ internal abstract class ClientHost(World world, int number) : Host(world, number
         Network = Process,
         SilenceTimeout = TimeSpan.FromMilliseconds(World.Plan.Silence),
         RequestTimeout = timeout is { } limit ? TimeSpan.FromMilliseconds(limit) : null,
+        OnCertificateProblem = CertificateProblems.Add,
         OnConnectionChanged = change =>
         {
             Changes.Add(change);

@@ -70,6 +70,7 @@ internal class Host
         World.Check(SocketCount == 0, "No socket leaks");
         World.Await(() => Process.LoopCount == 0, 1, "No loop leaks");
         World.Check(World.Sockets.Listeners.Values.All(listener => listener.Process != Process), "Disposal closes the port");
+        World.Check(Process.Tls is null or { IsDisposed: true }, "Disposal ends the watch of the certificates");
         World.Run(1);
         Process.Crash();
     }

@@ -59,6 +59,7 @@ internal class Peer : Host
         var (first, second) = (new Peer(world, 1, [2]), new Peer(world, 2, [1]));
         world.Await(() => first.Reaches(second) && second.Reaches(first), world.Plan.Connect, "Peers connect at once");
         world.Run(world.Draw(250, 400));
+        world.Check(first is { Opened: 1, Events.Count: 2 }, "Both directions are reported");
         return (first, second);
     }
 
@@ -95,6 +96,9 @@ internal class Peer : Host
 
         var counters = Transport.Counters;
         World.Check(Opened == Closed, "Each connection reports its end once");
+        World.CheckRange(
+            CountEvents<TransportEvent.Connected>() - CountEvents<TransportEvent.Disconnected>(),
+            0, CountEvents<TransportEvent.Rejected>(), "Each connection reports its end once");
         World.Check(counters.ConnectionsEstablished == CountEvents<TransportEvent.Connected>(), "Counters agree with events");
         World.Check(counters.RejectedConnections.Values.Sum() == CountEvents<TransportEvent.Rejected>(), "Counters agree with events");
     }

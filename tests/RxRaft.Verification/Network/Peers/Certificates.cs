@@ -27,9 +27,13 @@ internal static class Certificates
         }
 
         world.Check(b.Received.SequenceEqual(a.Sent) && b.Closed == 0, "A renewal loses and reorders nothing");
+        world.Check(b.Events.OfType<TransportEvent.Disconnected>().All(end => !end.Detail.Contains("replaced")), "A drain ends first");
+        a.Process.Tls!.Renew(_ => true);
+        world.Await(() => a.Opened == 7, plan.Connect, "A drain ends when the peer has read all");
+        world.Run(100);
         a.SocketTo(b).IsBlackHole = true;
         a.Process.Tls!.Renew(_ => true);
-        world.Await(() => a.Opened == 7 || !a.Reaches(b), plan.KeepAlive, plan.KeepAlive + 2 * plan.Connect, "A drain has a short limit");
+        world.Await(() => a.Opened == 8 || !a.Reaches(b), plan.KeepAlive, plan.KeepAlive + 2 * plan.Connect, "A drain has a short limit");
         a.CheckDelivery(b, plan.Connect);
     }
 

@@ -91,6 +91,10 @@ internal static class HealthyLinks
         world.Await(() => b.Received.Count == 3, 1_200, 1_300, "A busy node pauses its reader for an eighth of the timeout");
         reader.AddQueuedReads(-10);
         a.CheckDelivery(b, world.Plan.RoundTrip + 2);
+        using (b.Transport.Received.Subscribe(_ => ReaderThread.Current!.TryReserve(new StalledStep())))
+            a.CheckDelivery(b, world.Plan.RoundTrip);
+        world.Run(50, 10, () => a.Append(2));
+        world.Check(b.Process.LoopCount == 2, "A new reader replaces one that has stalled");
         CheckIntact(a, b);
         world.Check(a.Attempts.Count == 1, "A busy reader still sends Pongs");
     }
@@ -146,5 +150,15 @@ internal static class HealthyLinks
         world.Check(sender.MessagesDropped == 0 && receiver.MessagesSkipped == 0, "Counters are right");
         world.CheckRange(receiver.BytesReceived - sender.BytesSent, 0, 12 * world.Tap.CountFrames(a, Proto.Kind.Ping), "Bytes are counted");
         world.Check(a.SocketCount == 2 && b.SocketCount == 2, "No socket leaks");
+    }
+
+    /// <summary>A step of the node that keeps the thread of the reader for so long that another one takes over.</summary>
+    private sealed class StalledStep : IReaderBorrower
+    {
+        public bool RunOnReader(ReaderThread reader)
+        {
+            reader.Replace();
+            return false;
+        }
     }
 }

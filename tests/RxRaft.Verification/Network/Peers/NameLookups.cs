@@ -39,12 +39,14 @@ internal static class NameLookups
         b = new(world, 3, []);
         var relay = new SimulatedRelay(new Host(world, 8).Process, 7000, b.Address);
         relay.HoldAll();
-        world.Sockets.Names["both.test"] = [relay.Address.Address, b.Process.Host];
+        world.Sockets.Names["both.test"] = [relay.Address.Address, b.Process.Host, mute.Process.Host];
+        a.Attempts.Clear();
         a.Transport.AddPeer(b.Id, new DnsEndPoint("both.test", 7000));
         world.Run(500);
         relay.Release();
         world.Run(300);
         world.Check(a.Opened == 3 && b.SocketCount == 2 && b.Events.Count == 2, "A late handshake does not disturb the winner");
+        world.Check(!a.Attempts.Any(attempt => attempt.Target.Equals(mute.Address)), "An attempt that has won tries no more addresses");
     }
 
     private static void SlowLookups(World world)
@@ -104,6 +106,13 @@ internal static class NameLookups
         world.Run(1_100);
         var failures = (rejected.Exception?.InnerException as ConnectFailedException)?.Failures;
         world.Check(failures is { Count: 2, Head.Step: Links.ConnectStep.Hello }, "The failure that got furthest comes first");
+        var far = new Peer(world, 3, []);
+        tool.PathTo(far).Latency = TimeSpan.FromMilliseconds(200);
+        world.Sockets.Names["far.test"] = [far.Process.Host, World.GetAddress(7).Address];
+        tool.Attempts.Clear();
+        _ = tool.Process.ConnectOnceAsync<ISocket>(new DnsEndPoint("far.test", 7000), TimeSpan.FromSeconds(1), _ => { }, default);
+        world.Await(() => tool.Attempts.Count == 2, 450, 460, "Each step of an address has 250 ms");
+        world.Run(600);
         using var cancellation = new CancellationTokenSource();
         var cancelled = Dial(Name, cancellation.Token);
         world.Run(world.Draw(0, 600));

@@ -31,6 +31,7 @@ internal static class Strangers
         Expect(Cause.FrameTooLarge, Line.Greet(stranger, a).Send([.. BitConverter.GetBytes(4L << 20), 20, 0, 0, 0]));
         var details = a.Events.OfType<TransportEvent.Rejected>().Select(rejected => rejected.Detail);
         world.Check(details.All(text => text.Length < 500 && !text.Any(char.IsControl)), "Received text is safe to log");
+        world.Check(a.Events.OfType<TransportEvent.Rejected>().First().Peer.Is(new(9)), "A rejection names the claimed peer");
         var newer = Line.Greet(stranger, a, hello => hello.MaxVersion = 9).Send((Proto.Kind)99).Send((Proto.Kind)98);
         var foreign = new Peer(world, 3, [1]);
         foreign.Transport.SetClusterIdentity(new(6));

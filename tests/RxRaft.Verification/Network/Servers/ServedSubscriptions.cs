@@ -62,6 +62,7 @@ internal static class ServedSubscriptions
             world.Check(fragment.Message.Position.Index == last.Index.Value, "A position says how far a message goes");
         }
 
+        world.Check(replies.Any(reply => reply.Fragment.Data.Length > 50_000), "Waiting commands share a message");
         cluster.Propose(100);
         Grant(20);
         world.Check(replies[^1].ResetRequired == 1 && replies.Count(reply => reply.HasResetRequired) == 1, "A later message is no reset");
