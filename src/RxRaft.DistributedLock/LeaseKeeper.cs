@@ -242,7 +242,7 @@ internal sealed class LeaseKeeper : IDisposable
         foreach (var lease in ended)
         {
             lease.WaitEnded.TrySetResult(false);
-            if (lease.IsHeld) metrics.RecordLost(lease, reason);
+            if (lease.IsHeld) metrics.RecordLost(lease, reason, isRealTime: scheduler is LocalScheduler);
         }
     }
 

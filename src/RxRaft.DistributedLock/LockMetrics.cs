@@ -46,12 +46,13 @@ internal sealed partial class LockMetrics
     /// <summary>Counts the expired requests by the state of a voter, until that stops.</summary>
     public void Watch(RaftNode<LockTable, LockCommand, LockResult> node) => voter = node;
 
-    public void RecordLost(Lease lease, string reason)
+    public void RecordLost(Lease lease, string reason, bool isRealTime)
     {
         Interlocked.Increment(ref lost);
 
         // A logger may block, and the caller has to report the loss of other locks in time.
-        ThreadPool.QueueUserWorkItem(_ => TryLogLost(lease, reason));
+        if (isRealTime) ThreadPool.QueueUserWorkItem(_ => TryLogLost(lease, reason));
+        else TryLogLost(lease, reason);
     }
 
     private long CountExpired()
