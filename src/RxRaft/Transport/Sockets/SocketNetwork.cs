@@ -14,7 +14,8 @@ internal sealed record SocketNetwork : INetwork
     /// <summary>Called before a loop starts. Simulated hosts set it, to throw if their code would reach real addresses.</summary>
     public static Action? CheckCaller { get; set; }
 
-    public bool SupportsIPv6 { get; init; } = Socket.OSSupportsIPv6;
+    /// <remarks>Asks only when needed: .NET opens sockets to find out, and all options refer to <see cref="Default"/>.</remarks>
+    public bool SupportsIPv6 { get => field && Socket.OSSupportsIPv6; init; } = true;
 
     /// <summary>Returns the addresses of a name, and blocks meanwhile. The asynchronous lookup of .NET needs the thread pool.</summary>
     public Func<DnsEndPoint, IPAddress[]> LookUp { get; init; } = static name => Dns.GetHostAddresses(name.Host, name.AddressFamily);
