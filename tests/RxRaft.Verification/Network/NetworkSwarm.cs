@@ -36,6 +36,7 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
     /// <summary>Uses threads of its own. With a synchronization context, .NET would move continuations to the pool.</summary>
     public void Run(int threadCount)
     {
+        using var pool = new PoolWatch();
         var running = new ulong[threadCount];
         var threads = Enumerable.Range(0, threadCount).Select(i => new Thread(() => RunSeeds(ref running[i])) { IsBackground = true });
         var started = threads.ToList();

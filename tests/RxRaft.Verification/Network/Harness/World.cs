@@ -37,6 +37,9 @@ internal sealed class World
         };
     }
 
+    /// <summary>The seed that runs on this thread.</summary>
+    public static World? Current => current;
+
     public Plan Plan { get; }
 
     public SeedScheduler Scheduler { get; }
