@@ -120,13 +120,13 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Allows the node to send more messages of a subscription.</summary>
     public void GrantCredit(ulong id, uint messages) => requests.Add(new() { Id = id, Credit = messages });
 
-    /// <summary>Reads replies and sends pings, as <see cref="ServerWatch"/> decides. Call it on the loop.</summary>
+    /// <summary>Reads replies and sends pings, as <see cref="NodeWatch"/> decides. Call it on the loop.</summary>
     /// <param name="silenceTimeout">See <see cref="RemoteClientOptions.SilenceTimeout"/>.</param>
     /// <param name="onStatus">Gets the first status of the node, and each one that differs.</param>
     public void Start(TimeSpan silenceTimeout, Action<Status> onStatus)
     {
-        var watch = new ReducerRunner<ServerWatch, Traffic, WatchEffect>(
-            Loop, ServerWatch.Start(silenceTimeout, Loop.Time), () => connection.Traffic, Execute);
+        var watch = new ReducerRunner<NodeWatch, Traffic, WatchEffect>(
+            Loop, NodeWatch.Start(silenceTimeout, Loop.Time), () => connection.Traffic, Execute);
         connection.WhenClosed(_ => watch.Dispose());
         connection.StartReading(Loop, () => DeliverReplies(onStatus));
 

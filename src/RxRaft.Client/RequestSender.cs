@@ -101,6 +101,8 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
                 return Decode(request, outcome.GetResult(), decode).GetResult();
 
             request = request.Clone();
+
+            // The pause ends on the loop, where a timeout must not reach the caller.
             await this.ForCaller(this.WaitBeforeRetry(deadline, failures, cancellationToken)).ContinueInline();
         }
     }

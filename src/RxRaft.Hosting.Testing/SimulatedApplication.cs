@@ -92,7 +92,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var services = builder.Services;
         services.AddSingleton(deployment).AddSingleton(typeof(IConfigureOptions<>), typeof(DeploymentOptions<>));
-        RealSockets.Forbid(Process, () => register(services));
+        RealSocketGuard.Forbid(Process, () => register(services));
         if (services.Count(service => IsNode(service) || IsRemoteClient(service)) > 1)
             throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "
                 + "AddRaft, AddRaftClient or a library such as AddRxRaftLocks, and register fakes of what you use from the others");

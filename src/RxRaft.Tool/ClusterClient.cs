@@ -87,7 +87,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
             throw CreateFailure(request, "answered, but not like the endpoints of MapRaft");
         }
         catch (HttpRequestException failure) when (failure is { HttpRequestError: HttpRequestError.SecureConnectionError }
-            or { InnerException: ConnectFailedException { Failures.Head: { Step: ConnectStep.Tls, Outcome: ConnectOutcome.Rejected } } })
+            or { InnerException: ConnectFailedException { Failures.Head: { Step: ConnectStep.Tls, Error: ConnectError.Rejected } } })
         {
             throw CreateFailure(request, $"failed in TLS ({failure.GetBaseException().Message}); a private authority needs --ca");
         }

@@ -1,4 +1,3 @@
-using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Security.Cryptography;
 using RxRaft.Client.Wire;
@@ -11,47 +10,31 @@ internal sealed class ValueSender(IRequestHandler handler, ReplyTarget target, I
 {
     private ObservationPace pace = new(MonotonicTime.Zero);
 
-    /// <summary>Sends values until the result is disposed of, or a reply is no value.</summary>
-    public IDisposable Start(Func<Reply> readLatest, Action onEnded) => Observable.Defer(TakeTurnAndAwaitChange)
+    /// <summary>Sends values until the subscription is disposed of, or the query fails.</summary>
+    public IDisposable Start(Func<Reply> readLatest, Action onEnded) => Observable.Defer(OfferSlotAndAwaitChange)
         .Repeat()
-        .Select(turn => (Turn: turn, Reply: readLatest()))
+        .Select(slot => (Slot: slot, Reply: readLatest()))
         .DistinctUntilChanged(next => Hash(next.Reply))
         .TakeUntil(next => next.Reply.Value is null)
-        .Subscribe(next => next.Turn.Reply = next.Reply, onEnded);
+        .Subscribe(next => next.Slot.Fill(next.Reply), onEnded);
 
-    /// <summary>Stands for a value, each of which could fill a frame.</summary>
+    /// <summary>A hash is kept instead of the last value, which may be as large as a frame.</summary>
     private static string? Hash(Reply reply) => reply.Value is { } value ? Convert.ToHexString(SHA256.HashData(value.Value_.Span)) : null;
 
-    private static IObservable<Turn> WaitFor<T>(IObservable<T> end) => end.IgnoreElements().Select(_ => new Turn());
+    private static IObservable<ReplySlot> WaitFor<T>(IObservable<T> end) => end.IgnoreElements().Select(_ => new ReplySlot());
 
-    private IObservable<Turn> TakeTurnAndAwaitChange()
+    private IObservable<ReplySlot> OfferSlotAndAwaitChange()
     {
         var (change, start) = (handler.NextState, loop.Time);
-        return TakeTurn().Concat(Observable.Defer(() => Pause(start))).Concat(WaitFor(change));
+        return target.ObserveNextSlot()
+            .Concat(Observable.Defer(() => Pause(start)))
+            .Concat(WaitFor(change));
     }
 
-    private IObservable<Turn> TakeTurn() => Observable.Create<Turn>(observer =>
-    {
-        target.Send(() =>
-        {
-            var turn = new Turn();
-            observer.OnNext(turn);
-            observer.OnCompleted();
-            return turn.Reply;
-        });
-        return Disposable.Empty;
-    });
-
-    private IObservable<Turn> Pause(MonotonicTime start)
+    private IObservable<ReplySlot> Pause(MonotonicTime start)
     {
         var now = loop.Time;
         pace = pace.AfterValue(now - start, now);
-        return pace.GetPause(now) is { Ticks: > 0 } pause ? WaitFor(Observable.Timer(pause, loop)) : Observable.Empty<Turn>();
-    }
-
-    /// <summary>The moment at which the connection can take one reply.</summary>
-    private sealed class Turn
-    {
-        public Reply? Reply { get; set; }
+        return pace.GetPause(now) is { Ticks: > 0 } pause ? WaitFor(Observable.Timer(pause, loop)) : Observable.Empty<ReplySlot>();
     }
 }

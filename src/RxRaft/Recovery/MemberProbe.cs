@@ -71,8 +71,8 @@ internal static class MemberProbe
         catch (ConnectFailedException failed)
         {
             // A name may also have addresses without a route. But the node may run behind one that does not answer.
-            var isStopped = failed.Failures.Any(failure => failure.Outcome == ConnectOutcome.Refused)
-                && !failed.Failures.Any(failure => failure.Outcome == ConnectOutcome.TimedOut);
+            var isStopped = failed.Failures.Any(failure => failure.Error == ConnectError.Refused)
+                && !failed.Failures.Any(failure => failure.Error == ConnectError.TimedOut);
             return isStopped ? null
                 : $"{node} cannot be reached at {address}, which may be a fault of the network: make sure that it does not run "
                   + $"({failed.Message})";

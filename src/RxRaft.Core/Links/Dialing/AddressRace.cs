@@ -57,7 +57,7 @@ internal sealed record AddressRace
     public bool HasTriedAddress => Latest.IsSome;
 
     /// <remarks>Most names have addresses of only one family, so a missing one is worth no message.</remarks>
-    public FailedAttempt Result => new(Address, Failures.Keep(failure => !HasTriedAddress || failure.Outcome != ConnectOutcome.NotFound));
+    public FailedAttempt Result => new(Address, Failures.Keep(failure => !HasTriedAddress || failure.Error != ConnectError.NotFound));
 
     public MonotonicTime Deadline => MonotonicTime.Min(
         MonotonicTime.Min(Lookups.IsEmpty ? MonotonicTime.Never : lookupDeadline, Untried.IsEmpty ? MonotonicTime.Never : NextStart),
@@ -76,7 +76,7 @@ internal sealed record AddressRace
 
     public AddressRace OnAnswer(LookupAnswer answer, MonotonicTime now) =>
         !Lookups.Exists(answer.Name.Equals) ? this
-        : answer.Addresses.IsEmpty ? OnFailure(new(ConnectStep.Lookup, answer.Name, ConnectOutcome.NotFound, answer.Problem), now)
+        : answer.Addresses.IsEmpty ? OnFailure(new(ConnectStep.Lookup, answer.Name, ConnectError.NotFound, answer.Problem), now)
         : EndLookup(answer.Name, now) with { Untried = Untried.ConcatStrict(answer.Addresses) };
 
     /// <summary>Returns the IP address to try now: first the one that has worked last, and then the families take turns (§4).</summary>
@@ -123,7 +123,7 @@ internal sealed record AddressRace
         this with { IsAbandoned = true, Lookups = [], Untried = [], Sockets = Sockets.Keep(socket => socket.Step > ConnectStep.Tcp) };
 
     private ConnectFailure CreateTimeout(ConnectStep step, HostAddress target) =>
-        new(step, target, ConnectOutcome.TimedOut, TextFormat.Invariant($"No answer within {settings.Timeout.TotalSeconds:0.###} s"));
+        new(step, target, ConnectError.TimedOut, TextFormat.Invariant($"No answer within {settings.Timeout.TotalSeconds:0.###} s"));
 
     private bool IsOfNextFamily(HostAddress target) =>
         Latest.Case is HostAddress latest ? target.Family != latest.Family : target.Family == PreferredFamily;

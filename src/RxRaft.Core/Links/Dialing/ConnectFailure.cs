@@ -4,7 +4,7 @@ namespace RxRaft.Links;
 internal enum ConnectStep { Lookup, Tcp, Tls, Hello }
 
 /// <summary>The ways in which such a step fails.</summary>
-internal enum ConnectOutcome
+internal enum ConnectError
 {
     /// <summary>It got no answer.</summary>
     TimedOut,
@@ -28,9 +28,9 @@ internal enum ConnectOutcome
 /// <summary>The failure of one lookup, or of the connection to one IP address.</summary>
 /// <param name="Step">The step that has failed.</param>
 /// <param name="Target">The IP address; for a lookup, the name with the family of addresses.</param>
-/// <param name="Outcome">How it has failed.</param>
+/// <param name="Error">How it has failed.</param>
 /// <param name="Message">The cause, in English.</param>
-internal sealed record ConnectFailure(ConnectStep Step, HostAddress Target, ConnectOutcome Outcome, string Message)
+internal sealed record ConnectFailure(ConnectStep Step, HostAddress Target, ConnectError Error, string Message)
 {
     /// <summary>The number of the reason in raft.proto, if a rejection has one.</summary>
     public Option<int> RejectionReason { get; init; }

@@ -123,8 +123,8 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
 
         // The host may never have listened at the other addresses of its name.
         var hasListenedThere = race.Address == Addresses.Current && (!race.Address.IsName || LastWorking.Is(failure.Target));
-        var paced = new Next(failed with { Pace = Pace.OnFailure(failure.Outcome, now) }, close);
-        return failure.Outcome == ConnectOutcome.Refused && hasListenedThere ? paced.With(new DialEffect.ReportRefusal()) : paced;
+        var paced = new Next(failed with { Pace = Pace.OnFailure(failure.Error, now) }, close);
+        return failure.Error == ConnectError.Refused && hasListenedThere ? paced.With(new DialEffect.ReportRefusal()) : paced;
     }
 
     private Next End(AddressRace race, MonotonicTime now)
@@ -135,7 +135,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         var attempt = race.Result;
         if (race.HasTriedAddress) return ended.Report(attempt);
 
-        var paced = ended with { Lookups = Lookups.ForgetAnswers(), Pace = Pace.OnFailure(attempt.Failures.Head.Outcome, now) };
+        var paced = ended with { Lookups = Lookups.ForgetAnswers(), Pace = Pace.OnFailure(attempt.Failures.Head.Error, now) };
         return paced.Report(attempt);
     }
 

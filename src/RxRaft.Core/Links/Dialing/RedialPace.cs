@@ -28,21 +28,22 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
     public RedialPace OnHandshakeStarted(MonotonicTime now) =>
         Handshakes < Settings.MaxQuickHandshakes ? this with { Handshakes = Handshakes + 1 } : BackOff(now);
 
-    public RedialPace OnFailure(ConnectOutcome outcome, MonotonicTime now) => outcome switch
+    public RedialPace OnFailure(ConnectError error, MonotonicTime now) => error switch
     {
+        // Clients are too many for quick attempts.
         _ when Settings.ProbeInterval.IsNone => BackOff(now),
 
         // A dying process closes its sockets one by one, and may still be listening. The next attempt shows that it has ended.
-        ConnectOutcome.Closed when ImmediateRetriesLeft > 0 =>
+        ConnectError.Closed when ImmediateRetriesLeft > 0 =>
             this with { NextAttempt = now, ImmediateRetriesLeft = ImmediateRetriesLeft - 1 },
 
         // The network may recover at any moment. A relay shows its failure by closing the connection to a peer that has worked before.
-        ConnectOutcome.TimedOut or ConnectOutcome.Refused or ConnectOutcome.Unreachable => this,
-        ConnectOutcome.Closed when HasConnected => this,
+        ConnectError.TimedOut or ConnectError.Refused or ConnectError.Unreachable => this,
+        ConnectError.Closed when HasConnected => this,
 
         // These persist, and each attempt costs the other side a log message, or the name server a query.
-        ConnectOutcome.Closed or ConnectOutcome.NotFound or ConnectOutcome.Rejected => BackOff(now),
-        _ => throw Unreachable.Case(outcome),
+        ConnectError.Closed or ConnectError.NotFound or ConnectError.Rejected => BackOff(now),
+        _ => throw Unreachable.Case(error),
     };
 
     public RedialPace OnConnected() => this with { HasConnected = true };

@@ -73,15 +73,15 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
     {
         (_, Closed(var reason)) => Drop(current, reason, now),
         (_, Tick(var traffic)) => OnSample(current.Sample(traffic, now), now),
-        (_, TrustChanged(var trust)) => Judge(current with { Trust = trust, TrustChangedAt = now }, now),
-        (_, ExpectedAt expected) when LeadsToCopy(current, expected.Announcements, now) => LeaveCopy(current, expected, now),
+        (_, TrustChanged(var trust)) => UpdateSearch(current with { Trust = trust, TrustChangedAt = now }, now),
+        (_, ExpectedAt expected) when ReachesOldProcess(current, expected.Announcements, now) => LeaveOldProcess(current, expected, now),
         _ => this,
     };
 
     private Next OnSample(PeerConnection current, MonotonicTime now) =>
         FindFatalProblem(current, now).Case is string problem ? Drop(current, problem, now)
-        : current.Liveness.IsIdle ? Judge(current, now).With(new Ping())
-        : Judge(current, now);
+        : current.Liveness.IsIdle ? UpdateSearch(current, now).With(new Ping())
+        : UpdateSearch(current, now);
 
     /// <summary>Says why a connection must end even without a replacement.</summary>
     private Option<string> FindFatalProblem(PeerConnection current, MonotonicTime now)
@@ -99,7 +99,7 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
     /// A Pong from before a partition may arrive after it, while TCP still waits to send in the other direction. So the search continues
     /// for a while, and in <see cref="Choose"/> the peer's view of the connection counts too.
     /// </remarks>
-    private Next Judge(PeerConnection current, MonotonicTime now)
+    private Next UpdateSearch(PeerConnection current, MonotonicTime now)
     {
         var hasProblem = current.IsOverdue || current.NeedsNewHandshake;
         return (Phase, hasProblem) switch
@@ -135,11 +135,11 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
 
     /// <summary>Whether a process at an earlier address of the peer has answered.</summary>
     /// <remarks>Not at once: the peer may have moved there, and its messages then change what is expected.</remarks>
-    private bool LeadsToCopy(PeerConnection current, Seq<string> expected, MonotonicTime now) =>
+    private bool ReachesOldProcess(PeerConnection current, Seq<string> expected, MonotonicTime now) =>
         current.Welcome.AnnouncedAddress is not "" and var announced && !expected.Exists(announced.Equals)
         && now - current.OpenedAt >= Settings.HandshakeTimeout;
 
-    private Next LeaveCopy(PeerConnection current, ExpectedAt expected, MonotonicTime now)
+    private Next LeaveOldProcess(PeerConnection current, ExpectedAt expected, MonotonicTime now)
     {
         var reason = $"{Peer} has moved to {expected.Announcements.Head}, but a process at {expected.Dialed} also runs as {Peer}: stop it";
         return new Next(this, new Dial(new DialInput.SkipAddress())).Then(link => link.Drop(current, reason, now));

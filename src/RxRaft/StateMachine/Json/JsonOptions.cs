@@ -26,10 +26,6 @@ internal static class JsonOptions
         ? (isForState ? ForStates : ForMessages).GetOrAdd(options, CreateCopy, isForState)
         : CreateCopy(options, isForState);
 
-    /// <summary>Whether a callback of the application runs before or after a value is written.</summary>
-    public static bool HasWriteCallback(JsonTypeInfo contract) =>
-        contract.OnSerialized is not null || contract.OnSerializing is not (null or { HasSingleTarget: true, Target: ExactTypeCheck });
-
     private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options, bool isForState)
     {
         // A converter begins a new scope of references, and the JSON of references could not be told from that of labels.
@@ -111,12 +107,10 @@ internal static class JsonOptions
             || contract.PolymorphismOptions is { UnknownDerivedTypeHandling: not JsonUnknownDerivedTypeHandling.FailSerialization })
             return;
 
-        contract.OnSerializing = new ExactTypeCheck(contract.Type).Check + contract.OnSerializing;
-    }
+        var declared = contract.Type;
+        contract.OnSerializing = RequireExactType + contract.OnSerializing;
 
-    private sealed class ExactTypeCheck(Type declared)
-    {
-        public void Check(object value)
+        void RequireExactType(object value)
         {
             if (value.GetType() != declared)
                 throw new SerializationLossException(

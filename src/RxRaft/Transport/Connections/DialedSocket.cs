@@ -37,10 +37,10 @@ internal sealed class DialedSocket<T>(SocketId id, IEventLoop loop, Action<DialI
 
     public void Fail(Exception cause) => Fail(cause, Classify(cause));
 
-    public void Fail(Exception cause, ConnectOutcome outcome)
+    public void Fail(Exception cause, ConnectError error)
     {
         var reason = (cause as ConnectionRejectedException)?.Reason ?? (cause as InvalidFrameException)?.Reason;
-        report(new DialInput.Failed(id, new(step, id.Target, outcome, cause.Message) { RejectionReason = Optional((int?)reason) }));
+        report(new DialInput.Failed(id, new(step, id.Target, error, cause.Message) { RejectionReason = Optional((int?)reason) }));
     }
 
     /// <summary>Runs a step. An exception is its failure.</summary>
@@ -58,12 +58,12 @@ internal sealed class DialedSocket<T>(SocketId id, IEventLoop loop, Action<DialI
 
     public void Dispose() => resources.Dispose();
 
-    private static ConnectOutcome Classify(Exception cause) => cause switch
+    private static ConnectError Classify(Exception cause) => cause switch
     {
-        SocketException { SocketErrorCode: SocketError.ConnectionRefused } => ConnectOutcome.Refused,
-        SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.NotConnected } => ConnectOutcome.Closed,
-        SocketException => ConnectOutcome.Unreachable,
-        IOException => ConnectOutcome.Closed,
-        _ => ConnectOutcome.Rejected,
+        SocketException { SocketErrorCode: SocketError.ConnectionRefused } => ConnectError.Refused,
+        SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.NotConnected } => ConnectError.Closed,
+        SocketException => ConnectError.Unreachable,
+        IOException => ConnectError.Closed,
+        _ => ConnectError.Rejected,
     };
 }

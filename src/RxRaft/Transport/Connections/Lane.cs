@@ -7,7 +7,7 @@ namespace RxRaft.Transport;
 internal abstract class Lane : IThreadPoolWorkItem
 {
     private readonly Action endBatch;
-    private int flushes;            // that no batch has served yet; the first one starts the writer
+    private int flushes;            // that no batch has served yet
     private int servedFlushes;
 
     protected Lane(Connection connection) => (Connection, endBatch) = (connection, EndBatch);
@@ -17,13 +17,13 @@ internal abstract class Lane : IThreadPoolWorkItem
     /// <summary>Writes on this thread, unless a batch is under way. Never blocks.</summary>
     public void Flush()
     {
-        if (Interlocked.Increment(ref flushes) == 1) Execute();
+        if (TryBecomeWriter()) Execute();
     }
 
     /// <summary>Lets the thread of the lane write, so that further messages can join the batch.</summary>
     public void FlushSoon()
     {
-        if (Interlocked.Increment(ref flushes) == 1) ScheduleWriter();
+        if (TryBecomeWriter()) ScheduleWriter();
     }
 
     /// <summary>Writes the next batch. An exception closes the connection.</summary>
@@ -51,6 +51,9 @@ internal abstract class Lane : IThreadPoolWorkItem
 
     /// <summary>Lets the thread of the lane call <see cref="Execute"/>.</summary>
     protected abstract void ScheduleWriter();
+
+    /// <summary>Counts a flush. If the lane already has a writer, that one serves it after its batch.</summary>
+    private bool TryBecomeWriter() => Interlocked.Increment(ref flushes) == 1;
 
     private void EndBatch()
     {

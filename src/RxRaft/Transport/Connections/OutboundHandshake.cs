@@ -53,7 +53,7 @@ internal static class OutboundHandshake
     {
         // With TLS 1.3, the other side checks this side's certificate only now.
         if (reason is IOException && tls is not null)
-            dialed.Fail(new IOException($"The peer closed the connection: {tls.LikelyDisconnectReason}"), ConnectOutcome.Rejected);
+            dialed.Fail(new IOException($"The peer closed the connection: {tls.LikelyDisconnectReason}"), ConnectError.Rejected);
         else if (reason is EndOfStreamException) dialed.Fail(new IOException("The peer closed the connection: it may require TLS"));
         else dialed.Fail(reason);
     }

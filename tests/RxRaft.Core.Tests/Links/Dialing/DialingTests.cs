@@ -117,7 +117,7 @@ public sealed class DialingTests
 
     private static Answered Answer(HostAddress found) => new(new(Name with { Family = found.Family }, Seq1(found), ""));
 
-    private static Failed Refuse(SocketId socket) => new(socket, new(ConnectStep.Tcp, socket.Target, ConnectOutcome.Refused, "refused"));
+    private static Failed Refuse(SocketId socket) => new(socket, new(ConnectStep.Tcp, socket.Target, ConnectError.Refused, "refused"));
 
     private static ReducerRun<Dialing, DialInput, DialEffect> Dial(DialSettings settings, params HostAddress[] addresses)
     {

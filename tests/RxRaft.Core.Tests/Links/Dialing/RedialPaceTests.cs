@@ -1,5 +1,5 @@
 using RxRaft.Links;
-using static RxRaft.Links.ConnectOutcome;
+using static RxRaft.Links.ConnectError;
 
 namespace RxRaft.Tests;
 
@@ -12,7 +12,7 @@ public sealed class RedialPaceTests
     [Fact]
     public void Peer_keeps_probing_while_the_network_fails()
     {
-        Assert.All([TimedOut, Refused, ConnectOutcome.Unreachable], outcome => Assert.Equal(Time(10), Fail(Peer, outcome).NextAttempt));
+        Assert.All([TimedOut, Refused, ConnectError.Unreachable], outcome => Assert.Equal(Time(10), Fail(Peer, outcome).NextAttempt));
     }
 
     [Fact]
@@ -61,5 +61,5 @@ public sealed class RedialPaceTests
         Assert.Equal(Now, Fail(Peer, Rejected).RetryNow().NextAttempt);
     }
 
-    private static RedialPace Fail(RedialPace pace, ConnectOutcome outcome) => pace.OnAttemptStarted(Now).OnFailure(outcome, Now);
+    private static RedialPace Fail(RedialPace pace, ConnectError outcome) => pace.OnAttemptStarted(Now).OnFailure(outcome, Now);
 }

@@ -3,9 +3,9 @@ using static RxRaft.Links.WatchEffect;
 
 namespace RxRaft.Tests;
 
-public sealed class ServerWatchTests
+public sealed class NodeWatchTests
 {
-    private readonly ReducerRun<ServerWatch, Traffic, WatchEffect> run = new(ServerWatch.Start(Ms(400), Time(0)), Traffic.None);
+    private readonly ReducerRun<NodeWatch, Traffic, WatchEffect> run = new(NodeWatch.Start(Ms(400), Time(0)), Traffic.None);
 
     [Fact]
     public void Silent_node_gets_three_pings_before_the_timeout()

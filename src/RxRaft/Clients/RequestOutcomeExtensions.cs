@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Turns the outcomes of attempts into what callers get.</summary>
-internal static class CommandOutcomes
+internal static class RequestOutcomeExtensions
 {
     /// <summary>Returns the result of a final outcome.</summary>
     /// <exception cref="CommandFailedException">The state machine threw an exception.</exception>

@@ -3,7 +3,7 @@ using RxRaft.Transport;
 namespace RxRaft.Testing;
 
 /// <summary>Refuses a client or a transport that a simulated process makes by hand. It would connect to its real addresses.</summary>
-internal static class RealSockets
+internal static class RealSocketGuard
 {
     [ThreadStatic] private static VirtualProcess? registering;
 
