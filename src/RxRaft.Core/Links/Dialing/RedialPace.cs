@@ -28,23 +28,9 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
     public RedialPace OnHandshakeStarted(MonotonicTime now) =>
         Handshakes < Settings.MaxQuickHandshakes ? this with { Handshakes = Handshakes + 1 } : BackOff(now);
 
-    public RedialPace OnFailure(ConnectError error, MonotonicTime now) => error switch
-    {
-        // Clients are too many for quick attempts.
-        _ when Settings.ProbeInterval.IsNone => BackOff(now),
-
-        // A dying process closes its sockets one by one, and may still be listening. The next attempt shows that it has ended.
-        ConnectError.Closed when ImmediateRetriesLeft > 0 =>
-            this with { NextAttempt = now, ImmediateRetriesLeft = ImmediateRetriesLeft - 1 },
-
-        // The network may recover at any moment. A relay shows its failure by closing the connection to a peer that has worked before.
-        ConnectError.TimedOut or ConnectError.Refused or ConnectError.Unreachable => this,
-        ConnectError.Closed when HasConnected => this,
-
-        // These persist, and each attempt costs the other side a log message, or the name server a query.
-        ConnectError.Closed or ConnectError.NotFound or ConnectError.Rejected => BackOff(now),
-        _ => throw Unreachable.Case(error),
-    };
+    /// <remarks>Clients are too many for quick attempts.</remarks>
+    public RedialPace OnFailure(ConnectError error, MonotonicTime now) =>
+        Settings.ProbeInterval.IsNone ? BackOff(now) : OnPeerFailure(error, now);
 
     public RedialPace OnConnected() => this with { HasConnected = true };
 
@@ -65,6 +51,21 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
     }
 
     public RedialPace RetryNow() => this with { Failures = 0, NextAttempt = MonotonicTime.Zero };
+
+    private RedialPace OnPeerFailure(ConnectError error, MonotonicTime now) => error switch
+    {
+        // A dying process closes its sockets one by one, and may still be listening. The next attempt shows that it has ended.
+        ConnectError.Closed when ImmediateRetriesLeft > 0 =>
+            this with { NextAttempt = now, ImmediateRetriesLeft = ImmediateRetriesLeft - 1 },
+
+        // The network may recover at any moment. A relay shows its failure by closing the connection to a peer that has worked before.
+        ConnectError.TimedOut or ConnectError.Refused or ConnectError.Unreachable => this,
+        ConnectError.Closed when HasConnected => this,
+
+        // These persist, and each attempt costs the other side a log message, or the name server a query.
+        ConnectError.Closed or ConnectError.NotFound or ConnectError.Rejected => BackOff(now),
+        _ => throw Unreachable.Case(error),
+    };
 
     private RedialPace BackOff(MonotonicTime now)
     {
