@@ -37,7 +37,9 @@ internal static class FailoverTime
                 var due = rows.FindAll(row => round % row.Every == 0);
                 foreach (var row in due) row.Cluster.StartNodes();
                 await Task.WhenAll(due.Select(WaitUntilReadyAsync));
-                foreach (var row in due) row.Kills.Add(await MeasureAsync(row.Cluster));
+
+                // The order alternates, because at the first kill the restarted processes are still compiling code.
+                foreach (var row in round % 2 == 0 ? due : Enumerable.Reverse(due)) row.Kills.Add(await MeasureAsync(row.Cluster));
                 var times = due.Select(row => $"{row.Cluster.Name} {row.Kills[^1].FromClose:F0}");
                 Console.WriteLine($"{round + 1,3}: {string.Join(", ", times)}");
             }
