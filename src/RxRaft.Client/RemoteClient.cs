@@ -105,7 +105,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// The subscription moves between the nodes, and waits while none can be reached. It accepts a reset only when the cluster has a leader
     /// and no connected node has delivered the next command. A state may be larger than a frame. Observers run on threads of RxRaft, one
     /// item at a time. A slow one delays nothing else and skips nothing, until it is behind by <see cref="Limits.MaxFeedCommands"/>
-    /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and its exception is written to standard error.
+    /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and reported to the log or standard error.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
         feed.Observe(filter: null, after, allowReset);
@@ -137,7 +137,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     IAsyncEnumerable<TResult> IRaftClient<TState, TCommand, TResult>.ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
         streams.Propose(commands);
 
-    void IStreamContext.ReportFailure(string stream, Exception failure) => ObserverGuard.WriteToStandardError(stream, failure);
+    void IStreamContext.ReportFailure(string stream, Exception failure) => sender.ReportObserverFailure(stream, failure);
 
     /// <summary>Ends all requests and observations, and closes the connections.</summary>
     public ValueTask DisposeAsync() => sender.DisposeAsync();
@@ -168,5 +168,6 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         sender.Observe(new() { Observe = query }, reply => Decode(reply.Value, serializer))
-            .Guard($"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}");
+            .Guard(failure => sender.ReportObserverFailure(
+                $"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
 }

@@ -45,6 +45,9 @@ public sealed record RemoteClientOptions
     /// </summary>
     public Action<string>? OnCertificateProblem { get; init; }
 
+    /// <summary>Gets the name of a stream, and the exception of its observer. A host logs them.</summary>
+    internal Action<string, Exception> OnObserverFailed { get; init; } = ObserverGuard.WriteToStandardError;
+
     /// <summary>The sockets, threads and clock to use.</summary>
     internal INetwork Network { get; init; } = SocketNetwork.Default;
 

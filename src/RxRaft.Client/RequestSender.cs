@@ -43,6 +43,8 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
     }
 
+    public void ReportObserverFailure(string stream, Exception failure) => options.OnObserverFailed(stream, failure);
+
     public void RunContinuation(IThreadPoolWorkItem continuation) => Network.RunContinuation(continuation);
 
     public long CreateDeadline() =>

@@ -20,7 +20,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
             var subscriber = new Subscriber(this, sender, filter, after, allowReset);
             subscriber.Inbox.Wait(() => Deliver(subscriber, observer));
             return subscriber;
-        }).Guard($"{nameof(RemoteClient)}.Changes");
+        }).Guard(failure => sender.ReportObserverFailure($"{nameof(RemoteClient)}.Changes", failure));
 
     /// <summary>Returns the items after a position, until the client is disposed.</summary>
     public async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAsync(

@@ -19,6 +19,7 @@ internal static class ClientConnector
         {
             Network = services.GetRequiredService<IProcessEnvironment>().Network,
             OnConnectionChanged = LogChange,
+            OnObserverFailed = (stream, failure) => logger.ObserverFailed(failure, stream),
             OnCertificateProblem = logsCertificateProblems ? problem => logger.ClientCertificateProblem(options.Cluster, problem) : null,
         };
         return new(hosted, version);

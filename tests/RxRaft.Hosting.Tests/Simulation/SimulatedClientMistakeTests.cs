@@ -1,3 +1,4 @@
+using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
 using RxRaft.Client;
@@ -98,6 +99,24 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         using var other = new ClientCluster();
 
         Fails<ArgumentException>("another cluster", () => other.Cluster.Isolate(worker));
+    }
+
+    [Theory]
+    [InlineData("Observe")]
+    [InlineData("Changes")]
+    [InlineData("ProposeTo")]
+    public void Observer_that_throws_fails_the_test(string stream)
+    {
+        test.Call(test.Connect(), counter => Select(counter).Subscribe(_ => throw new InvalidOperationException("observer's mistake")));
+
+        Fails<PropertyViolationException>("observer's mistake", () => test.Advance(seconds: 2));
+
+        IObservable<int> Select(IRaftClient<int, int, int> counter) => stream switch
+        {
+            "Observe" => counter.Observe(Total).Select(total => total.Result),
+            "Changes" => counter.Changes().Select(_ => 0),
+            _ => Observable.Return(1).ProposeTo(counter),
+        };
     }
 
     private static void Fails<T>(string text, Action action) where T : Exception =>
