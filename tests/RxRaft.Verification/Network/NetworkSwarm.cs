@@ -10,6 +10,8 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
     private static readonly Action<World>[] Scenarios =
     [
         .. HealthyLinks.All, .. BrokenLinks.All, .. SendQueues.All, .. Redialing.All, .. NameLookups.All, .. Certificates.All,
+        .. ClientArguments.All, .. ClientReplies.All, .. ServedLimits.All, .. ServedFeeds.All,
+        .. Addresses.All, .. Bounds.All, .. Races.All, .. Replacements.All, .. QueuedMessages.All,
         .. Strangers.All, .. Crowds.All, .. ChangingPeers.All, .. Settings.All, .. Reports.All, .. ClientRouting.All, .. ClientCalls.All,
         .. ClientFeeds.All, .. ServedRequests.All, .. ServedCredits.All, .. ServedSubscriptions.All, .. SlowClients.All,
         .. WholeClusters.All, .. Locks.All,

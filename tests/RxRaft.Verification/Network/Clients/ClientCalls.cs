@@ -131,6 +131,7 @@ internal static class ClientCalls
         world.Check(values.Error.IsRejection(RejectionCause.QueryFailed), "A rejection ends an observation");
         world.HasBadInput = true;
         world.Check(Try(() => client.Remote.CheckClusterIdentity = _ => { }).IsFail(), "A check of the identity cannot begin late");
+        client.Remote.CheckClusterIdentity = null;
         (values, var feed) = (client.Remote.States.Record(), client.Remote.Changes().Record());
         world.Run(world.Pick(0, 50));
         client.Stop();

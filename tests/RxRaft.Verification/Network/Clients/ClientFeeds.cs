@@ -9,7 +9,7 @@ internal static class ClientFeeds
 {
     public static readonly Action<World>[] All = [SilentFeed, SlowSubscriber, ResetRounds, FullNodes];
 
-    private static readonly FeedPosition Start = new(ScriptedNode.Identity, new Term(3), new LogIndex(5));
+    public static readonly FeedPosition Start = new(ScriptedNode.Identity, new Term(3), new LogIndex(5));
 
     private static void SilentFeed(World world)
     {
@@ -136,7 +136,7 @@ internal static class ClientFeeds
         world.Await(() => feed.Error.IsRejection(RejectionCause.TooManySubscribers), 0.1, "A process at its limit takes no subscriber");
     }
 
-    private static Reply CreateMark(ulong index) => new()
+    public static Reply CreateMark(ulong index) => new()
     {
         Fragment = new()
         {
@@ -144,7 +144,7 @@ internal static class ClientFeeds
         },
     };
 
-    private static Reply CreateReset(ResetCause cause)
+    public static Reply CreateReset(ResetCause cause)
     {
         var reply = CreateMark(9);
         (reply.Fragment.Data, reply.Fragment.Message.Reset) = (Counter.Encode(9), (int)cause);

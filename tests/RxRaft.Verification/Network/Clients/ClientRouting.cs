@@ -128,5 +128,17 @@ internal static class ClientRouting
         second.Announce(term, 2);
         world.Run(plan.RoundTrip);
         world.Check(client is { SocketCount: 1, Attempts.Count: 7 }, "Probes end when the node serves again");
+
+        second.IsMute = false;
+        balancer.Targets = [new ScriptedNode(world, 3) { Rejection = Cause.NodeStarting }.Address];
+        second.Announce(term, 0);
+        world.Run(1.25 * plan.Silence);
+        world.Check(client is { Attempts.Count: 9, Changes.Count: 2 }, "A probe that fails is neither repeated nor reported");
+
+        balancer.Targets = [new ScriptedNode(world, 4) { IsMute = true }.Address];
+        second.Answer = _ => ScriptedNode.CreateRefusal(RejectionCause.TooManySubscribers);
+        world.Run(plan.Silence / 2);
+        var feed = client.Remote.Changes().Record();
+        world.Await(() => feed.Error is not null, 50, "A feed does not wait for a probe");
     }
 }

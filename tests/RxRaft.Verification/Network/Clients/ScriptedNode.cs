@@ -50,6 +50,10 @@ internal sealed class ScriptedNode : Host
 
     public static Reply CreateRefusal(RejectionCause cause) => new() { Rejected = new() { Cause = (int)cause } };
 
+    /// <summary>Answers only the requests for a session.</summary>
+    public static Reply? OpenSession(Request request) =>
+        request.OpenSession is null ? null : new() { Session = new() { Id = request.Id, ClusterIdentity = Identity, LifetimeMs = 60_000 } };
+
     /// <summary>Changes the status, and waits until the client has reacted.</summary>
     public void Announce(ulong term, ulong leader, bool isReady = true)
     {

@@ -20,6 +20,8 @@ internal sealed class Cluster(World world, int size)
 
     public int StatePadding { get; init; }
 
+    public int ResultPadding { get; init; }
+
     public int FeatureLevel { get; init; } = 1;
 
     public RaftQuery[] Queries { get; init; } = [Counter.Divided, Counter.Multiples];
@@ -71,6 +73,7 @@ internal sealed class Cluster(World world, int size)
         var node = RaftNode.Run(options, new Counter(OnApplied)
         {
             InitialState = new(0, StatePadding),
+            ResultPadding = ResultPadding,
             MaxFeatureLevel = FeatureLevel,
             MinClientFeatureLevel = FeatureLevel,
         });

@@ -26,6 +26,8 @@ internal sealed class Counter(Action<long, long> onApplied) : IStateMachine<Padd
 
     public Padded InitialState { get; init; } = new(0);
 
+    public int ResultPadding { get; init; }
+
     public int MinFeatureLevel { get; init; } = 1;
 
     public int MaxFeatureLevel { get; init; } = 1;
@@ -47,13 +49,15 @@ internal sealed class Counter(Action<long, long> onApplied) : IStateMachine<Padd
 
     public int GetFeatureLevel(Padded command) => command.Value == NeedsLevel2 ? 2 : 1;
 
+    public Padded UpgradeState(Padded state, int featureLevel) => state with { Padding = state.Padding + featureLevel - 1 };
+
     public (Padded State, Padded Result) Apply(Padded state, Padded command, ApplyContext context)
     {
         if (command.Value == Throws) throw new InvalidDataException("The command is meant to fail");
 
         var count = state.Value + 1;
         onApplied(count, command.Value);
-        return (state with { Value = count }, new(count, command.Value == HasLongResult ? 70_000 : 0));
+        return (state with { Value = count }, new(count, command.Value == HasLongResult ? 70_000 : ResultPadding));
     }
 
     public void Serialize(Padded value, IBufferWriter<byte> writer)

@@ -8,6 +8,10 @@ internal sealed record WireFrame(double Time, Proto.Kind Kind, byte[] Message, i
     public Request Request => field ??= Request.Parser.ParseFrom(Message);
 
     public Reply Reply => field ??= Reply.Parser.ParseFrom(Message);
+
+    public Proto.Hello Hello => Proto.Hello.Parser.ParseFrom(Message);
+
+    public Proto.Welcome Welcome => Proto.Welcome.Parser.ParseFrom(Message);
 }
 
 /// <summary>Cuts one direction of a connection into frames. Written from raft.proto, so it shares no defect with the transport.</summary>

@@ -116,7 +116,7 @@ internal class Peer : Host
         return new(new(new(1), (ulong)Sent[^1]), 1, new byte[bytes]);
     }
 
-    private void Send(int to, RaftMessage message)
+    public void Send(int to, RaftMessage message)
     {
         Transport.Send(new((ulong)to), message);
         Transport.Flush();

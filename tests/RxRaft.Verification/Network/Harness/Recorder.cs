@@ -1,4 +1,6 @@
 using System.Collections.Generic;
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
 using System.Threading.Tasks;
 
 namespace RxRaft.Verification.Network;
@@ -23,6 +25,31 @@ internal sealed class Recorder<T>
 internal static class Outcomes
 {
     public static Recorder<T> Record<T>(this IObservable<T> source) => new(source);
+
+    /// <summary>Reads on the thread that completes each item, and so stays in virtual time.</summary>
+    public static Recorder<T> Record<T>(this IAsyncEnumerable<T> source) => new(Observable.Create<T>(observer =>
+    {
+        var cancellation = new CancellationDisposable();
+        _ = ReadAsync(source.GetAsyncEnumerator(cancellation.Token));
+        return cancellation;
+
+        async Task ReadAsync(IAsyncEnumerator<T> items)
+        {
+            try
+            {
+                while (await items.MoveNextAsync().AsTask().ContinueInline()) observer.OnNext(items.Current);
+                observer.OnCompleted();
+            }
+            catch (Exception failure)
+            {
+                observer.OnError(failure);
+            }
+        }
+    }));
+
+    public static bool Throws<T>(Action action) where T : Exception => Try(() => fun(action)()).Match(_ => false, error => error is T);
+
+    public static bool Says(this Exception? error, string text) => error?.Message.Contains(text) == true;
 
     public static bool IsRejection(this Exception? error, RejectionCause cause) =>
         error is RaftRequestException { Outcome: RequestOutcome.Rejected rejected } && rejected.Cause == cause;

@@ -19,6 +19,8 @@ internal sealed class World
 
     private readonly SeededRandom random;
     private readonly TextWriter? trace;
+    private readonly ulong seed;
+    private ulong picks;
     private long lastNumber;
 
     // A connection catches every exception, and the reconnection would hide it.
@@ -27,6 +29,7 @@ internal sealed class World
     public World(ulong seed, TextWriter? trace)
     {
         (random, this.trace, Scheduler, Tap) = (new(seed), trace, new(this), new(this));
+        this.seed = seed;
         Plan = Plan.Draw(this);
         Options = Plan.ToOptions();
         Sockets = new(Scheduler, random.NextUInt64())
@@ -85,7 +88,14 @@ internal sealed class World
         current = null;
     }
 
-    public T Pick<T>(params T[] choices) => choices[random.NextInt(choices.Length)];
+    /// <summary>Successive seeds of a scenario take the choices in turns, from a random one on. So a few of them leave none out.</summary>
+    public T Pick<T>(params T[] choices)
+    {
+        var (round, scenario) = Math.DivRem(seed, (ulong)NetworkSwarm.ScenarioCount);
+        var count = (ulong)choices.Length;
+        var first = Randomness.Combine(scenario, ++picks, round / count) % count;
+        return choices[(first + round) % count];
+    }
 
     /// <summary>Both bounds are inclusive.</summary>
     public int Draw(int min, int max) => min + random.NextInt(max - min + 1);

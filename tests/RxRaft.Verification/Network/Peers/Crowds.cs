@@ -6,7 +6,30 @@ namespace RxRaft.Verification.Network;
 /// <summary>More connections than a transport has places for.</summary>
 internal static class Crowds
 {
-    public static readonly Action<World>[] All = [HandshakePlaces, Flood, SlowChecks];
+    public static readonly Action<World>[] All = [HandshakePlaces, Flood, SlowChecks, ClosingPlaces];
+
+    private static void ClosingPlaces(World world)
+    {
+        world.UsesTls = true;
+        world.Options = world.Options with { MaxConcurrentHandshakes = 2 };
+        var (a, greedy, modest) = (new Peer(world, 1, []), new Host(world, 8), new Host(world, 9));
+        a.Process.Tls!.CheckTime = TimeSpan.FromSeconds(10);
+        Begin(greedy);
+        world.Run(world.Plan.HandshakeTimeout);
+        var leaving = new Line(modest, a).Send([22]);
+        world.Run(50);
+        var (fair, unfair) = (Begin(modest), Begin(greedy));
+        leaving.Socket.Dispose();
+        world.Run(50);
+        world.Check(fair.BytesReceived > 0 && unfair.BytesReceived == 0, "A closed handshake still counts for its host");
+
+        ISocket Begin(Host host)
+        {
+            var line = new Line(host, a).Send([22, .. BitConverter.GetBytes(9L)]);
+            world.Run(50);
+            return line.Socket;
+        }
+    }
 
     private static void HandshakePlaces(World world)
     {

@@ -55,10 +55,12 @@ internal static class HealthyLinks
         world.Sockets.BufferBytes = world.Pick(2_000, 8_000);
         a.PathTo(b).BytesPerSecond = 20_000;
         a.Append(2, 20 * (int)(world.Plan.FrameTimeout + 1_000));
+        var pings = world.Tap.CountFrames(a, Proto.Kind.Ping);
         world.Run(world.Plan.FrameTimeout, 300, () => a.Append(2));
         world.Check(Math.Min(a.BusyHints, b.BusyHints) > world.Plan.FrameTimeout / world.Plan.KeepAlive - 4, "Both ends see a busy link");
         CheckIntact(a, b);
         var hints = b.BusyHints;
+        world.CheckRange(world.Tap.CountFrames(a, Proto.Kind.Ping) - pings, 0, 12, "A link that writes needs no Ping");
         world.Run(600, 23, () => a.Append(2, 300));
         world.Check(b.BusyHints <= hints + 1, "A link on which frames end is not busy");
     }

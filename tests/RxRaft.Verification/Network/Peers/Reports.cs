@@ -42,6 +42,12 @@ internal static class Reports
         setup.SetAlarm(AlarmKind.CertificateRefused, "second");
         setup.SetAlarm(AlarmKind.CertificateRefused, None);
         world.Check(alarms.Items is [[], [{ Message: "first" }], [{ Message: "second" }], []], "Alarms are emitted after each change");
+        setup.SetAlarm(AlarmKind.CertificateRefused, "same");
+        setup.SetAlarm(AlarmKind.CertificateExpiring, "same");
+        setup.SetAlarm(AlarmKind.CertificateRefused, None);
+        world.Check(alarms.Items is [.., [_, _], [{ Kind: AlarmKind.CertificateExpiring }]], "Alarms are independent");
+        world.Check(a.Transport.CertificateExpiry == a.Process.Tls!.Expiry, "A transport describes itself");
+        world.Check(!client.Process.TlsSetup!.FindProblems(new(null!, [])).IsEmpty, "A renewed certificate is checked");
         var problem = new TransportEvent.CertificateProblem("It expires", PreventsConnections: false);
         for (var i = 0; i < 120; i++) setup.Report(problem);
         client.Process.TlsSetup!.Report(problem);

@@ -39,6 +39,7 @@ internal static class Strangers
         world.Check(foreign.ForeignHints > 0, "A Hello has the identity of the cluster");
         world.Check(!newer.HasEnded && a.Transport.Counters.MessagesSkipped == 2, "Unknown messages are skipped");
         world.Check(a.CountEvents<TransportEvent.UnknownMessageSkipped>() == 1, "Unknown messages are reported once");
+        world.Check(a.Events.Contains(new TransportEvent.UnknownMessageSkipped(new(9), 99)), "Events are true");
         world.Check(a.Reaches(b) && b.Reaches(a) && a.CountEvents<TransportEvent.Disconnected>() == 0, "Strangers disturb no peer");
 
         void Greet(Cause cause, Action<Proto.Hello> change)

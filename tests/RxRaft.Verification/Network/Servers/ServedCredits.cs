@@ -6,7 +6,54 @@ namespace RxRaft.Verification.Network;
 /// <summary>The memory and the time that one client may use at a node.</summary>
 internal static class ServedCredits
 {
-    public static readonly Action<World>[] All = [Burst, SlowReturn, SilentClient];
+    public static readonly Action<World>[] All = [Burst, SlowReturn, SilentClient, LargestRequest, Departures];
+
+    private static void LargestRequest(World world)
+    {
+        (world.Sockets.BufferBytes, world.Sockets.PartialProbability) = (4 << 20, 0);
+        world.Options = world.Options with { MaxFrameBytes = 17 << 20, MaxQueuedBytes = 17 << 20 };
+        var client = new ScriptedClient(new Cluster(world, 1).Start().Leader);
+        var request = new Request { Observe = ScriptedClient.CreateQuery(Counter.Divided, 1, (16 << 20) - 33) };
+        world.Check(client.Call(request).Value is not null && request.CalculateSize() == 16 << 20, "A request may cost all credits");
+        client.CheckRejected(RejectionCause.InvalidRequest, new Request { Observe = new() });
+    }
+
+    private static void Departures(World world)
+    {
+        var server = new Cluster(world, 1).Start().Leader;
+        ScriptedClient[] staying = [new(server), new(server)];      // they keep both loops running
+        var idle = CountActions();
+        for (var i = 0; i < 12; i++)
+        {
+            var client = new ScriptedClient(server);
+            client.Call(new() { Subscribe = new() { Credit = 9 } });
+            client.Line.Socket.Dispose();
+        }
+
+        CountActions();
+        CountActions();
+        world.CheckRange(CountActions() - idle, -30, 30, "No timer leaks");
+
+        // This one is cancelled before its first value.
+        var observation = new Request { Observe = new() };
+        server.Applying.Pause(TimeSpan.FromMilliseconds(100));
+        staying[0].Send(new Request { OpenSession = new() });
+        world.Run(20);
+        var values = staying[0].Send(observation);
+        staying[0].Send(new Request { Id = observation.Id, Cancel = new() });
+        world.Run(200);
+        staying[0].Call(staying[0].CreateCommand());
+        world.Run(20);
+        world.Check(values.Count == 0, "No observation leaks");
+
+        int CountActions()
+        {
+            foreach (var client in staying) client.Call(new() { Ping = new() });
+            var before = world.Scheduler.ActionCount;
+            world.Run(2_000);
+            return world.Scheduler.ActionCount - before;
+        }
+    }
 
     private static void Burst(World world)
     {

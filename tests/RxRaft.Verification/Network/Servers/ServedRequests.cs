@@ -23,7 +23,7 @@ internal static class ServedRequests
         world.Check(new ScriptedClient(bare).Line.IsRejected(Cause.ClientNotServed), "A node says that it serves no clients");
         bare.Transport.Clients.IsHandlerPromised = true;
         world.Check(new ScriptedClient(bare).Line.IsRejected(Cause.NodeStarting), "The start of a host may take any time");
-        world.Options = world.Options with { MaxClients = world.Pick(3, 5, 129), FrameTimeout = TimeSpan.FromMinutes(1) };
+        world.Options = world.Options with { MaxClients = world.Pick(3, 128, 129), FrameTimeout = TimeSpan.FromMinutes(1) };
         var server = new Cluster(world, 1).Start().Leader;
         var clients = Enumerable.Range(0, world.Options.MaxClients).Select(_ => new ScriptedClient(server)).ToList();
         world.Check(clients.All(client => client.Statuses.Count == 1), "A status follows the Welcome");

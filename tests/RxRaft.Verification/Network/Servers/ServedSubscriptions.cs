@@ -110,6 +110,7 @@ internal static class ServedSubscriptions
         client.Line.Frames.Clear();
         client.Send([.. Enumerable.Range(0, 40).Select(_ => new Request { ReadStale = new() { Name = query.Name } })]);
         world.Await(() => client.Line.Frames.Any(frame => frame.Reply.Value is not null), 20, 300, "Slow replies do not hold earlier ones");
+        client.Call(new() { Ping = new() }, limit: 400);
         world.Run(1_000);
 
         Padded Work()
