@@ -36,6 +36,7 @@ internal static class ClientRouting
         foreach (var node in nodes)
             node.Status.Members.Add(nodes.ToDictionary(member => (ulong)member.Number, member => $"{member.Address}"));
         nodes[0].Status.Members[4] = "no address";
+        nodes[0].Status.Members[6] = "0.0.0.0:1";
         _ = new SimulatedRelay(new Host(world, 9).Process, 7000, nodes[0].Address);
         var client = new CounterClient(world, 20, [world.Pick(1, 9)]);
         world.Await(() => client.Node == 2, 3 * world.Plan.Connect, "A client finds the leader");
@@ -55,6 +56,12 @@ internal static class ClientRouting
         client.Attempts.Clear();
         world.Run(1_500);
         world.Check(client.Attempts.Count == 0 && client.Changes.Count == 4, "Former members are neither dialed nor reported");
+
+        members.Clear();
+        nodes[0].Announce(1, 0);
+        nodes[1].Announce(1, 0);
+        world.Run(world.Plan.Silence);
+        world.Check(!client.Attempts.Any(attempt => attempt.Target.Equals(nodes[1].Address)), "A learned address is no balancer");
     }
 
     private static void Silence(World world)

@@ -23,7 +23,7 @@ internal static class ServedCredits
         var server = new Cluster(world, 1).Start().Leader;
         ScriptedClient[] staying = [new(server), new(server)];      // they keep both loops running
         var idle = CountActions();
-        for (var i = 0; i < 12; i++)
+        for (var i = 0; i < 24; i++)
         {
             var client = new ScriptedClient(server);
             client.Call(new() { Subscribe = new() { Credit = 9 } });

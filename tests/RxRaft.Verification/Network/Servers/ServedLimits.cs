@@ -85,6 +85,14 @@ internal static class ServedLimits
         world.Run(50);
         world.Check(server.Watch.ReadLatency.Collect()?.Count == 3, "Each read is measured");
 
+        Request[] others = [new() { Ping = new() }, new() { ReadStale = new() }, new() { Id = 1, Credit = 1 }];
+        foreach (var other in others)
+        {
+            var applied = cluster.Order.Count;
+            client.Send(client.CreateCommand(), other);
+            world.Await(() => cluster.Order.Count > applied, world.Plan.RoundTrip, "A command starts at once, whatever follows it");
+        }
+
         var (feed, foreign) = (new Request { Subscribe = new() { Credit = 9 } }, client.CreateCommand());
         foreign.Command.Session.ClusterIdentity++;
         client.Send(feed, feed, foreign, new(), new() { ReadStale = new() }, new() { Command = new() }, client.CreateCommand(40_000));
