@@ -5,7 +5,11 @@ using Google.Protobuf;
 namespace RxRaft.Verification.Network;
 
 /// <summary>A number whose serialized form has further bytes: a state, a command or a result of the <see cref="Counter"/>.</summary>
-internal sealed record Padded(long Value, int Padding = 0);
+internal sealed record Padded(long Value, int Padding = 0)
+{
+    /// <summary>The room that its serializer asks for, but does not use.</summary>
+    public int SpareBytes { get; init; }
+}
 
 /// <summary>Counts commands. A result is the place of its command in the one true order, so linearizability needs no search.</summary>
 /// <param name="onApplied">Gets the place and the value of each command, at each node.</param>
@@ -63,7 +67,7 @@ internal sealed class Counter(Action<long, long> onApplied) : IStateMachine<Padd
     public void Serialize(Padded value, IBufferWriter<byte> writer)
     {
         writer.Write([.. BitConverter.GetBytes(value.Value), .. BitConverter.GetBytes(value.Padding)]);
-        writer.GetSpan(value.Padding)[..value.Padding].Fill((byte)~value.Value);
+        writer.GetSpan(value.Padding + value.SpareBytes)[..value.Padding].Fill((byte)~value.Value);
         writer.Advance(value.Padding);
     }
 

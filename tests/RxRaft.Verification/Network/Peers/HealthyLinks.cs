@@ -47,6 +47,28 @@ internal static class HealthyLinks
         world.Run(world.Plan.HandshakeTimeout + 500);
         world.CheckRange(world.Now - a.Attempts[^1].Time, 400, 1_100, "The search goes on for HandshakeTimeout, and then ends");
         CheckIntact(a, b);
+        a.Stop();
+        b.Stop();
+        PauseWithinFrame(world);
+    }
+
+    /// <summary>The end of a frame arrives during a pause. After it, the timer of FrameTimeout runs before the reader.</summary>
+    private static void PauseWithinFrame(World world)
+    {
+        world.UsesTls = false;
+        var (receiver, plan, ping) = (new Peer(world, 5, [6]), world.Plan, FrameParser.Encode(Proto.Kind.Ping));
+        var line = Line.Greet(new(world, 6), receiver);
+        world.Await(() => line.IsWelcomed, plan.Connect, "A peer is welcomed");
+        line.Send(ping[..1]);
+        world.Run(3 * plan.KeepAlive);
+
+        // The silence is counted from the sample that has caused the last Pong.
+        world.Run(line.Frames[^1].Time + plan.FrameTimeout - plan.KeepAlive / 2 - world.Now);
+        receiver.Pause(2 * plan.KeepAlive);
+        world.Run(plan.KeepAlive);
+        line.Send(ping[1..]);
+        world.Run(3 * plan.KeepAlive);
+        world.Check(!line.HasEnded, "Bytes that wait to be read are no silence");
     }
 
     private static void LongFrame(World world)

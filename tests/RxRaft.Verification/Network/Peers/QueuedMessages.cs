@@ -42,14 +42,17 @@ internal static class QueuedMessages
         world.Run(50);
         world.Check(b.Received.Count == 3 && a.Transport.Counters.MessagesDropped == 11, "Only a single proposal can be too long");
 
-        // One read has more entries than a frame can hold, and nothing follows it.
-        batches.Clear();
-        var entries = Enumerable.Range(1, 100).Select(i => new LogEntry(new(new(1), new((ulong)i)), Payload.CheckState.Instance));
-        var append = new RaftMessage.AppendEntries(new(1), new(1), default, LogEntries.Create([.. entries]), default);
-        for (var i = 0; i < 9; i++) a.Transport.Send(b.Id, append);
-        a.Transport.Flush();
-        world.Await(() => batches.Sum(batch => batch.Count) == 9, world.Plan.RoundTrip, "A message arrives");
-        world.Check(batches.All(batch => batch.Count <= 2), "A batch has a limited number of entries");
+        // One read has more entries than a frame can hold, and nothing follows it. Two messages exceed that limit, or meet it.
+        foreach (var count in new[] { 100, 4_096 / MessageWriter.MinEntrySize / 2 })
+        {
+            batches.Clear();
+            var entries = Enumerable.Range(1, count).Select(i => new LogEntry(new(new(1), new((ulong)i)), Payload.CheckState.Instance));
+            var append = new RaftMessage.AppendEntries(new(1), new(1), default, LogEntries.Create([.. entries]), default);
+            for (var i = 0; i < 9; i++) a.Transport.Send(b.Id, append);
+            a.Transport.Flush();
+            world.Await(() => batches.Sum(batch => batch.Count) == 9, world.Plan.RoundTrip, "A message arrives");
+            world.Check(batches.All(batch => batch.Count <= 2), "A batch has a limited number of entries");
+        }
     }
 
     private static void ExactSizes(World world)

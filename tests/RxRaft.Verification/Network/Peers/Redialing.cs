@@ -25,6 +25,7 @@ internal static class Redialing
             a.CheckBackoff(world.Plan.MinDelay, world.Plan.MaxDelay);
             var failures = a.Attempts.Count - 1;
             world.Check(a.Events is [TransportEvent.ConnectFailed only] && only.Reason.IsSameAs(cause), "A failure is reported once");
+            world.Check(a.Events is [TransportEvent.ConnectFailed end] && end.Detail.Split(' ')[0] == "RxRaft", "A failure names its step");
             world.Check(a.Transport.Counters.FailedConnectionAttempts == failures && a.SocketCount == 1, "Failed attempts are counted");
             world.Check(a.ForeignHints == (cause.Is(Cause.WrongCluster) ? failures : 0), "Only another cluster is foreign");
             world.Run(60);

@@ -215,7 +215,10 @@ internal static class ServedLimits
         var foreign = client.CreateCommand();
         foreign.Command.Session.ClusterIdentity++;
         var waiting = requests[1..].Select(request => client.Send(new Request(request) { Id = 0 })).ToList();
+        var observed = client.Send(new Request { Observe = new() });
         world.Check(client.Call(foreign, 11_500).HasRetry, "A command that was not proposed has had no effect");
         world.Await(() => waiting.All(replies => replies.Count == 1), 500, "An attempt ends at its deadline");
+        world.Await(() => observed.Count > 0, 500, "An attempt ends at its deadline");
+        world.Check(observed is [{ HasUnknown: true }], "An observation whose read has timed out gets no stale value");
     }
 }

@@ -123,7 +123,7 @@ internal static class ServedSubscriptions
     private static void LimitsOfSubscriptions(World world)
     {
         (world.Sockets.BufferBytes, world.Sockets.PartialProbability) = (1 << 20, 0);
-        world.Pick<Action<World>>(ManySubscriptions, LargeArguments, LargeStates)(world);
+        world.Pick<Action<World>>(ManySubscriptions, LargeArguments, LargeStates, StatesWithSpareRoom)(world);
     }
 
     private static void ManySubscriptions(World world)
@@ -164,6 +164,21 @@ internal static class ServedSubscriptions
         world.Check(client.Line.Socket.BytesReceived < 6 << 20, "A cancelled state frees its bytes");
         world.Await(() => copies == 4, 500, "A sent state frees its bytes");
         world.Check(client.Line.Frames.All(frame => frame.Length < 257 << 10), "A state travels in small fragments");
+    }
+
+    private static void StatesWithSpareRoom(World world)
+    {
+        var state = new Padded(1) { SpareBytes = 4 << 20 };
+        var filter = new FeedFilter<Padded, Padded, Padded, Padded>("spare", (_, _) => state, (_, _, _) => true)
+        {
+            ArgumentSerializer = Counter.Plain,
+        };
+        var client = new ScriptedClient(new Cluster(world, 1) { Queries = [filter] }.Start().Leader);
+        for (var i = 0; i < 6; i++)
+        {
+            var replies = client.Send(new Request { Subscribe = new() { Filter = ScriptedClient.CreateQuery(filter, 1), Credit = 1 } });
+            world.Await(() => replies is [.., { Fragment.Message: not null }], 200, "A sent state frees its unused room, too");
+        }
     }
 
     private static void CostlyValues(World world)
