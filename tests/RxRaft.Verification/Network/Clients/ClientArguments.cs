@@ -114,7 +114,7 @@ internal static class ClientArguments
         var (client, nodes) = ScriptedNode.StartGroup(world);
         nodes[0].Answer = _ => ScriptedNode.CreateValue(1);
         var values = client.Remote.States.Record();
-        world.Run(20);
+        world.Run(20.05);       // never at the instant of a ping, whose batch the request would join
         world.Check(CountWritten(1) == 1 && CountWritten(1) == 1, "A single caller writes at once");
         values.Unsubscribe();
         world.Run(20);

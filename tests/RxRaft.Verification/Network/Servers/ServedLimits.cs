@@ -32,7 +32,8 @@ internal static class ServedLimits
         world.HasBadInput = true;
         var echo = new RaftQuery<Padded, Padded, Padded>("echo", (_, argument) => argument)
         {
-            ArgumentSerializer = Counter.Plain, ResultSerializer = Counter.Plain,
+            ArgumentSerializer = Counter.Plain,
+            ResultSerializer = Counter.Plain,
         };
         var cluster = new Cluster(world, 1) { Limits = Cluster.UseSmallFrames(world), Queries = [echo] }.Start();
         var client = new ScriptedClient(cluster.Leader);
