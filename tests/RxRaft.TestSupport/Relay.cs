@@ -36,6 +36,9 @@ public sealed class Relay : IDisposable
     /// <summary>The delay of each write towards the target.</summary>
     public TimeSpan Delay { get; set; }
 
+    /// <summary>The delay before a new connection reaches the target.</summary>
+    public TimeSpan ConnectDelay { get; set; }
+
     /// <summary>The delay of each write towards the client.</summary>
     public TimeSpan ReturnDelay { get; set; }
 
@@ -72,6 +75,7 @@ public sealed class Relay : IDisposable
         using var near = client;
         if (number == 1) FirstClient = near.GetStream();
         using var far = new TcpClient { NoDelay = near.NoDelay = true };
+        if (ConnectDelay > TimeSpan.Zero) await Observable.Timer(ConnectDelay);
         await far.ConnectAsync(target, cancellationToken);
         await Task.WhenAny(Copy(near, far), Copy(far, near));
 

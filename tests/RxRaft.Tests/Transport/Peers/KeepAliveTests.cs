@@ -166,7 +166,9 @@ public sealed class KeepAliveTests
     {
         await using var link = await Link.Connect();
 
+        // The TCP handshake is slow too. Otherwise a late timer of the relay would let a new connection overtake the old one.
         link.Relay.Delay = 2 * LongerThanOverdue;
+        link.Relay.ConnectDelay = 2 * link.Relay.Delay;
         link.Sender.Send(S2, Heartbeat);
 
         await link.Receiver.WaitForMessage(Heartbeat);
