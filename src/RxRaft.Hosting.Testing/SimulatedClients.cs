@@ -62,7 +62,7 @@ public static class SimulatedClients
         Check(cluster, client).Pause(duration);
     }
 
-    /// <summary>Cuts a client off from all nodes, running or not. Nobody is told: packets are lost, and TCP sends them again.</summary>
+    /// <summary>Cuts a client off from all nodes, running or not. Nothing is closed: packets are lost, and TCP sends them again.</summary>
     public static void Isolate(this SimulatedCluster cluster, SimulatedClient client)
     {
         Check(cluster, client);

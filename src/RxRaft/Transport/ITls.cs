@@ -1,6 +1,6 @@
 namespace RxRaft.Transport;
 
-/// <summary>The certificates of a transport or a client, and who learns of their changes.</summary>
+/// <summary>The certificates of a transport or a client, and the callbacks for their changes.</summary>
 /// <param name="Options">Null if the user has given none.</param>
 /// <param name="Cluster">The cluster that the certificates of the other side must name.</param>
 /// <param name="Owner">For the names of threads.</param>

@@ -18,7 +18,7 @@ internal enum ConnectError
     /// <summary>There is no route, or no free socket.</summary>
     Unreachable,
 
-    /// <summary>The connection was accepted and then ended, before the other side had shown who it is.</summary>
+    /// <summary>The connection was accepted and then ended, before the other side was authenticated.</summary>
     Closed,
 
     /// <summary>One side does not accept the other.</summary>

@@ -3,7 +3,7 @@ using Cause = RxRaft.Transport.ConnectionRejectionReason;
 
 namespace RxRaft.Verification.Network;
 
-/// <summary>Programs that connect and then break the protocol. Each is rejected for the right reason, and disturbs nobody.</summary>
+/// <summary>Programs that connect and then break the protocol. Each is rejected for the right reason, and affects no peer.</summary>
 internal static class Strangers
 {
     public static readonly Action<World>[] All = [WrongHandshakes, Stalls, TentativeConnections];
