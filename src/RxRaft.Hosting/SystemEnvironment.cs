@@ -78,6 +78,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
             resolved.NodeId, recovery.EntryCount, recovery.ChangeCount, recovery.SegmentCount, recovery.IsNew);
         recovery.TornTail.IfSome(tail => logger.TornWriteRemoved(resolved.NodeId, tail.File, tail.Length, tail.Offset));
         LogIfWatched(resolved.NodeId, directory);
+        storage.Problems.Subscribe(problem => logger.ObsoleteFileKept(resolved.NodeId, problem));
         return (storage, storage.Dispose);
     }
 

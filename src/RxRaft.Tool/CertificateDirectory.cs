@@ -104,9 +104,9 @@ internal sealed class CertificateDirectory(string directory, ClusterId cluster)
     private static void ReplaceFile(string path, string text, bool isSecret)
     {
         var temporary = path + ".new";
-        File.Delete(temporary);
+        FileSharing.RetryChange(() => File.Delete(temporary));
         CreateFile(temporary, text, isSecret);
-        File.Move(temporary, path, overwrite: true);
+        FileSharing.RetryChange(() => File.Move(temporary, path, overwrite: true));
     }
 
     private static void CreateFile(string path, string text, bool isSecret)

@@ -7,6 +7,9 @@ namespace RxRaft.TestSupport;
 /// <summary>Describes programs for <see cref="TestProcess"/>, and runs those that end by themselves.</summary>
 public static class Programs
 {
+    /// <summary>The exit code of a killed process: 128 + SIGKILL, or what .NET passes to Windows.</summary>
+    public static int KilledExitCode => OperatingSystem.IsWindows() ? -1 : 137;
+
     public static Command Create(string program, params IEnumerable<string> arguments) => Cli.Wrap(program).WithArguments(arguments);
 
     /// <summary>The same <c>dotnet</c> that runs the tests. The first argument is an assembly or a command of the SDK.</summary>

@@ -98,6 +98,9 @@ internal static partial class LogMessages
     [LoggerMessage(18, LogLevel.Warning, "{Node} has an incomplete journal: {Error}")]
     public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
 
+    [LoggerMessage(34, LogLevel.Warning, "{Node} keeps trying to delete a file: {Error}")]
+    public static partial void ObsoleteFileKept(this ILogger logger, NodeId node, string error);
+
     [LoggerMessage(32, LogLevel.Warning, "An observer of {Stream} threw an exception and was unsubscribed")]
     public static partial void ObserverFailed(this ILogger logger, Exception failure, string stream);
 

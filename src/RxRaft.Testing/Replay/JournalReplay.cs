@@ -50,7 +50,16 @@ public static class JournalReplay
     }
 
     private static IEnumerable<(string File, DecodedJournalRecord Record)> ReadRecords(Seq<string> files) =>
-        files.SelectMany(file => new JournalReader(file, File.ReadAllBytes(file)).Read().Select(record => (file, record)));
+        files.SelectMany(file => new JournalReader(file, ReadFile(file)).Read().Select(record => (file, record)));
+
+    /// <summary>Reads a file that a running node may write or delete meanwhile. On Windows, a reader has to allow both.</summary>
+    private static byte[] ReadFile(string path)
+    {
+        using var file = File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
 
     internal static IEnumerable<ReplayEvent> Run(
         IEnumerable<(string File, DecodedJournalRecord Record)> records, Func<NodeState, Input, Transition> step)

@@ -119,13 +119,13 @@ internal static class BackupCommands
             }
 
             var info = BackupFile.Verify(unfinished, output.TrackBytes("Checking"), cancellationToken);
-            File.Move(unfinished, path, mayReplace);
+            FileSharing.RetryChange(() => File.Move(unfinished, path, mayReplace));
             if (!OperatingSystem.IsWindows()) Libc.SyncDirectory(GetFolder(path)!);
             return info;
         }
         finally
         {
-            File.Delete(unfinished);
+            FileSharing.RetryChange(() => File.Delete(unfinished));
         }
     }
 

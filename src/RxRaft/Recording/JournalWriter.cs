@@ -6,13 +6,14 @@ namespace RxRaft.Recording;
 /// <summary>Writes the files of a journal and deletes the oldest ones. Used on the thread of the journal only.</summary>
 /// <param name="files">The directory of the journal.</param>
 /// <param name="options">The limits of the journal.</param>
-/// <param name="reportProblem">Called with a message when something is not recorded.</param>
+/// <param name="reportProblem">Called with a message when something is not recorded, or an old file stays.</param>
 internal sealed class JournalWriter(IFileSystem files, JournalOptions options, Action<string> reportProblem) : IDisposable
 {
     private const int MaxFlushBytes = 256 << 10;
     private const int MaxDigestEntries = 1_024;             // covered log entries; a digest at the end of a file covers all
 
     private readonly SendBuffer buffer = new();
+    private readonly ObsoleteFiles obsoleteFiles = new(files, reportProblem);
     private readonly StepWriter stepWriter = new();
     private readonly long maxFileBytes = options.MaxBytes / 4;      // without the checkpoint
     private readonly long flushBytes = Math.Min(MaxFlushBytes, options.MaxBytes / 16);
@@ -140,6 +141,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         }
 
         (state, lastDigestTime, checkpointLength, fileLength) = (initialState, initialState.Now, buffer.Count, 0);
+        obsoleteFiles.Retry();
         DeleteOldestFiles();                                // also finds the number of the last file
         fileName = JournalRecordFormat.GetFileName(++fileNumber);
         file = files.Create(fileName);
@@ -153,7 +155,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         fileNumber = names.Choose(JournalRecordFormat.ParseFileNumber).Fold(0UL, Math.Max);
         return new(names.Map(name =>
         {
-            using var existing = files.Open(name);
+            using var existing = files.OpenRead(name);
             return (name, existing.Length);
         }).ToArray());
     }
@@ -181,7 +183,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         var deletable = previousFiles ??= FindExistingFiles();
         while (deletable.Sum(previous => previous.Length) + fileLength + buffer.Count > options.MaxBytes
             && deletable.TryDequeue(out var oldest))
-            files.Delete(oldest.Name);
+            obsoleteFiles.Delete(oldest.Name);
         return fileLength + buffer.Count <= options.MaxBytes;
     }
 

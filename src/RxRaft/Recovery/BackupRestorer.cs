@@ -62,7 +62,7 @@ internal sealed class BackupRestorer(IFileSystem files, ClusterId cluster, NodeI
     {
         if (snapshot.Size == 0) return SnapshotFile.ForEmptySnapshot(snapshot);
 
-        using var writer = new SnapshotWriter(files, number: 1);
+        using var writer = new SnapshotWriter(files, number: 1, files.Delete);
         foreach (var chunk in chunks)
         {
             writer.Write(chunk.Span);

@@ -117,7 +117,7 @@ internal static class QuorumRecovery
     {
         var segmentBytes = Math.Min(own.Contents.ActiveHeader.Size, FileStorageOptions.Default.SegmentBytes);
         var allocator    = NewCluster.CreateAllocator(files, own.Cluster, own.Node, segmentBytes);
-        var (contents, active) = new StorageInitializer(files, own.Cluster, own.Node, allocator).Repair(own.Contents);
+        var (contents, active) = new StorageInitializer(files, own.Cluster, own.Node, allocator, files.Delete).Repair(own.Contents);
         var snapshotFile = contents.Summary.SnapshotFile with { Snapshot = snapshot };
         NewCluster.Write(contents, active, allocator, writer =>
         {

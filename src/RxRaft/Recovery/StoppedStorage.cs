@@ -99,7 +99,7 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
 
     private static long GetLength(IFileSystem files, string name)
     {
-        using var file = files.Open(name);
+        using var file = files.OpenRead(name);
         return file.Length;
     }
 }

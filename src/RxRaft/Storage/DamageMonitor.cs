@@ -41,7 +41,8 @@ internal sealed class DamageMonitor(
             logProblem = null;
             return bytes;
         }
-        catch (IOException failure) when (failure.HResult is TooManyFilesInSystem or TooManyFilesInProcess)
+        catch (IOException failure)
+            when (failure.HResult is TooManyFilesInSystem or TooManyFilesInProcess || FileSharing.IsViolation(failure))
         {
             return 0;       // says nothing about the content of the files
         }

@@ -3,6 +3,7 @@ using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -36,6 +37,7 @@ public sealed class FileStorage : IStorage, IDisposable
     private readonly BatchWorker<StorageWorkItem> worker;
     private readonly BatchWorker<Action> backgroundWorker;
     private readonly ReaderWriterLockSlim usageLock = new();
+    private readonly ReplaySubject<string> problems = new(bufferSize: 16);
     private PersistentState? recoveredState;
     private int disposed;
 
@@ -55,6 +57,7 @@ public sealed class FileStorage : IStorage, IDisposable
             throw;
         }
 
+        engine.OnProblem = problems.OnNext;
         checkInterval = options.CheckInterval;
         worker = new($"raft storage {self}", engine.ProcessBatch);
         (Owner, RecoveryReport, recoveredState) = (self, engine.RecoveryReport, engine.RecoveredState);
@@ -64,6 +67,13 @@ public sealed class FileStorage : IStorage, IDisposable
 
     /// <summary>What was found when the storage was opened.</summary>
     public StorageRecoveryReport RecoveryReport { get; }
+
+    /// <summary>A message for each obsolete file that cannot be deleted. A running node tries again every second.</summary>
+    /// <remarks>
+    /// Begins with the last 16 messages, and completes when the storage is disposed. Observers run on a thread of the storage and must
+    /// not block. One that throws is unsubscribed.
+    /// </remarks>
+    public IObservable<string> Problems => problems.Guard($"{nameof(FileStorage)}.{nameof(Problems)}");
 
     /// <summary>The cluster to which the storage belonged when it was opened; none if it had not joined one.</summary>
     internal ClusterIdentity RecoveredIdentity { get; }
@@ -144,6 +154,7 @@ public sealed class FileStorage : IStorage, IDisposable
         usageLock.EnterWriteLock();         // waits until no snapshot is being saved or read
         engine.Dispose();
         usageLock.ExitWriteLock();
+        problems.OnCompleted();
     }
 
     private IDisposable StartChecks()

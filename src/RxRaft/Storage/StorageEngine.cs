@@ -14,6 +14,7 @@ internal sealed class StorageEngine : IDisposable
     private readonly Action<Action> runInBackground;
     private readonly Func<PersistentState> readState;
     private readonly SegmentAllocator segmentAllocator;
+    private readonly ObsoleteFiles obsoleteFiles;
     private readonly LogWriter logWriter;
     private readonly SnapshotStore snapshotStore;
     private volatile StorageFailureException? failure;
@@ -31,16 +32,21 @@ internal sealed class StorageEngine : IDisposable
         segmentAllocator = new SegmentAllocator(
             files, StorageReader.GetClusterChecksum(cluster), self, options.SegmentBytes, this.runInBackground, createSalt);
 
-        var (contents, activeSegment) = new StorageInitializer(files, cluster, self, segmentAllocator).OpenOrCreate(options.AllowOldCopy);
+        obsoleteFiles = new ObsoleteFiles(files, problem => OnProblem(problem));
+        var initializer = new StorageInitializer(files, cluster, self, segmentAllocator, obsoleteFiles.Delete);
+        var (contents, activeSegment) = initializer.OpenOrCreate(options.AllowOldCopy);
         (RecoveryReport, RecoveredState) = (contents.RecoveryReport, contents.State);
         logWriter = new LogWriter(contents, activeSegment, segmentAllocator, options.MaxBatchBytes);
-        snapshotStore = new SnapshotStore(files, contents.Summary.SnapshotFile, contents.Damage, this.runInBackground);
+        snapshotStore = new SnapshotStore(files, obsoleteFiles, contents.Summary.SnapshotFile, contents.Damage, this.runInBackground);
         DamageMonitor = new DamageMonitor(files, cluster, self, logWriter, snapshotStore, this.runInBackground);
         snapshotStore.OnDamageChanged = DamageMonitor.Report;
         SpaceMonitor = new DiskSpaceMonitor(files, logWriter, segmentAllocator, snapshotStore, options.ReservedBytes);
         SpaceMonitor.Measure();
         segmentAllocator.OnPrepared = SpaceMonitor.Measure;
     }
+
+    /// <summary>Called in the background with a message about a file that cannot be deleted.</summary>
+    public Action<string> OnProblem { get; set; } = _ => { };
 
     /// <summary>Reports how much space is left.</summary>
     public DiskSpaceMonitor SpaceMonitor { get; }
@@ -138,8 +144,12 @@ internal sealed class StorageEngine : IDisposable
     /// <inheritdoc cref="IStorage.OpenSnapshot"/>
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => failure is null ? snapshotStore.Open(snapshot) : throw failure;
 
-    /// <summary>Checks the free space soon, in the background.</summary>
-    public void PollDiskSpace() => runInBackground(SpaceMonitor.Poll);
+    /// <summary>Deletes remaining obsolete files and checks the free space soon, in the background.</summary>
+    public void PollDiskSpace() => runInBackground(() =>
+    {
+        obsoleteFiles.Retry();
+        SpaceMonitor.Poll();
+    });
 
     /// <summary>Closes all files. No operation may be running.</summary>
     public void Dispose()
@@ -170,7 +180,7 @@ internal sealed class StorageEngine : IDisposable
         if (newSnapshot.Case is SnapshotFile snapshot)
         {
             snapshotStore.SetCurrent(snapshot);
-            foreach (var segment in logWriter.TakeObsoleteSegments()) segmentAllocator.RecycleOrDelete(segment);
+            foreach (var segment in logWriter.TakeObsoleteSegments()) segmentAllocator.RecycleOrDelete(segment, obsoleteFiles);
         }
 
         while (completedCount < end) workItems[completedCount++].Complete(readState);

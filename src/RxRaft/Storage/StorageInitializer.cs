@@ -1,7 +1,9 @@
 namespace RxRaft.Storage;
 
 /// <summary>Prepares a directory for writing: creates the storage, or removes what a crash has left behind.</summary>
-internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, NodeId self, SegmentAllocator segmentAllocator)
+/// <param name="deleteObsolete">Deletes a file that does no harm if it stays.</param>
+internal sealed class StorageInitializer(
+    IFileSystem files, ClusterId cluster, NodeId self, SegmentAllocator segmentAllocator, Action<string> deleteObsolete)
 {
     /// <summary>Returns the contents of the storage, all of them durable, and the segment to write to.</summary>
     public (StorageContents Contents, LogSegment ActiveSegment) OpenOrCreate(bool allowOldCopy)
@@ -24,11 +26,26 @@ internal sealed class StorageInitializer(IFileSystem files, ClusterId cluster, N
     {
         var header = contents.ActiveHeader;
         var active = new LogSegment(header, files.Open(StorageFileNames.ForSegment(header.Number)));
-        RepairTail(contents.ActiveEnd, active.File);
-        foreach (var name in FindSegmentsAfter(header.Number)) DeleteFiles(Seq1(name));
-        DeleteFiles(toSeq(contents.RecoveryReport.RemovedFiles));
-        return (contents, active);
+        try
+        {
+            RepairTail(contents.ActiveEnd, active.File);
+            foreach (var name in FindSegmentsAfter(header.Number)) DeleteFiles(Seq1(name));
+
+            var unneeded = toSeq(contents.RecoveryReport.RemovedFiles);
+            foreach (var name in unneeded.Filter(MayStay)) deleteObsolete(name);
+            DeleteFiles(unneeded.Filter(name => !MayStay(name)));
+            return (contents, active);
+        }
+        catch (Exception)
+        {
+            active.File.Dispose();
+            throw;
+        }
     }
+
+    /// <summary>Whether the name of an unneeded file is never used again. That of an unfinished segment is.</summary>
+    private static bool MayStay(string name) =>
+        StorageFileNames.ParseAnySnapshotNumber(name).IsSome || StorageFileNames.ParseSegmentNumber(name).IsSome;
 
     /// <summary>Creates the first segment and the identity file. The identity comes last: without it nothing was ever written.</summary>
     private void CreateFiles()

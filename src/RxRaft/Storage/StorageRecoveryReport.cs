@@ -8,7 +8,7 @@ namespace RxRaft.Storage;
 /// <param name="ChangeCount">The number of complete changes in them.</param>
 /// <param name="EntryCount">The number of entries in those changes, including entries that later changes or snapshots removed.</param>
 /// <param name="TornTail">The end of a write that a crash interrupted, if there was one. It was removed.</param>
-/// <param name="RemovedFiles">The names of the files that a crash left behind and that were not needed.</param>
+/// <param name="RemovedFiles">The names of the files that were left behind and not needed. One that is in use is deleted later.</param>
 public sealed record StorageRecoveryReport(
     bool IsNew, int SegmentCount, long ChangeCount, long EntryCount, Option<TornTail> TornTail, IReadOnlyList<string> RemovedFiles);
 

@@ -32,7 +32,7 @@ public sealed class ChildProcessTests : IDisposable
 
         Volatile.Write(ref isDone, true);
         await reader;
-        Assert.EndsWith("exited 137", $"{child}", StringComparison.Ordinal);
+        Assert.EndsWith($"exited {Programs.KilledExitCode}", $"{child}", StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(root, recursive: true);

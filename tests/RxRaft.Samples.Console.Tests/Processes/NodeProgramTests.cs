@@ -30,7 +30,7 @@ public sealed class NodeProgramTests : IDisposable
         var (oldLeader, oldTerm) = ParseLeader(await first.WaitForLine(@"(S\d) is leader of T(\d+)"));
         nodes[oldLeader - 1].Kill();
         var others = nodes.Where(node => node != nodes[oldLeader - 1]).ToList();
-        Assert.Equal(137, await nodes[oldLeader - 1].WaitForExit());
+        Assert.Equal(Programs.KilledExitCode, await nodes[oldLeader - 1].WaitForExit());
 
         await others[0].ExecuteCommand("propose 10", "the count is 110$");
         await others[1].ExecuteCommand("count", "110$");

@@ -18,6 +18,6 @@ internal static class ScreenText
         });
         console.Profile.Width = width;
         console.Write(view);
-        return text.ToString().TrimEnd('\n').Split('\n');
+        return text.ToString().ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');
     }
 }

@@ -65,6 +65,34 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public void File_that_is_open_for_writing_can_be_replayed()
+    {
+        var node = files.RecordRun(JournalOptions.Default, run => run.Propose(1));
+        var name = files.GetJournalNames().Single();
+        using var directory = new TemporaryDirectory();
+        using var file = RealFileSystem.OpenOrCreate(directory.Path).Create(name);
+        file.Write(files[name], offset: 0);
+
+        Assert.Equal(node.State, Assert.IsType<ReplayEvent.Stopped>(JournalReplay.Run(directory.Path).Last()).State);
+    }
+
+    [Fact]
+    public void Old_file_in_use_is_reported_and_does_not_stop_the_recording()
+    {
+        files.Sharing.Hold(JournalRecordFormat.GetFileName(1));
+        using var journal = Journal.Open(files, SmallFiles);
+        using var subscription = journal.Problems.Subscribe(problems.Add);
+        var node = new SingleNode(FrequentSnapshots).RecordTo(journal).Propose(3_000);
+        journal.StopRecording();
+        journal.Dispose();
+
+        Assert.Contains("cannot be deleted yet", Assert.Single(problems), StringComparison.Ordinal);
+        var events = files.ReplayJournal();
+        Assert.DoesNotContain(events, one => one is ReplayEvent.Diverged);
+        Assert.Equal(node.State, Assert.IsType<ReplayEvent.Stopped>(events[^1]).State);
+    }
+
+    [Fact]
     public void Full_disk_stops_the_recording_but_not_the_node()
     {
         var remainingWrites = 3;

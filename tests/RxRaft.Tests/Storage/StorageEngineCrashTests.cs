@@ -13,20 +13,24 @@ public sealed class StorageEngineCrashTests
     private const int OperationCountForTwoCrashes = 6;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    [InlineData(6)]
-    [InlineData(7)]
-    [InlineData(8)]
-    [InlineData(9)]
-    [InlineData(10)]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    [InlineData(5, false)]
+    [InlineData(6, false)]
+    [InlineData(7, false)]
+    [InlineData(8, false)]
+    [InlineData(9, false)]
+    [InlineData(10, false)]
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    [InlineData(3, true)]
+    [InlineData(4, true)]
     [Trait(Category.Name, Category.Slow)]
-    public void Storage_recovers_from_a_crash_between_any_two_calls(int seed)
+    public void Storage_recovers_from_a_crash_between_any_two_calls(int seed, bool isWindows)
     {
-        var (scenario, files, driver) = ExecuteWithCrashes(seed, OperationCount, AssertRecovers);
+        var (scenario, files, driver) = ExecuteWithCrashes(seed, isWindows, OperationCount, AssertRecovers);
 
         Assert.Equal(scenario.States.Count - 1, driver.AcknowledgedCount);
         files.BeforeChange("the end");
@@ -34,12 +38,13 @@ public sealed class StorageEngineCrashTests
     }
 
     [Theory]
-    [InlineData(11)]
-    [InlineData(12)]
-    [InlineData(13)]
+    [InlineData(11, false)]
+    [InlineData(12, false)]
+    [InlineData(13, false)]
+    [InlineData(11, true)]
     [Trait(Category.Name, Category.Slow)]
-    public void Storage_recovers_from_a_crash_during_the_recovery_from_another_crash(int seed) =>
-        ExecuteWithCrashes(seed, OperationCountForTwoCrashes, crash =>
+    public void Storage_recovers_from_a_crash_during_the_recovery_from_another_crash(int seed, bool isWindows) =>
+        ExecuteWithCrashes(seed, isWindows, OperationCountForTwoCrashes, crash =>
         {
             crash.Files.BeforeChange = call =>
             {
@@ -54,7 +59,7 @@ public sealed class StorageEngineCrashTests
     {
         var count = 0;
         for (var seed = 1; seed <= 10; seed++)
-            ExecuteWithCrashes(seed, OperationCount, crash =>
+            ExecuteWithCrashes(seed, isWindows: false, OperationCount, crash =>
             {
                 if (crash.Files.GetFileNames().Exists(name => IsRecycledSegment(crash.Files, name))) count++;
             });
@@ -67,10 +72,10 @@ public sealed class StorageEngineCrashTests
 
     /// <summary>Executes a scenario, and checks, before every call, all files that a crash at that moment could leave.</summary>
     private static (StorageScenario Scenario, SimulatedFileSystem Files, StorageEngineDriver Driver) ExecuteWithCrashes(
-        int seed, int operationCount, Action<Crash> check)
+        int seed, bool isWindows, int operationCount, Action<Crash> check)
     {
         var scenario = StorageScenario.Generate(seed, operations: operationCount);
-        var files    = new SimulatedFileSystem();
+        var files    = SimulatedFileSystem.CreateFor(isWindows);
         var random   = new Random(seed);
         var driver   = default(StorageEngineDriver);
         files.BeforeChange = call =>
@@ -81,7 +86,11 @@ public sealed class StorageEngineCrashTests
         };
 
         driver = new StorageEngineDriver(files);
-        foreach (var operation in scenario.Operations) driver.Execute(operation);
+        foreach (var operation in scenario.Operations)
+        {
+            driver.Execute(operation);
+            driver.Engine.PollDiskSpace();          // repeats failed deletions
+        }
 
         Assert.Null(driver.Failure);
         return (scenario, files, driver);

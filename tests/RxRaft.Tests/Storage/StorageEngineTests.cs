@@ -13,15 +13,16 @@ public sealed class StorageEngineTests
     private readonly SimulatedFileSystem files = new();
 
     [Theory]
-    [InlineData(21)]
-    [InlineData(22)]
-    [InlineData(23)]
-    public void Failed_call_ends_acknowledgements_but_loses_no_acknowledged_change(int seed)
+    [InlineData(21, false)]
+    [InlineData(22, false)]
+    [InlineData(23, false)]
+    [InlineData(21, true)]
+    public void Failed_call_ends_acknowledgements_but_loses_no_acknowledged_change(int seed, bool isWindows)
     {
         var scenario  = StorageScenario.Generate(seed, operations: 20);
-        var callCount = CountCalls(scenario);
+        var callCount = CountCalls(scenario, isWindows);
         for (var call = 1; call <= callCount; call++)
-            AssertSurvivesFailure(scenario, call, $"seed {seed}, call {call} of {callCount}", new Random(seed + call));
+            AssertSurvivesFailure(scenario, isWindows, call, $"seed {seed}, call {call} of {callCount}", new Random(seed + call));
     }
 
     [Fact]
@@ -164,9 +165,9 @@ public sealed class StorageEngineTests
     }
 
     /// <summary>Executes a scenario in which one call fails, and checks what is recovered afterwards.</summary>
-    private static void AssertSurvivesFailure(StorageScenario scenario, int failingCall, string context, Random random)
+    private static void AssertSurvivesFailure(StorageScenario scenario, bool isWindows, int failingCall, string context, Random random)
     {
-        var files  = new SimulatedFileSystem();
+        var files  = SimulatedFileSystem.CreateFor(isWindows);
         var driver = default(StorageEngineDriver);
         files.BeforeChange = _ =>
         {
@@ -207,9 +208,9 @@ public sealed class StorageEngineTests
         return index;
     }
 
-    private static int CountCalls(StorageScenario scenario)
+    private static int CountCalls(StorageScenario scenario, bool isWindows)
     {
-        var files  = new SimulatedFileSystem();
+        var files  = SimulatedFileSystem.CreateFor(isWindows);
         var driver = new StorageEngineDriver(files);
         foreach (var operation in scenario.Operations) driver.Execute(operation);
         return files.ChangeCount;

@@ -21,6 +21,15 @@ internal sealed class SimulatedFileSystem : IFileSystem
 
     public bool CanSyncDirectory { get; init; } = true;
 
+    /// <summary>The files that other programs have open under the rules of Windows. On Unix, such programs have no effect.</summary>
+    public SimulatedSharing Sharing { get; } = new();
+
+    private bool HasScanner { get; init; }
+
+    /// <summary>Creates a directory. On Windows, a virus scanner has the file open at two of three opens, renames and deletions.</summary>
+    /// <remarks>Names become durable as on Unix, which Windows does not promise: see Storage/README.md.</remarks>
+    public static SimulatedFileSystem CreateFor(bool isWindows) => new() { CanSyncDirectory = !isWindows, HasScanner = isWindows };
+
     /// <summary>The number of calls so far that change something.</summary>
     public int ChangeCount { get; private set; }
 
@@ -59,17 +68,15 @@ internal sealed class SimulatedFileSystem : IFileSystem
         return new Handle(this, name, file);
     }
 
-    public IFile Open(string name)
-    {
-        BeforeOpen();
-        return files.TryGetValue(name, out var file)
-            ? new Handle(this, name, file)
-            : throw new FileNotFoundException($"{name} does not exist");
-    }
+    public IFile Open(string name) => Open(name, FileShare.ReadWrite);
+
+    public IFile OpenRead(string name) => Open(name, FileShare.Read);
 
     public void Rename(string from, string to)
     {
         OnChange($"rename {from} {to}");
+        WaitFor(from, FileShare.Delete);
+        FileSharing.RetryChange(() => Sharing.DemandClosed(to), Sharing.Sleep);
         var file = files[from];
         ChangeNames(names =>
         {
@@ -81,9 +88,16 @@ internal sealed class SimulatedFileSystem : IFileSystem
     public void Delete(string name)
     {
         OnChange($"delete {name}");
-        if (!files.ContainsKey(name)) throw new IOException($"{name} does not exist");
-        if (PendingDeletions is { } pending) pending.Enqueue(name);
-        else ChangeNames(names => names.Remove(name));
+        WaitFor(name, FileShare.Delete);
+        DeleteName(name);
+    }
+
+    public void DeleteWithoutWaiting(string name)
+    {
+        OnChange($"delete {name}");
+        Scan(name);
+        Sharing.Demand(name, FileShare.Delete);
+        DeleteName(name);
     }
 
     /// <summary>Deletes the files in <see cref="PendingDeletions"/>.</summary>
@@ -112,7 +126,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
     /// <param name="isKept">Called for each unsynced sector and name change: returns whether it survives.</param>
     public SimulatedFileSystem SimulateCrash(Func<bool> isKept)
     {
-        var result = new SimulatedFileSystem { salt = salt + 1 };
+        var result = CreateSuccessor();
         var names  = new SortedDictionary<string, SimulatedFile>(durableFiles, StringComparer.Ordinal);
         foreach (var change in unsyncedChanges.Where(_ => isKept())) change(names);
         foreach (var (name, file) in names) result.files[name] = result.durableFiles[name] = file.SimulateCrash(isKept);
@@ -124,7 +138,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
     /// </summary>
     public SimulatedFileSystem SimulateKill()
     {
-        var result = new SimulatedFileSystem { salt = salt + 1 };
+        var result = CreateSuccessor();
         var copies = files.Values.Concat(durableFiles.Values).Distinct().ToDictionary(file => file, file => file.Copy());
         foreach (var (name, file) in files) result.files[name] = copies[file];
         foreach (var (name, file) in durableFiles) result.durableFiles[name] = copies[file];
@@ -157,6 +171,36 @@ internal sealed class SimulatedFileSystem : IFileSystem
         files.Remove(name);
         durableFiles.Remove(name);
     }
+
+    private Handle Open(string name, FileShare access)
+    {
+        BeforeOpen();
+        WaitFor(name, access);
+        return files.TryGetValue(name, out var file)
+            ? new Handle(this, name, file)
+            : throw new FileNotFoundException($"{name} does not exist");
+    }
+
+    private void DeleteName(string name)
+    {
+        if (!files.ContainsKey(name)) throw new IOException($"{name} does not exist");
+        if (PendingDeletions is { } pending) pending.Enqueue(name);
+        else ChangeNames(names => names.Remove(name));
+    }
+
+    private void WaitFor(string name, FileShare access)
+    {
+        Scan(name);
+        FileSharing.RetryChange(() => Sharing.Demand(name, access), Sharing.Sleep);
+    }
+
+    private void Scan(string name)
+    {
+        if (HasScanner && ChangeCount % 3 != 0) Sharing.Hold(name, duration: TimeSpan.FromMilliseconds(1));
+    }
+
+    private SimulatedFileSystem CreateSuccessor() =>
+        new() { salt = salt + 1, CanSyncDirectory = CanSyncDirectory, HasScanner = HasScanner };
 
     private void OnChange(string description)
     {

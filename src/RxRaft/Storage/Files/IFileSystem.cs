@@ -7,6 +7,7 @@ namespace RxRaft.Storage;
 /// <see cref="SyncDirectory"/>. Before that, a crash can keep any part of them, in any order, but each sector of 512 bytes is
 /// either old or new. A rename is atomic.
 /// </para>
+/// <para>Opening, renaming and deleting wait for a file that another program uses, see <see cref="FileSharing"/>.</para>
 /// <para>Tests implement this interface with files that can crash between any two calls.</para>
 /// </remarks>
 internal interface IFileSystem
@@ -29,14 +30,20 @@ internal interface IFileSystem
     /// <summary>Creates a file that does not exist yet.</summary>
     IFile Create(string name);
 
-    /// <summary>Opens an existing file.</summary>
+    /// <summary>Opens an existing file for reading and writing.</summary>
     IFile Open(string name);
+
+    /// <summary>Opens an existing file for reading. On Windows, other readers usually allow no more than that.</summary>
+    IFile OpenRead(string name);
 
     /// <summary>Renames a file, and replaces an existing file of the new name.</summary>
     void Rename(string from, string to);
 
     /// <summary>Deletes a file. Open handles can still read it.</summary>
     void Delete(string name);
+
+    /// <summary>Deletes a file, or fails at once if it is in use.</summary>
+    void DeleteWithoutWaiting(string name);
 
     /// <summary>Makes all creations, renames and deletions durable, if <see cref="CanSyncDirectory"/>.</summary>
     void SyncDirectory();

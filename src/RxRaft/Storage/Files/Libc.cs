@@ -16,6 +16,15 @@ internal static class Libc
     private static readonly bool IsLinux = OperatingSystem.IsLinux();
     private static readonly bool IsMacOS = OperatingSystem.IsMacOS();
 
+    /// <summary>The number of the system call <c>statx</c> of Linux. Older versions of musl have no function for it.</summary>
+    private static readonly int? StatxNumber = RuntimeInformation.ProcessArchitecture switch
+    {
+        Architecture.X64 => 332,
+        Architecture.Arm64 or Architecture.RiscV64 or Architecture.LoongArch64 => 291,
+        Architecture.Arm => 397,
+        _ => null,
+    };
+
     /// <summary>EWOULDBLOCK: the error of locking a file that is already locked.</summary>
     public static readonly int WouldBlockError = IsLinux ? 11 : 35;
 
@@ -36,10 +45,16 @@ internal static class Libc
 
         int SyncOnce()
         {
-            if (IsMacOS) return Fcntl(file, FullFsyncCommand);      // fsync alone may leave the bytes in the memory of the drive
-            return IsLinux && isDataOnly ? Fdatasync(file) : Fsync(file);
+            if (!IsMacOS) return IsLinux && isDataOnly ? Fdatasync(file) : Fsync(file);
+
+            var result = Fcntl(file, FullFsyncCommand);     // fsync alone may leave the bytes in the memory of the drive
+            return result < 0 && IsUnsupportedOnMacOS(Marshal.GetLastPInvokeError()) ? Fsync(file) : result;
         }
     }
+
+    /// <summary>Whether an error means that a file system, such as a network share, has no <c>F_FULLFSYNC</c>.</summary>
+    /// <remarks>After any other error, an fsync could succeed although the bytes are lost.</remarks>
+    public static bool IsUnsupportedOnMacOS(int error) => error is 22 or 25 or 45 or 102;       // EINVAL, ENOTTY, ENOTSUP, EOPNOTSUPP
 
     /// <summary>Makes the names in a directory durable. Without this, a new file can lose its name in a crash.</summary>
     /// <exception cref="IOException">The names may not be durable.</exception>
@@ -67,21 +82,16 @@ internal static class Libc
         return null;
     }
 
-    /// <summary>Returns the owner of a file or directory; null if it is missing, or the system has no <c>statx</c>.</summary>
+    /// <summary>Returns the owner of a file or directory; null if it is missing, or <c>statx</c> cannot be called.</summary>
     /// <remarks>Unlike that of <c>stat</c>, the result of <c>statx</c> has the same layout on all processors.</remarks>
     public static (uint User, uint Group)? FindOwner(string path)
     {
         const int CurrentDirectory = -100, UserAndGroup = 0x18;             // AT_FDCWD, STATX_UID | STATX_GID
+        if (!IsLinux || StatxNumber is not { } number) return null;
+
         var result = new uint[64];
-        try
-        {
-            return IsLinux && Statx(CurrentDirectory, Encoding.UTF8.GetBytes(path + "\0"), flags: 0, UserAndGroup, result) == 0
-                ? (result[5], result[6]) : null;                            // stx_uid, stx_gid
-        }
-        catch (EntryPointNotFoundException)
-        {
-            return null;
-        }
+        return Statx(number, CurrentDirectory, Encoding.UTF8.GetBytes(path + "\0"), flags: 0, UserAndGroup, result) == 0
+            ? (result[5], result[6]) : null;                                // stx_uid, stx_gid
     }
 
     /// <summary>Changes the owner of a file. A failure is ignored, because some file systems have one fixed owner.</summary>
@@ -107,6 +117,7 @@ internal static class Libc
         return new IOException($"{call} of {path} failed: {cause.Message}", cause);
     }
 
+    // open and fcntl get only their fixed arguments: macOS on Arm expects further ones on the stack, where .NET does not put them.
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     private static extern int Open(byte[] path, int flags);
 
@@ -125,8 +136,8 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "posix_fadvise")]
     private static extern int Fadvise(SafeFileHandle file, long offset, long length, int advice);
 
-    [DllImport("libc", EntryPoint = "statx")]
-    private static extern int Statx(int directory, byte[] path, int flags, int mask, [Out] uint[] result);
+    [DllImport("libc", EntryPoint = "syscall")]
+    private static extern nint Statx(nint number, nint directory, byte[] path, nint flags, nint mask, [Out] uint[] result);
 
     [DllImport("libc", EntryPoint = "fchown")]
     private static extern int Fchown(SafeFileHandle file, uint user, uint group);

@@ -7,8 +7,6 @@ namespace RxRaft.Storage;
 /// <summary>The files of a directory of the operating system.</summary>
 internal sealed class RealFileSystem : IFileSystem
 {
-    private const int SharingViolation = unchecked((int)0x80070020);
-
     private static readonly bool IsUnix = !OperatingSystem.IsWindows();
 
     private RealFileSystem(string directory) => Directory = directory;
@@ -93,13 +91,17 @@ internal sealed class RealFileSystem : IFileSystem
         }
     }
 
-    public IFile Create(string name) => OpenHandle(name, FileMode.CreateNew);
+    public IFile Create(string name) => OpenHandle(name, FileMode.CreateNew, Access);
 
-    public IFile Open(string name) => OpenHandle(name, FileMode.Open);
+    public IFile Open(string name) => OpenHandle(name, FileMode.Open, Access);
 
-    public void Rename(string from, string to) => File.Move(GetPath(from), GetPath(to), overwrite: true);
+    public IFile OpenRead(string name) => OpenHandle(name, FileMode.Open, FileAccess.Read);
 
-    public void Delete(string name) => File.Delete(GetPath(name));
+    public void Rename(string from, string to) => FileSharing.RetryChange(() => File.Move(GetPath(from), GetPath(to), overwrite: true));
+
+    public void Delete(string name) => FileSharing.RetryChange(() => DeleteWithoutWaiting(name));
+
+    public void DeleteWithoutWaiting(string name) => File.Delete(GetPath(name));
 
     public void SyncDirectory() => SyncNamesIn(Directory);
 
@@ -134,7 +136,7 @@ internal sealed class RealFileSystem : IFileSystem
 
             return File.OpenHandle(GetPath(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException exception) when (exception.HResult == (IsUnix ? Libc.WouldBlockError : SharingViolation))
+        catch (IOException exception) when (exception.HResult == (IsUnix ? Libc.WouldBlockError : FileSharing.Violation))
         {
             return null;
         }
@@ -154,10 +156,10 @@ internal sealed class RealFileSystem : IFileSystem
         if (IsUnix) Libc.SyncDirectory(directory);          // Windows has no such call, see Storage/README.md
     }
 
-    private RealFile OpenHandle(string name, FileMode mode)
+    private RealFile OpenHandle(string name, FileMode mode, FileAccess access)
     {
         var path = GetPath(name);
-        var file = File.OpenHandle(path, mode, Access, FileShare.ReadWrite | FileShare.Delete);
+        var file = FileSharing.RetryOpen(() => File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete));
         if (mode is FileMode.CreateNew && NewFileOwner is { } owner) Libc.TrySetOwner(file, owner);
         return new(file, path, OnRead, syncsOwner: NewFileOwner is not null);
     }

@@ -99,12 +99,12 @@ internal sealed class SegmentAllocator(
     /// Files from an earlier process are not reused: if that process failed to write them, the content that is read may differ
     /// from the content on the disk.
     /// </remarks>
-    public void RecycleOrDelete(ulong number) => runInBackground(() =>
+    public void RecycleOrDelete(ulong number, ObsoleteFiles obsoleteFiles) => runInBackground(() =>
     {
         var name = StorageFileNames.ForSegment(number);
         if (spareFileName.IsSome || !files.CanSyncDirectory || number < firstCreatedNumber || !HasStandardSize(name))
         {
-            files.Delete(name);
+            obsoleteFiles.Delete(name);
             return;
         }
 
@@ -118,7 +118,7 @@ internal sealed class SegmentAllocator(
         if (preparedSegment is { IsCompletedSuccessfully: true, Result: { } prepared }) prepared.File.Dispose();
         try
         {
-            spareFileName.IfSome(files.Delete);
+            spareFileName.IfSome(files.DeleteWithoutWaiting);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

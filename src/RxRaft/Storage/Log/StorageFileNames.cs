@@ -19,13 +19,17 @@ internal static class StorageFileNames
     /// <summary>Returns the number of a snapshot file; none for other files.</summary>
     public static Option<ulong> ParseSnapshotNumber(string name) => ParseNumber(SnapshotPrefix, name);
 
+    /// <summary>Returns the number of a snapshot file, finished or not; none for other files.</summary>
+    public static Option<ulong> ParseAnySnapshotNumber(string name) =>
+        ParseSnapshotNumber(IsUnfinished(name) ? name[..^UnfinishedSuffix.Length] : name);
+
     /// <summary>Returns whether a file was not finished, so that it never got its final name.</summary>
     public static bool IsUnfinished(string name) =>
         name.EndsWith(UnfinishedSuffix, StringComparison.Ordinal) && name[..^UnfinishedSuffix.Length] is var finalName
         && (finalName == Identity || ParseSegmentNumber(finalName).IsSome || ParseSnapshotNumber(finalName).IsSome);
 
     /// <summary>Returns whether a directory with this name in it still counts as empty.</summary>
-    public static bool IsIgnored(string name) => name is Lock or "lost+found";
+    public static bool IsIgnored(string name) => name is Lock or "lost+found" or ".DS_Store";
 
     /// <summary>Returns whether a file is a segment, a snapshot or unfinished.</summary>
     public static bool IsData(string name) => ParseSegmentNumber(name).IsSome || ParseSnapshotNumber(name).IsSome || IsUnfinished(name);

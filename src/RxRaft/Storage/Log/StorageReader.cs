@@ -122,7 +122,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 
     private void DropCache(string name, long length)
     {
-        using var file = files.Open(name);
+        using var file = files.OpenRead(name);
         file.DropCache(Math.Min(length, file.Length));
     }
 
@@ -144,7 +144,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     /// <returns>Valid until the next call.</returns>
     private byte[] ReadFile(string name)
     {
-        using var file = files.Open(name);
+        using var file = files.OpenRead(name);
         if (file.Length > System.Array.MaxLength)
             throw new StorageCorruptionException(
                 files.GetPath(name), 0, $"it has {file.Length} bytes, more than {System.Array.MaxLength}");

@@ -8,7 +8,7 @@ namespace RxRaft.Storage;
 internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
 {
     private readonly string path = files.GetPath(StorageFileNames.ForSnapshot(snapshot.Number));
-    private readonly IFile? file = snapshot.Number == 0 ? null : files.Open(StorageFileNames.ForSnapshot(snapshot.Number));
+    private readonly IFile? file = snapshot.Number == 0 ? null : files.OpenRead(StorageFileNames.ForSnapshot(snapshot.Number));
     private int referenceCount = 1;
 
     public SnapshotFile SnapshotFile => snapshot;
@@ -65,7 +65,7 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
         var size = snapshot.Snapshot.Size;
         if (!files.GetFileNames().Contains(name)) throw new StorageCorruptionException(files.GetPath(name), 0, "it is missing");
 
-        using var file = files.Open(name);
+        using var file = files.OpenRead(name);
         if (file.Length != size)
             throw new StorageCorruptionException(
                 files.GetPath(name), Math.Min(file.Length, size), $"it has {file.Length} bytes, not {size}");

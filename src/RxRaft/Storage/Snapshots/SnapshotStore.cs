@@ -11,10 +11,12 @@ namespace RxRaft.Storage;
 /// <param name="damage">What is wrong with the current file; null if it is intact.</param>
 /// <param name="runInBackground">Runs actions soon, one after the other.</param>
 internal sealed class SnapshotStore(
-    IFileSystem files, SnapshotFile currentFile, StorageCorruptionException? damage, Action<Action> runInBackground) : IDisposable
+    IFileSystem files, ObsoleteFiles obsoleteFiles, SnapshotFile currentFile, StorageCorruptionException? damage,
+    Action<Action> runInBackground) : IDisposable
 {
     private readonly Lock gate = new();
-    private ulong lastFileNumber = currentFile.Number;      // the highest number in use: no other snapshot file exists at the start
+    private ulong lastFileNumber = files.GetFileNames().Concat(obsoleteFiles.Names)     // a file that awaits deletion keeps its number
+        .Choose(StorageFileNames.ParseAnySnapshotNumber).Fold(currentFile.Number, Math.Max);
     private SnapshotReader current = new(files, currentFile) { Damage = damage };
     private Option<SnapshotFile> savedFile;                 // the last complete one that the node took itself
     private Option<SnapshotFile> receivedFile;              // the last complete one from a leader
@@ -64,6 +66,7 @@ internal sealed class SnapshotStore(
 
     /// <summary>Writes a snapshot that the node took itself, on the calling thread.</summary>
     /// <exception cref="DiskFullException">The snapshot does not fit.</exception>
+    /// <exception cref="IOException">The snapshot was dropped, because another program keeps its file open.</exception>
     /// <exception cref="StorageFailureException">The storage failed. All other exceptions come from the callback.</exception>
     public Snapshot Save(LogPosition last, ClusterConfiguration configuration, Action<IBufferWriter<byte>> write)
     {
@@ -71,7 +74,7 @@ internal sealed class SnapshotStore(
         Interlocked.Increment(ref extraFileCount);
         try
         {
-            using var writer = new SnapshotWriter(files, Interlocked.Increment(ref lastFileNumber));
+            using var writer = CreateWriter();
             try
             {
                 write(writer);
@@ -90,7 +93,8 @@ internal sealed class SnapshotStore(
             if (writer.WriteError is { } error) throw error;        // the callback may have ignored it
             return KeepSaved(FinishFile(writer, new(last, configuration, writer.Length)));
         }
-        catch (Exception exception) when (exception != callbackException && exception is not DiskFullException)
+        catch (Exception exception)
+            when (exception != callbackException && exception is not DiskFullException && !FileSharing.IsViolation(exception))
         {
             throw new StorageFailureException(files.Directory, exception);
         }
@@ -236,8 +240,10 @@ internal sealed class SnapshotStore(
         if (snapshot.Size > files.GetFreeBytes())
             throw new DiskFullException($"A snapshot of {snapshot.Size} bytes does not fit on the disk of {files.Directory}");
 
-        incoming = (snapshot, new SnapshotWriter(files, Interlocked.Increment(ref lastFileNumber)));
+        incoming = (snapshot, CreateWriter());
     }
+
+    private SnapshotWriter CreateWriter() => new(files, Interlocked.Increment(ref lastFileNumber), obsoleteFiles.Delete);
 
     private void AbandonIncoming()
     {
@@ -268,7 +274,7 @@ internal sealed class SnapshotStore(
         Interlocked.Increment(ref extraFileCount);
         runInBackground(() =>
         {
-            files.Delete(StorageFileNames.ForSnapshot(file.Number));
+            obsoleteFiles.Delete(StorageFileNames.ForSnapshot(file.Number));
             Interlocked.Decrement(ref extraFileCount);
         });
     }

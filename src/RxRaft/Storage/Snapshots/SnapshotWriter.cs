@@ -10,6 +10,7 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     private const long MaxUnsyncedBytes = 8 << 20;          // keeps the final fsync short
 
     private readonly IFileSystem files;
+    private readonly Action<string> delete;
     private readonly string name;
     private readonly IFile file;
     private readonly SnapshotChecksums checksums = new();
@@ -18,8 +19,10 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     private long writtenLength;
     private long syncedLength;
 
-    public SnapshotWriter(IFileSystem files, ulong number)
+    /// <param name="delete">Deletes the file if it is abandoned.</param>
+    public SnapshotWriter(IFileSystem files, ulong number, Action<string> delete)
     {
+        this.delete = delete;
         (this.files, Number, name) = (files, number, StorageFileNames.ForSnapshot(number));
         try
         {
@@ -98,7 +101,15 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
             throw Drop(exception);
         }
         file.Dispose();
-        files.Rename(name + StorageFileNames.UnfinishedSuffix, name);
+        try
+        {
+            files.Rename(name + StorageFileNames.UnfinishedSuffix, name);
+        }
+        catch (IOException exception) when (FileSharing.IsViolation(exception))
+        {
+            Abandon();
+            throw;
+        }
         files.SyncDirectory();
         return new(snapshot, Number, checksums.FileChecksum) { BlockChecksums = checksums };
     }
@@ -107,7 +118,7 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     public void Abandon()
     {
         file.Dispose();
-        files.Delete(name + StorageFileNames.UnfinishedSuffix);
+        delete(name + StorageFileNames.UnfinishedSuffix);
     }
 
     public void Dispose() => file.Dispose();
@@ -115,7 +126,7 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
     /// <summary>Deletes a file that does not fit. Nothing depends on it, so even a failed fsync does no harm.</summary>
     private Exception Drop(IOException cause)
     {
-        WriteError = cause;                                 // remains, and is final, if the file cannot be deleted
+        WriteError = cause;                                 // remains, and is final, if the deletion throws
         Abandon();
         return WriteError = CreateDiskFullException(cause);
     }
