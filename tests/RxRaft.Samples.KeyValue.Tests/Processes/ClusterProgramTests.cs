@@ -11,8 +11,6 @@ namespace RxRaft.Samples.KeyValue;
 [Trait(Category.Name, Category.Slow)]
 public sealed class ClusterProgramTests : IDisposable
 {
-    private const int KilledBySignal = 128 + 9;             // the exit code after SIGKILL
-
     private readonly string directory = Directory.CreateTempSubdirectory("rxraft-kv-").FullName;
 
     [Fact]
@@ -48,7 +46,7 @@ public sealed class ClusterProgramTests : IDisposable
 
         Assert.StartsWith("-NOAUTH", await TextClient.SendAsync(clientPort, "GET kept\r\nQUIT\r\n"), StringComparison.Ordinal);
         Assert.StartsWith("-WRONGPASS", await TextClient.SendAsync(clientPort, "AUTH wrong\r\nQUIT\r\n"), StringComparison.Ordinal);
-        var commandLines = lines.Select(line => File.ReadAllText($"/proc/{line.Groups[1].Value}/cmdline"));
+        var commandLines = await Task.WhenAll(lines.Select(line => ReadCommandLineAsync(line.Groups[1].Value)));
         Assert.All(commandLines, commandLine => Assert.DoesNotContain("s3cret", commandLine, StringComparison.Ordinal));
     }
 
@@ -62,7 +60,7 @@ public sealed class ClusterProgramTests : IDisposable
         await program.WaitForLine("^ready$");
 
         await Programs.SendSignalAsync("KILL", killedNode);
-        await program.WaitForLine($"S1: process {killedNode} exited with {KilledBySignal}");
+        await program.WaitForLine($"S1: process {killedNode} exited with {Programs.KilledExitCode}");
         await using var client = await StoreCluster.ConnectToPortAsync(clientPort + 1);
         Assert.True(await client.GetDatabase().StringSetAsync("k", "v"));
 
@@ -107,4 +105,8 @@ public sealed class ClusterProgramTests : IDisposable
     }
 
     public void Dispose() => Directory.Delete(directory, recursive: true);
+
+    private static Task<string> ReadCommandLineAsync(string processId) => OperatingSystem.IsLinux()
+        ? File.ReadAllTextAsync($"/proc/{processId}/cmdline")
+        : Programs.Create("ps", "-ww", "-o", "args=", "-p", processId).RunAsync();
 }

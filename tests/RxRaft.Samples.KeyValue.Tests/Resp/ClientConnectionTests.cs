@@ -133,7 +133,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime
     public async Task Client_occupies_no_memory_after_it_has_read_its_reply_or_disconnected(bool reads)
     {
         var session = CreateSession(password: null);
-        var value   = $"$100000\r\n{new string('x', 100_000)}\r\n";
+        var value   = $"$500000\r\n{new string('x', 500_000)}\r\n";     // many sends: Windows accepts some beyond the buffer's size
         _ = new ClientConnection(server, session).RunAsync(stop.Token, stop.Token);
         await SendAsync($"*2\r\n$4\r\nECHO\r\n{value}PING\r\n");
         await WaitUntil(() => session.Server.ClientMemory.UsedBytes > 0);
