@@ -11,7 +11,7 @@ internal static class NodeOptionParser
 
     /// <summary>The options for TLS. A node needs all of them or none.</summary>
     public static readonly Seq<Cli.Option<string>> TlsOptions = Seq(
-        CreateFileOption("--tls-cert", "For TLS 1.3: the PEM certificate of this node, with the name rxraft://<cluster name>/<id>."),
+        CreateFileOption("--tls-cert", "For TLS: the PEM certificate of this node, with the name rxraft://<cluster name>/<id>."),
         CreateFileOption("--tls-key", "The private key of that certificate."),
         CreateFileOption("--tls-ca", "The certificate of the authority of the cluster."));
 

@@ -11,4 +11,7 @@ public sealed class RaftTlsOptions
 
     /// <summary>Certificates of the trusted authorities: one, or several while the authority is replaced.</summary>
     public string CertificateAuthorityPath { get; set; } = "";
+
+    /// <inheritdoc cref="TlsOptions.MinimumVersion"/>
+    public TlsVersion MinimumVersion { get; set; } = TlsVersion.Tls12;
 }

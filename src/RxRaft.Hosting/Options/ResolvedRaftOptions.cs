@@ -87,8 +87,8 @@ internal sealed record ResolvedRaftOptions(
 
         try
         {
-            return Success<string, Option<TlsOptions>>(
-                TlsOptions.WatchPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath));
+            var watched = TlsOptions.WatchPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath);
+            return Success<string, Option<TlsOptions>>(watched with { MinimumVersion = tls.MinimumVersion });
         }
         catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException)
         {

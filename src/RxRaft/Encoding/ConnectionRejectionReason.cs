@@ -29,7 +29,7 @@ public enum ConnectionRejectionReason
     UnknownNode = 5,
 
     /// <summary>
-    /// TLS failed: the remote side has no valid certificate from a trusted authority, or does not use TLS 1.3, or does
+    /// TLS failed: the remote side has no valid certificate from a trusted authority, or no allowed version or cipher suite, or does
     /// not use TLS.
     /// </summary>
     TlsFailed = 6,

@@ -62,6 +62,7 @@ internal sealed class DialedSocket<T>(SocketId id, IEventLoop loop, Action<DialI
     {
         SocketException { SocketErrorCode: SocketError.ConnectionRefused } => ConnectError.Refused,
         SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.NotConnected } => ConnectError.Closed,
+        SocketException { SocketErrorCode: SocketError.ConnectionAborted } => ConnectError.Closed,      // a reset, on Windows
         SocketException => ConnectError.Unreachable,
         IOException => ConnectError.Closed,
         _ => ConnectError.Rejected,

@@ -51,7 +51,7 @@ internal static class OutboundHandshake
 
     private static void Fail(DialedSocket<WelcomedConnection> dialed, Exception reason, ITls? tls)
     {
-        // With TLS 1.3, the other side checks this side's certificate only now.
+        // The other side checks this side's certificate only now.
         if (reason is IOException && tls is not null)
             dialed.Fail(new IOException($"The peer closed the connection: {tls.LikelyDisconnectReason}"), ConnectError.Rejected);
         else if (reason is EndOfStreamException) dialed.Fail(new IOException("The peer closed the connection: it may require TLS"));

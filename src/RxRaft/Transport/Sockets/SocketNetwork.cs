@@ -114,9 +114,24 @@ internal sealed record SocketNetwork : INetwork
             // Accept would say the same with an exception.
             if (IsClosed || !Socket.Poll(0, SelectMode.SelectRead)) return null;
 
-            var accepted = Socket.Accept();
+            if (TryAccept() is not { } accepted) return null;
+
             var connection = new TcpSocket(accepted, GetRemoteAddress(accepted));
             return Initialize(connection, connection.Configure);
+        }
+
+        /// <remarks>Windows and macOS report here that a waiting connection was reset. That is no failure of the listener.</remarks>
+        private Socket? TryAccept()
+        {
+            try
+            {
+                return Socket.Accept();
+            }
+            catch (SocketException failure) when (
+                failure.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.WouldBlock)
+            {
+                return null;
+            }
         }
 
         /// <remarks>A socket for both families shows IPv4 addresses as IPv6 ones.</remarks>

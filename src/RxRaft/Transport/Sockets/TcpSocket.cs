@@ -8,6 +8,7 @@ namespace RxRaft.Transport;
 internal sealed class TcpSocket(Socket socket, IPEndPoint remoteEndPoint) : PolledSocket(socket), ISocket
 {
     private const int Tcp = 6, TcpUserTimeout = 18;         // Linux
+    private const int TcpInitialRto = unchecked((int)0x9800_0011);      // SIO_TCP_INITIAL_RTO of Windows
 
     public IPEndPoint RemoteEndPoint => remoteEndPoint;
 
@@ -35,6 +36,7 @@ internal sealed class TcpSocket(Socket socket, IPEndPoint remoteEndPoint) : Poll
     public void Connect(IEventLoop loop, Action onConnected, Action<SocketException> onFailed)
     {
         Configure();
+        if (OperatingSystem.IsWindows() && IPAddress.IsLoopback(remoteEndPoint.Address)) DisableSynRetransmission();
         try
         {
             Socket.Connect(remoteEndPoint);
@@ -118,5 +120,14 @@ internal sealed class TcpSocket(Socket socket, IPEndPoint remoteEndPoint) : Poll
 
         var failure = new SocketException((int)error);
         throw new IOException(failure.Message, failure);
+    }
+
+    /// <summary>Windows repeats a refused request to connect for 2 s. Only on loopback is no repetition needed for lost packets.</summary>
+    private void DisableSynRetransmission()
+    {
+        byte[] parameters = [0xFF, 0xFF, 0xFE, 0];      // TCP_INITIAL_RTO_PARAMETERS: unspecified round trip, no retransmissions, padding
+
+        // Older versions read 0xFE as a count.
+        if (OperatingSystem.IsWindowsVersionAtLeast(10, 0, 16299)) IgnoreEnd(() => Socket.IOControl(TcpInitialRto, parameters, null));
     }
 }

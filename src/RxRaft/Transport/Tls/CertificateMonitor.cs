@@ -95,7 +95,11 @@ internal sealed class CertificateMonitor(
 
         // Rejected files are tried again each time: a certificate from an issuer whose clock is ahead becomes valid without a change.
         if (files != loaded)
-            Replace(files.Parse() with { WatchedFiles = files, RevocationMode = current.Options.RevocationMode }, current);
+        {
+            var (revocation, minimum) = (current.Options.RevocationMode, current.Options.MinimumVersion);
+            Replace(files.Parse() with { WatchedFiles = files, RevocationMode = revocation, MinimumVersion = minimum }, current);
+        }
+
         SetFileProblem(null);
     }
 

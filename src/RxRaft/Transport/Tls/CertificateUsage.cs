@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.IO;
 using System.IO.Pipelines;
 using System.Linq;
@@ -22,11 +23,14 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
     /// <summary>Says why a certificate with a private key would fail in handshakes in these roles, apart from trust and dates.</summary>
     public static Option<string> FindProblem(TlsOptions tls, params CertificateUsage[] usages)
     {
+        if (!Enum.IsDefined(tls.MinimumVersion))
+            return $"{nameof(tls.MinimumVersion)} of TLS is {tls.MinimumVersion}: it must be {TlsVersion.Tls12} or {TlsVersion.Tls13}";
+
         var missing = usages.Select(usage => usage.FindMissing(tls)).OfType<string>().ToList();
-        var problem = missing.Count > 0
-            ? $"{string.Join(", and ", missing)}. Issue one with {string.Join(" and ", usages.Select(usage => usage.Name))}"
-            : FindHandshakeProblem(tls);
-        return Optional(problem).Map(text => $"The certificate {NodeCertificate.DescribeCertificate(tls.Certificate)} is unusable: {text}");
+        if (missing.Count == 0) return Optional(FindHandshakeProblem(tls, isServer: usages.Contains(Server)));
+
+        var needed = string.Join(" and ", usages.Select(usage => usage.Name));
+        return DescribeUnusable(tls, $"{string.Join(", and ", missing)}. Issue one with {needed}");
     }
 
     /// <summary>Names the certificate that does not allow this usage; null if the chain was not rejected for its usage.</summary>
@@ -42,8 +46,12 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         return $"{subject} lacks the extended key usage {Name}, which is needed to {Purpose}";
     }
 
+    private static string DescribeUnusable(TlsOptions tls, string problem) =>
+        $"The certificate {NodeCertificate.DescribeCertificate(tls.Certificate)} is unusable: {problem}";
+
     /// <summary>Lets the certificate shake hands with itself, because only the TLS library knows which keys it accepts.</summary>
-    private static string? FindHandshakeProblem(TlsOptions tls)
+    /// <remarks>It uses any version that the system has. That says nothing about a client, which may have more than a server.</remarks>
+    private static string? FindHandshakeProblem(TlsOptions tls, bool isServer)
     {
         var inline = new PipeOptions(
             readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, useSynchronizationContext: false);
@@ -58,7 +66,6 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
                 {
                     ServerCertificateContext  = context,
                     ClientCertificateRequired = true,
-                    EnabledSslProtocols       = SslProtocols.Tls13,
                     CertificateChainPolicy    = tls.CreateOfflineChainPolicy(),
                     AllowTlsResume            = false,
                     RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
@@ -67,7 +74,6 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
                 {
                     TargetHost               = "",
                     ClientCertificateContext = context,
-                    EnabledSslProtocols      = SslProtocols.Tls13,
                     CertificateChainPolicy   = tls.CreateOfflineChainPolicy(),
                     AllowTlsResume           = false,
                     RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
@@ -77,12 +83,17 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
             // After one side has failed, the other may wait forever.
             sides[Task.WaitAny(sides)].GetAwaiter().GetResult();
             foreach (var side in sides) side.GetAwaiter().GetResult();
-            return null;
+            return isServer && TlsPolicy.FindProblem(server.SslProtocol, server.NegotiatedCipherSuite, tls.MinimumVersion) is { } problem
+                ? $"This system cannot accept TLS connections: {problem}"
+                : null;
         }
         catch (Exception failure) when (failure is AuthenticationException or CryptographicException or NotSupportedException
-            or IOException)
+            or IOException or Win32Exception)
         {
-            return $"a TLS 1.3 handshake with it fails ({failure.GetBaseException().Message}). Issue one with a P-256 or RSA 2048 key";
+            var remedy = "Issue one with a P-256 or RSA 2048 key";
+            if (!OperatingSystem.IsLinux())
+                remedy += $". This system may refuse a key that exists only in memory: use {nameof(TlsOptions.FromPemFiles)}";
+            return DescribeUnusable(tls, $"a TLS handshake with it fails ({failure.GetBaseException().Message}). {remedy}");
         }
     }
 

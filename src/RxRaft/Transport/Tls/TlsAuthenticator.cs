@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.IO;
 using System.Net.Security;
 using System.Security.Authentication;
@@ -5,11 +6,13 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
-/// <summary>Performs the TLS 1.3 handshake with certificates on both sides. The certificates name nodes, not hosts.</summary>
+/// <summary>Performs the TLS handshake with certificates on both sides. The certificates name nodes, not hosts.</summary>
+/// <remarks>
+/// A certificate is rejected after the handshake, before any data. So both sides see both certificates, and can name the wrong one.
+/// Within the handshake, that would depend on the versions of TLS and .NET.
+/// </remarks>
 internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, TimeProvider clock)
 {
-    private const string HandshakeFailed = "The TLS handshake failed; the peer may run without TLS";
-
     private volatile TlsCredentials credentials = new(options, clock.GetUtcNow());
 
     /// <summary>The certificates for new connections. <see cref="CertificateMonitor"/> replaces them.</summary>
@@ -20,6 +23,10 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, Ti
         NodeCertificate.FindDateProblem(credentials.Options.Certificate, clock.GetUtcNow()).Case is string problem
             ? $"this node's certificate {problem}"
             : $"it may not trust this node's certificate {OwnCertificate}, or may expect another node";
+
+    private string HandshakeFailed =>
+        "The TLS handshake failed; the peer may run without TLS, or share no TLS version or cipher suite with this side "
+        + $"({nameof(TlsOptions.MinimumVersion)} is {credentials.Options.MinimumVersion} here)";
 
     private string OwnCertificate => NodeCertificate.DescribeCertificate(credentials.Options.Certificate);
 
@@ -34,20 +41,23 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, Ti
             {
                 TargetHost               = peer is { } target ? NodeCertificate.GetDnsName(cluster, target) : "",
                 ClientCertificateContext = sslStream.Credentials.Context,
-                EnabledSslProtocols      = SslProtocols.Tls13,
+                EnabledSslProtocols      = TlsPolicy.GetOfferedVersions(sslStream.Credentials.Options.MinimumVersion),
                 CertificateChainPolicy   = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
                 AllowTlsResume           = false,               // a resumed session presents no certificates
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.CheckPeer(certificate, chain, errors),
+                AllowRenegotiation       = false,
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.RecordPeer(certificate, chain, errors),
             }).ConfigureAwait(false);
         }
-        catch (AuthenticationException failure)
+        catch (Exception failure) when (failure is AuthenticationException or Win32Exception or NotSupportedException)
         {
-            throw CreateRejection(sslStream, failure);
+            throw CreateRejection(sslStream, HandshakeFailed, failure);
         }
         catch (IOException failure)
         {
             throw new IOException($"{HandshakeFailed}: {failure.Message}", failure);
         }
+
+        RequireSecure(sslStream);
     }
 
     /// <summary>Authenticates an inbound connection.</summary>
@@ -60,32 +70,38 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, Ti
             {
                 ServerCertificateContext  = sslStream.Credentials.Context,
                 ClientCertificateRequired = true,
-                EnabledSslProtocols       = SslProtocols.Tls13,
+                EnabledSslProtocols       = TlsPolicy.GetOfferedVersions(sslStream.Credentials.Options.MinimumVersion),
                 CertificateChainPolicy    = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
                 AllowTlsResume            = false,
                 AllowRenegotiation        = false,
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.CheckPeer(certificate, chain, errors),
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.RecordPeer(certificate, chain, errors),
             }).ConfigureAwait(false);
         }
-        catch (AuthenticationException failure)
+        catch (Exception failure) when (failure is AuthenticationException or Win32Exception or NotSupportedException)
         {
-            throw CreateRejection(sslStream, failure);
+            throw CreateRejection(sslStream, HandshakeFailed, failure);
         }
-        catch (Exception failure) when (failure is IOException or System.ComponentModel.Win32Exception)
+        catch (IOException failure)
         {
-            throw new ConnectionRejectedException(
-                ConnectionRejectionReason.TlsFailed, $"{HandshakeFailed}, or {LikelyDisconnectReason}: {failure.Message}", failure);
+            throw CreateRejection(sslStream, $"{HandshakeFailed}, or {LikelyDisconnectReason}", failure);
         }
+
+        RequireSecure(sslStream);
     }
 
+    private void RequireSecure(TlsStream stream)
+    {
+        var weakness = TlsPolicy.FindProblem(stream.SslProtocol, stream.NegotiatedCipherSuite, stream.Credentials.Options.MinimumVersion);
+        var problem = weakness is not null ? $"The TLS connection is not accepted: {weakness}"
+            : stream.PeerChain is null ? "The peer presented no certificate"
+            : FindChainProblem(stream);
+        if (problem is not null) throw new ConnectionRejectedException(ConnectionRejectionReason.TlsFailed, problem);
+    }
+
+    private ConnectionRejectedException CreateRejection(TlsStream stream, string likelyReason, Exception failure) => new(
+        ConnectionRejectionReason.TlsFailed, FindChainProblem(stream) ?? $"{likelyReason}: {failure.GetBaseException().Message}", failure);
+
     /// <remarks>Names both certificates, because a node that rejects all others is usually the one with the wrong authority.</remarks>
-    private ConnectionRejectedException CreateRejection(TlsStream stream, AuthenticationException failure) => new(
-        ConnectionRejectionReason.TlsFailed,
-        stream switch
-        {
-            { PeerChain.Problem.Case: string problem } => $"{problem}. This node has {OwnCertificate}",
-            { HasCheckedPeer: true, PeerChain: null } => "The peer presented no certificate",
-            _ => $"{HandshakeFailed}, or {LikelyDisconnectReason}: {failure.Message} {failure.InnerException?.Message}".TrimEnd(),
-        },
-        failure);
+    private string? FindChainProblem(TlsStream stream) =>
+        stream.PeerChain?.Problem.Case is string problem ? $"{problem}. This node has {OwnCertificate}" : null;
 }

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RxRaft.Transport;
 
-/// <summary>The certificates with which nodes authenticate each other. Both sides present one, over TLS 1.3.</summary>
+/// <summary>The certificates with which nodes authenticate each other. Both sides present one.</summary>
 /// <param name="Certificate">
 /// The certificate of this node, with its private key. One of its subject alternative names identifies the node: the URI
 /// <c>rxraft://cluster/7</c> or the DNS name <c>node-7.cluster.rxraft</c>, where 7 is the id of the node. If it
@@ -20,6 +20,10 @@ public sealed record TlsOptions(X509Certificate2 Certificate, X509Certificate2Co
 
     /// <summary>How to check whether certificates were revoked. Default: no check.</summary>
     public X509RevocationMode RevocationMode { get; init; } = X509RevocationMode.NoCheck;
+
+    /// <summary>The oldest version that new connections may use. Default: 1.2. They use 1.3 whenever both sides have it.</summary>
+    /// <remarks>A node does not start if its system lacks this version. TLS 1.2 does not encrypt the certificates.</remarks>
+    public TlsVersion MinimumVersion { get; init; } = TlsVersion.Tls12;
 
     /// <summary>The files from which the certificates were read, if the transport must follow their changes.</summary>
     internal PemFiles? WatchedFiles { get; init; }

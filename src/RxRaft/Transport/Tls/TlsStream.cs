@@ -15,20 +15,17 @@ internal sealed class TlsStream(Stream networkStream, TlsCredentials credentials
     /// <summary>Null if the peer has not presented a certificate.</summary>
     public VerifiedChain? PeerChain { get; private set; }
 
-    /// <summary>Whether the handshake got as far as checking the peer.</summary>
-    public bool HasCheckedPeer { get; private set; }
-
-    /// <summary>
-    /// Checks that there is a certificate with a valid chain. <see cref="IRemoteCertificate"/> checks its name.
-    /// </summary>
-    public bool CheckPeer(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    /// <summary>Records whether the certificate has a valid chain. <see cref="IRemoteCertificate"/> checks its name.</summary>
+    /// <returns>Whether the handshake may continue. That does not mean trust: <see cref="TlsAuthenticator"/> decides afterwards.</returns>
+    public bool RecordPeer(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        HasCheckedPeer = true;
-        if (certificate is null) return false;
+        // The certificate of a connection must never change.
+        if (PeerChain is { } known) return known.Certificates[0].RawDataMemory.Span.SequenceEqual(certificate?.GetRawCertData());
+        if (certificate is null) return true;
 
         var isTrusted = (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
         PeerChain = VerifiedChain.Create(certificate, chain, isTrusted, IsServer ? CertificateUsage.Client : CertificateUsage.Server);
-        return isTrusted;
+        return true;
     }
 
     /// <summary>Returns why the peer is no longer trusted. Call it after the handshake, from one thread.</summary>

@@ -34,7 +34,7 @@ public sealed class CertificateUsageTests
         using var issued = request.Create(TrustedAuthority, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(5), [1]);
 
         Assert.Contains(
-            "a TLS 1.3 handshake with it fails", GetStartFailure(new(issued.CopyWithPrivateKey(key), [TrustedAuthority])),
+            "a TLS handshake with it fails", GetStartFailure(new(issued.CopyWithPrivateKey(key), [TrustedAuthority])),
             StringComparison.Ordinal);
     }
 
