@@ -14,6 +14,7 @@ internal sealed class ReaderThread(Action startReplacement)
 
     private IReaderBorrower? borrower;
     private int queuedReads;
+    private Action? resume;
 
     /// <summary>The calling thread, if it is delivering the messages of a read; otherwise null.</summary>
     public static ReaderThread? Current => current;
@@ -47,7 +48,20 @@ internal sealed class ReaderThread(Action startReplacement)
     public void Replace() => startReplacement();
 
     /// <summary>Counts reads whose messages enter (1) or leave (-1) the node's input queue. Can be called from any thread.</summary>
-    public void AddQueuedReads(int count) => Interlocked.Add(ref queuedReads, count);
+    public void AddQueuedReads(int count)
+    {
+        if (Interlocked.Add(ref queuedReads, count) <= MaxQueuedReads) EndPause();
+    }
+
+    /// <summary>Calls an action once, on any thread: when the node has caught up, or at <see cref="EndPause"/>.</summary>
+    /// <remarks>Polling would leave the node idle, because the shortest wait on Windows takes 15.6 ms.</remarks>
+    public void Pause(Action onEnded)
+    {
+        Interlocked.Exchange(ref resume, onEnded);
+        if (!MustPauseReading) EndPause();
+    }
+
+    public void EndPause() => Interlocked.Exchange(ref resume, null)?.Invoke();
 }
 
 /// <summary>Has work for a <see cref="ReaderThread"/> that it has reserved.</summary>

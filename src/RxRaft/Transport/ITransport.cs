@@ -31,7 +31,7 @@ public interface ITransport
     IObservable<Seq<Input.Receive>> Received { get; }
 
     /// <summary>
-    /// Nodes whose process has probably ended: an established connection to the node ended, and its address refused a new one.
+    /// Nodes whose process has probably ended: an established connection to the node ended, and its address did not accept a new one.
     /// Followers then replace a leader without waiting for their election timeout. By default it never emits.
     /// </summary>
     /// <remarks>

@@ -4,7 +4,7 @@ namespace RxRaft.Links;
 internal sealed record SocketId(long Race, HostAddress Target);
 
 /// <summary>A socket on its way to a connection.</summary>
-internal sealed record RacingSocket(SocketId Id, ConnectStep Step, MonotonicTime Deadline);
+internal sealed record RacingSocket(SocketId Id, ConnectStep Step, MonotonicTime StartedAt, MonotonicTime Deadline);
 
 /// <summary>One attempt to connect to a host, past every step that is slow or dead: Happy Eyeballs, RFC 8305.</summary>
 /// <remarks>
@@ -87,7 +87,7 @@ internal sealed record AddressRace
     public AddressRace Try(HostAddress target, MonotonicTime now) => this with
     {
         Untried = Untried.Keep(other => other != target),
-        Sockets = Sockets.Add(new(new(Id, target), ConnectStep.Tcp, now + settings.Timeout)),
+        Sockets = Sockets.Add(new(new(Id, target), ConnectStep.Tcp, now, now + settings.Timeout)),
         Latest = target,
         NextStart = now + settings.AttemptDelay,
     };

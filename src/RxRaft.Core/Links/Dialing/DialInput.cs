@@ -11,7 +11,8 @@ internal abstract record DialInput
     public sealed record Start : DialInput;
 
     /// <summary>The owner needs one, because the previous one has ended after this time.</summary>
-    public sealed record Redial(TimeSpan Lifetime) : DialInput;
+    /// <remarks>If the host has closed it, a <see cref="SilentRefusal"/> is reported too.</remarks>
+    public sealed record Redial(TimeSpan Lifetime, bool WasClosedByHost = false) : DialInput;
 
     /// <summary>The owner no longer needs one.</summary>
     public sealed record Stop : DialInput;

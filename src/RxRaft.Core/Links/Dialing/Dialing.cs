@@ -9,8 +9,9 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
     private const int MaxRaces = 64;
     private const int MaxRememberedFailures = 16;
 
-    public MonotonicTime Deadline =>
-        MonotonicTime.Min(MayStartRace ? Pace.NextAttempt : MonotonicTime.Never, Races.GetEarliest(race => race.Deadline));
+    public MonotonicTime Deadline => MonotonicTime.Min(
+        MonotonicTime.Min(MayStartRace ? Pace.NextAttempt : MonotonicTime.Never, Races.GetEarliest(race => race.Deadline)),
+        SilenceDeadline);
 
     private DialSettings Settings => Pace.Settings;
 
@@ -28,6 +29,11 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
 
     private Seq<string> ReportedFailures { get; init; }
 
+    private SilentRefusal Silence { get; init; }
+
+    private MonotonicTime SilenceDeadline => Races.GetEarliest(race => race.Sockets.GetEarliest(socket =>
+        HasListenedAt(race, socket.Id.Target) ? Silence.GetDeadline(socket) : MonotonicTime.Never));
+
     private bool MayStartRace => IsWanted && Races.Count < MaxRaces && Races.ForAll(race => race.IsAbandoned || MayOverlap(race));
 
     public Next Step(DialInput input, MonotonicTime now) => Apply(input, now)
@@ -36,9 +42,14 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
 
     private Next Apply(DialInput input, MonotonicTime now) => input switch
     {
-        DialInput.Tick => ForEachRace((state, race) => state.TimeOut(race, now)),
+        DialInput.Tick => ForEachRace((state, race) => state.TimeOut(race, now)).Then(state => state.ReportSilenceIfDue(now)),
         DialInput.Start => this with { IsWanted = true },
-        DialInput.Redial(var lifetime) => this with { IsWanted = true, Pace = Pace.OnConnectionEnded(lifetime, now) },
+        DialInput.Redial(var lifetime, var wasClosedByHost) => this with
+        {
+            IsWanted = true,
+            Pace = Pace.OnConnectionEnded(lifetime, now),
+            Silence = wasClosedByHost ? Silence.OnClosedByHost(now) : Silence.Stop(),
+        },
         DialInput.Stop => Stop(),
         DialInput.RetryNow => RetryNow(),
         DialInput.SetAddresses(var all) => Addresses.Has(all) ? this : RetryNow() with { Addresses = Addresses.Replace(all) },
@@ -53,6 +64,14 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
 
     /// <remarks>Only tentative handshakes may overlap. The first one with an IP address is not, which saves it a round trip.</remarks>
     private bool MayOverlap(AddressRace race) => Settings.ProbeInterval.IsSome && (Pace.HasConnected || !race.IsHandshaking);
+
+    /// <remarks>The host may never have listened at the other addresses of its name.</remarks>
+    private bool HasListenedAt(AddressRace race, HostAddress target) =>
+        race.Address == Addresses.Current && (!race.Address.IsName || LastWorking.Is(target));
+
+    /// <remarks>The attempt continues, because its request may only have been lost.</remarks>
+    private Next ReportSilenceIfDue(MonotonicTime now) =>
+        now < SilenceDeadline ? this : new Next(this with { Silence = Silence.Stop() }, new DialEffect.ReportRefusal());
 
     private Dialing RetryNow() => this with { Pace = Pace.RetryNow(), Lookups = Lookups.ForgetAnswers() };
 
@@ -93,7 +112,12 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
     /// <summary>The address answers, so other attempts need no longer wait for it.</summary>
     private Next OnAccepted(AddressRace race, SocketId socket, MonotonicTime now)
     {
-        var accepted = Set(race.OnStep(socket.Target, ConnectStep.Hello, now)) with { Pace = Pace.OnHandshakeStarted(now) };
+        var request = (RacingSocket)race.Sockets.Find(other => other.Id == socket);
+        var accepted = Set(race.OnStep(socket.Target, ConnectStep.Hello, now)) with
+        {
+            Pace = Pace.OnHandshakeStarted(now),
+            Silence = Silence with { RoundTrip = now - request.StartedAt },
+        };
         return accepted.Abandon(other => !other.IsHandshaking && other.Address == race.Address)
             .With(new DialEffect.ShakeHands(socket, IsTentative: Pace.HasConnected || race.Address.IsName));
     }
@@ -121,8 +145,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         var close = new DialEffect.Close(new(raceId, failure.Target));
         if (race.IsAbandoned) return new(failed, close);
 
-        // The host may never have listened at the other addresses of its name.
-        var hasListenedThere = race.Address == Addresses.Current && (!race.Address.IsName || LastWorking.Is(failure.Target));
+        var hasListenedThere = HasListenedAt(race, failure.Target);
         var paced = new Next(failed with { Pace = Pace.OnFailure(failure.Error, now) }, close);
         return failure.Error == ConnectError.Refused && hasListenedThere ? paced.With(new DialEffect.ReportRefusal()) : paced;
     }

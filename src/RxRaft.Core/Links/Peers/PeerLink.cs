@@ -71,7 +71,8 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
 
     private Next Watch(PeerConnection current, LinkInput input, MonotonicTime now) => (current, input) switch
     {
-        (_, Closed(var reason)) => Drop(current, reason, now),
+        // An overdue connection may have been ended by a timeout of this machine.
+        (_, Closed(var reason)) => Drop(current, reason, now, wasClosedByPeer: !current.IsOverdue),
         (_, Tick(var traffic)) => OnSample(current.Sample(traffic, now), now),
         (_, TrustChanged(var trust)) => UpdateSearch(current with { Trust = trust, TrustChangedAt = now }, now),
         (_, ExpectedAt expected) when ReachesOldProcess(current, expected.Announcements, now) => LeaveOldProcess(current, expected, now),
@@ -151,9 +152,9 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
         return new(this with { Phase = new Connected(current), Loss = Loss.OnOutboundOpened() }, new UseNew());
     }
 
-    private Next Drop(PeerConnection current, string reason, MonotonicTime now) => new(
+    private Next Drop(PeerConnection current, string reason, MonotonicTime now, bool wasClosedByPeer = false) => new(
         this with { Phase = new Down(), Loss = Loss.OnOutboundEnded() },
-        new Close(reason), new Dial(new DialInput.Redial(now - current.OpenedAt)));
+        new Close(reason), new Dial(new DialInput.Redial(now - current.OpenedAt, wasClosedByPeer)));
 
     private Next ReportLossIfDue() => Loss.IsReportDue ? new Next(this with { Loss = Loss.OnReported() }, new ReportLoss()) : this;
 

@@ -8,8 +8,6 @@ namespace RxRaft.Transport;
 /// <remarks>Use it on the transport's loop. The reader has a loop of its own, because the node runs its steps there.</remarks>
 internal sealed class InboundPeer : IDisposable
 {
-    private static readonly TimeSpan PauseCheckInterval = TimeSpan.FromMilliseconds(1);
-
     private readonly TransportContext context;
     private readonly Connection connection;
     private readonly MessageDecoder decoder;
@@ -83,15 +81,19 @@ internal sealed class InboundPeer : IDisposable
             var isStillReader = messages.IsEmpty || thread.Deliver(publish, messages);
             if (!isStillReader) return;
 
-            // Not for long: the sender's operating system closes a connection from which nothing is read for that timeout.
-            if (thread.MustPauseReading) WaitForNode(until: loop.Time + context.Options.UnresponsivePeerTimeout / 8);
+            if (thread.MustPauseReading) WaitForNode();
             else Continue();
         }
 
-        void WaitForNode(MonotonicTime until)
+        void WaitForNode()
         {
-            if (thread.MustPauseReading && loop.Time < until) loop.Schedule(PauseCheckInterval, () => WaitForNode(until));
-            else Continue();
+            // Not for long: the sender's operating system closes a connection from which nothing is read for that timeout.
+            var limit = loop.Schedule(context.Options.UnresponsivePeerTimeout / 8, thread.EndPause);
+            thread.Pause(onEnded: () =>
+            {
+                limit.Dispose();
+                loop.Schedule(Continue);
+            });
         }
 
         void Continue()

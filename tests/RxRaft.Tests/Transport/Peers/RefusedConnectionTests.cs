@@ -74,6 +74,38 @@ public sealed class RefusedConnectionTests
         Assert.Equal([S2], reports);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void Lost_peer_is_reported_early_and_once_although_refusals_are_slow(int portClosesAfter)
+    {
+        network.Sockets.RefusalDelay = TimeSpan.FromSeconds(1);
+        var (peer, node) = (network.StartPeer(), StartVirtualNode());
+        network.RunUntilConnected(node, S2);
+
+        peer.Process.Crash();
+        using (network.Sockets.StartProcess(peer.Process.Host).Listen(GetAddress(S2), backlog: 1)) network.Run(portClosesAfter);
+
+        Assert.InRange(network.RunUntil(() => !reports.IsEmpty), 25, 30);
+        network.Run(1_500);
+        Assert.Equal([S2], reports);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100)]
+    public void Running_peer_whose_connections_are_reset_is_not_reported(int latency)
+    {
+        network.Sockets.GetPath(GetAddress(S1).Address, GetAddress(S2).Address).Latency = TimeSpan.FromMilliseconds(latency);
+        var (peer, node) = (network.StartPeer(), StartVirtualNode());
+        network.RunUntilConnected(node, S2);
+
+        foreach (var socket in peer.Process.OpenSockets.ToList()) socket.Abort();
+        network.Run(1_000);
+
+        Assert.Equal((true, 0), (node.Transport.IsReachable(S2), reports.Count));
+    }
+
     [Fact]
     public void Refused_first_connection_is_not_reported()
     {

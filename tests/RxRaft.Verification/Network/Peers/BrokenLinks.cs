@@ -114,7 +114,8 @@ internal static class BrokenLinks
             world.Await(() => a.Reaches(b), 2 * plan.Connect, "A peer that connects is dialed at once");
             world.Run(world.Draw(200, 400));
             world.Pick<Action>(b.Process.Crash, b.Stop)();
-            world.Await(() => a.Refusals.Count > losses, refusalDelay + 2 * plan.RoundTrip, "A loss is reported at once");
+            var patience = Math.Min(refusalDelay, 25 + plan.RoundTrip);
+            world.Await(() => a.Refusals.Count > losses, patience + 2 * plan.RoundTrip, "A loss is reported at once");
         }
     }
 
