@@ -10,6 +10,9 @@ internal sealed class TcpSocket(Socket socket, IPEndPoint remoteEndPoint) : Poll
     private const int Tcp = 6, TcpUserTimeout = 18;         // Linux
     private const int TcpInitialRto = unchecked((int)0x9800_0011);      // SIO_TCP_INITIAL_RTO of Windows
 
+    /// <summary>Windows takes a buffer of any size at once. That would hide a slow reader, and the progress of a large frame.</summary>
+    private static readonly int MaxSendBytes = OperatingSystem.IsWindows() ? 64 << 10 : int.MaxValue;
+
     public IPEndPoint RemoteEndPoint => remoteEndPoint;
 
     public long BytesReceived { get; private set; }
@@ -76,11 +79,16 @@ internal sealed class TcpSocket(Socket socket, IPEndPoint remoteEndPoint) : Poll
     {
         try
         {
-            var count = Socket.Send(bytes, SocketFlags.None, out var error);
-            if (!HasSucceeded(error)) return 0;
+            var total = 0;
+            while (true)
+            {
+                var count = Socket.Send(bytes.Slice(total, Math.Min(bytes.Length - total, MaxSendBytes)), SocketFlags.None, out var error);
+                if (!HasSucceeded(error)) return total;
 
-            BytesSent += count;
-            return count;
+                BytesSent += count;
+                total += count;
+                if (count < MaxSendBytes || total == bytes.Length) return total;
+            }
         }
         catch (ObjectDisposedException failure)
         {

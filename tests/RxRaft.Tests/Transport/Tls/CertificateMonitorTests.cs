@@ -46,6 +46,17 @@ public sealed class CertificateMonitorTests : IDisposable
     }
 
     [Fact]
+    public void Changed_files_do_not_lower_the_minimum_version()
+    {
+        tls.Credentials = new(tls.Credentials.Options with { MinimumVersion = TlsVersion.Tls13 }, clock.GetUtcNow());
+        Save(second);
+
+        Check();
+
+        Assert.Equal(TlsVersion.Tls13, tls.Credentials.Options.MinimumVersion);
+    }
+
+    [Fact]
     public void Swap_of_a_linked_directory_is_noticed_as_in_Kubernetes()
     {
         if (OperatingSystem.IsWindows()) return;                        // links need a privilege there
