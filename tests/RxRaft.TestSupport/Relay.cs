@@ -20,10 +20,8 @@ public sealed class Relay : IDisposable
         Target = target;
         listener.Start();
         var cancellationToken = stopping.Token;
-        _ = Task.Run(async () =>
-        {
-            while (true) _ = Forward(await listener.AcceptTcpClientAsync(cancellationToken), Target, cancellationToken);
-        });
+        _ = Task.Factory.StartNew(
+            () => Accept(cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     public EndPoint Address => listener.LocalEndpoint;
@@ -67,6 +65,21 @@ public sealed class Relay : IDisposable
         stopping.Cancel();
         stopping.Dispose();
         listener.Dispose();
+    }
+
+    /// <remarks>On a thread, because an asynchronous accept is not reliable under Wine.</remarks>
+    private void Accept(CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (!cancellationToken.IsCancellationRequested)
+                if (listener.Server.Poll(TimeSpan.FromMilliseconds(100), SelectMode.SelectRead))
+                    _ = Forward(listener.AcceptTcpClient(), Target, cancellationToken);
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            // The listener was closed.
+        }
     }
 
     private async Task Forward(TcpClient client, IPEndPoint target, CancellationToken cancellationToken)
