@@ -1,8 +1,8 @@
 # global.json is left out: it names the oldest SDK that builds RxRaft, and accepts newer ones.
 version: 2
 updates:
-  # Directory.Packages.props, the lock files and .config/dotnet-tools.json. Dependabot can miss the lock files of projects that get
-  # a package through another project. If the restore fails with NU1004, run `dotnet restore --force-evaluate` on its branch.
+  # Directory.Packages.props and .config/dotnet-tools.json. Only the pinned SDK updates the lock files, see CONTRIBUTING.md.
+  # If the restore fails with NU1004, run `dotnet restore --force-evaluate` on the branch of Dependabot.
   - package-ecosystem: nuget
     directory: /
     schedule:
