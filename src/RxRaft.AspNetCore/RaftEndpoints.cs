@@ -16,12 +16,38 @@ namespace RxRaft.AspNetCore;
 internal sealed class RaftEndpoints(RaftOperations operations)
 {
     private const int MaxBodyBytes = 4096;
+    private const int MaxWaitSeconds = 600;
+
+    private static readonly TimeSpan StopCheckInterval = TimeSpan.FromMilliseconds(500);
 
     public async Task<IResult> GetStatus(CancellationToken aborted) =>
         Results.Json(await operations.GetStatusAsync(aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
 
-    public Task<IResult> CheckStop(string? node, CancellationToken aborted) =>
-        GetStatusAfter(operations.EnsureCanStopAsync(node is null ? null : ParseId(node), aborted), aborted);
+    /// <remarks>It can wait, because a <c>preStop</c> hook of Kubernetes sends one request, and stops the pod after any answer.</remarks>
+    public async Task<IResult> CheckStop(string? node, string? wait, HttpContext http, CancellationToken aborted)
+    {
+        NodeId? id = node is null ? null : ParseId(node);
+        if (!int.TryParse(wait ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) || seconds > MaxWaitSeconds)
+            throw new BadHttpRequestException($"wait is '{wait}': it must be a whole number of seconds from 0 to {MaxWaitSeconds}");
+
+        var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var time = http.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
+        var start = time.GetTimestamp();
+        while (true)
+            try
+            {
+                return await GetStatusAfter(operations.EnsureCanStopAsync(id, aborted), aborted).ConfigureAwait(false);
+            }
+            catch (RaftOperationException refusal) when (ShouldRepeat(refusal.Failure))
+            {
+                await Task.Delay(StopCheckInterval, time, aborted).ConfigureAwait(false);
+            }
+
+        bool ShouldRepeat(RaftOperationFailure failure) =>
+            failure is RaftOperationFailure.Rejected or RaftOperationFailure.Unavailable
+            && time.GetElapsedTime(start).TotalSeconds < seconds
+            && !stopping.IsCancellationRequested;           // an open request would delay the shutdown
+    }
 
     public async Task<IResult> AddMember(string id, HttpRequest request, CancellationToken aborted)
     {

@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Net;
 using System.Text.RegularExpressions;
 using FeatureFlags;
 using RxRaft.Client;
@@ -34,6 +35,21 @@ public sealed class RunningClusterTests : IAsyncLifetime
         (await replicas.RunAt(asked, "can-stop", $"{dead}")).Succeeds($"S{dead} may stop now");
         await replicas.Start(dead);
         (await replicas.RunAt(asked, "can-stop", $"{asked}", "--wait")).Succeeds();
+    }
+
+    [Fact]
+    public async Task Stop_check_waits_until_the_node_may_stop_or_the_time_is_over()
+    {
+        var (url, dead) = ($"{replicas.GetUrl(replicas.Leader)}/raft/can-stop", replicas.Followers[0]);
+        Assert.Equal(HttpStatusCode.BadRequest, (await replicas.Http.GetAsync($"{url}?wait=601")).StatusCode);
+        await replicas.Stop(dead);
+
+        var waiting = replicas.Http.GetAsync($"{url}?wait=60");
+        Assert.Equal(HttpStatusCode.Conflict, (await replicas.Http.GetAsync($"{url}?wait=1")).StatusCode);
+        Assert.False(waiting.IsCompleted);
+
+        await replicas.Start(dead);
+        Assert.Equal(HttpStatusCode.OK, (await waiting).StatusCode);
     }
 
     [Fact]
