@@ -30,3 +30,33 @@ jobs:
           name: swarm
           path: artifacts/swarm
           if-no-files-found: ignore
+
+  # What a user does after cloning: on other systems, and with the oldest and the newest SDK.
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { system: windows-latest, sdk: 10.0.x }
+          - { system: macos-latest, sdk: 10.0.x }
+          - { system: ubuntu-24.04-arm, sdk: 10.0.x }
+          - { system: ubuntu-latest, sdk: 10.0.100 }
+          - { system: ubuntu-latest, sdk: 11.0.x }
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 45
+    env:
+      DOTNET_ROLL_FORWARD: LatestMajor                      # setup-dotnet may add an older runtime
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: ${{ matrix.sdk }}
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - run: dotnet build -c Release
+      - run: dotnet test -c Release
+      - run: dotnet pack -c Release
+      - name: Check that no lock file has changed
+        run: git diff --exit-code

@@ -11,14 +11,23 @@ jobs:
   run:
     runs-on: ubuntu-latest
     timeout-minutes: 350
+    # The scripts in .ci/platforms need the packages of Debian, and the right to create namespaces.
+    container:
+      image: debian:12
+      options: --privileged --init
     steps:
+      - name: Install what .NET and the checks need
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates curl git libicu72 procps \
+            libfaketime gcc libc6-dev musl qemu-user nftables iproute2
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends libfaketime
+          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"   # it belongs to another user than root
       - run: .ci/nightly artifacts/nightly
         timeout-minutes: 330    # ends before the job does, so that the results so far are kept
       - name: Keep the results, and the recordings of failed simulations
