@@ -10,11 +10,38 @@ public static class RemoteClient
     public static RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
         RemoteClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
-        ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(stateMachine);
+        return new(new RequestSender(Validate(options), ClientVersion.Of(stateMachine)), stateMachine);
+    }
+
+    /// <summary>Creates a client of one part, with connections of its own. It need not know the main state machine.</summary>
+    /// <param name="options">The cluster and its addresses.</param>
+    /// <param name="part">That of the nodes, in any version.</param>
+    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
+    public static RemoteClient<TState, TCommand, TResult> ConnectToPart<TState, TCommand, TResult>(
+        RemoteClientOptions options, RaftPart<TState, TCommand, TResult> part)
+    {
+        var wirePart = Encode(part);
+        return new(new RequestSender(Validate(options), ClientVersion.Of(NoStateMachine.Instance)) { Part = wirePart }, part.StateMachine);
+    }
+
+    /// <summary>Creates a client of a part, on the connections of another client.</summary>
+    internal static RemoteClient<TState, TCommand, TResult> ForPart<TState, TCommand, TResult>(
+        RequestSender sender, RaftPart<TState, TCommand, TResult> part) => new(sender.ForPart(Encode(part)), part.StateMachine);
+
+    private static Wire.Part Encode<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+    {
+        ArgumentNullException.ThrowIfNull(part);
+        var machine = part.StateMachine;
+        return new() { Name = part.Name, MinFeatureLevel = machine.MinFeatureLevel, MaxFeatureLevel = machine.MaxFeatureLevel };
+    }
+
+    private static RemoteClientOptions Validate(RemoteClientOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
         return options.FindProblems().ToList() is { Count: > 0 } problems
             ? throw new ArgumentException(string.Join("; ", problems), nameof(options))
-            : new(new RequestSender(options, ClientVersion.Of(stateMachine)), stateMachine);
+            : options;
     }
 }
 
@@ -64,6 +91,14 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     public IObservable<(LogIndex Index, TState State)> States => Observe(new Wire.Query(), stateMachine.StateSerializer);
 
     bool IStreamContext.CanBlock => sender.Network.Workers.IsConcurrent;
+
+    internal RequestSender Sender => sender;
+
+    /// <summary>Creates a client of a part of the same cluster. Keep it, because each one opens a session.</summary>
+    /// <param name="part">That of the nodes, in any version.</param>
+    /// <returns>A client that uses the connections of this one, and ends with it.</returns>
+    public IRaftClient<TPartState, TPartCommand, TPartResult> CreatePartClient<TPartState, TPartCommand, TPartResult>(
+        RaftPart<TPartState, TPartCommand, TPartResult> part) => RemoteClient.ForPart(sender, part);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -167,7 +202,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
         sender.ReadAsync(new() { Read = query }, reply => serializer.ReadAnswer(reply.Value.Value_.Memory), cancellationToken);
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
-        sender.Observe(new() { Observe = query }, reply => Decode(reply.Value, serializer))
+        sender.Observe(new() { Observe = query, Part = sender.Part }, reply => Decode(reply.Value, serializer))
             .Guard(failure => sender.ReportObserverFailure(
                 $"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
 }

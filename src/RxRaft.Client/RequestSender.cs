@@ -8,11 +8,15 @@ namespace RxRaft.Client;
 /// §6.2. Attempts and pauses end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
 /// Deadlines are in the ticks of <see cref="IEventLoop.Time"/>.
 /// </remarks>
-internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version) : IRequestChannel, IAsyncDisposable
+internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version, ConnectionPool? sharedPool = null)
+    : IRequestChannel, IAsyncDisposable
 {
-    private readonly ConnectionPool pool = new(options, version);
+    private readonly ConnectionPool pool = sharedPool ?? new(options, version);
     private volatile string? lastCause;
     private volatile bool hasUncheckedAnswer;
+
+    /// <summary>The part that all requests are for; null for the main state machine.</summary>
+    public Part? Part { get; init; }
 
     public Route Route => pool.Route;
 
@@ -36,6 +40,9 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public TaskCreationOptions CallerTaskOptions => Network.CallerTaskOptions;
 
     private long Now => pool.Loop.Time.SinceStart.Ticks;
+
+    /// <summary>Returns a sender that uses the connections of this one, and ends with it.</summary>
+    public RequestSender ForPart(Part part) => new(options, version, pool) { Part = part };
 
     public void CheckIdentity(ulong identity)
     {
@@ -79,6 +86,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     /// <param name="caller">Has the deadline and the token, and gets one call of <c>OnOutcome</c> or <c>OnFailure</c>.</param>
     public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller)
     {
+        request.Part = Part;
         var route = pool.Route;
         if (route.Connection is not null) new Attempt<T>(this, route, request, decode, caller).Start();
         else caller.OnOutcome(new RequestOutcome<T>.NotLeader(Leader: default));
@@ -109,7 +117,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         }
     }
 
-    public ValueTask DisposeAsync() => pool.DisposeAsync();
+    public ValueTask DisposeAsync() => sharedPool is null ? pool.DisposeAsync() : default;
 
     /// <summary>Says why requests do not complete at the moment.</summary>
     public string DescribeDelay()
@@ -119,7 +127,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     }
 
     public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
-        + TextFormat.Invariant($"(its MaxFeatureLevel is {version.MaxFeatureLevel}): {failure.Message}");
+        + TextFormat.Invariant($"(its MaxFeatureLevel is {Part?.MaxFeatureLevel ?? version.MaxFeatureLevel}): {failure.Message}");
 
     private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
     {

@@ -6,12 +6,9 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace RxRaft.Hosting;
 
 /// <summary>Adds further services to a Raft node. Returned by <c>AddRaft</c>.</summary>
-public class RaftBuilder
+public class RaftBuilder : RaftClusterBuilder
 {
-    internal RaftBuilder(IServiceCollection services) => Services = services;
-
-    /// <summary>The services of the application.</summary>
-    public IServiceCollection Services { get; }
+    internal RaftBuilder(IServiceCollection services) : base(services) { }
 
     /// <summary>Adds a service that runs only while this node is the leader.</summary>
     /// <typeparam name="T">
@@ -35,16 +32,14 @@ public class RaftBuilder
     public RaftBuilder ServeClients(params IEnumerable<RaftQuery> queries)
     {
         ArgumentNullException.ThrowIfNull(queries);
-        if (StartServing is not { } startServing)
-            throw new InvalidOperationException("ServeClients needs a state machine: pass one to AddRaft");
+        if (!HasStateMachine) throw new InvalidOperationException("ServeClients needs a state machine: pass one to AddRaft");
 
         foreach (var query in queries) Services.AddSingleton(query);
-        Services.TryAddSingleton<ClientServingStarter>(provider => host => startServing(host, provider.GetServices<RaftQuery>()));
+        Services.TryAddSingleton<ServedQueries>();
         return this;
     }
 
-    /// <summary>Null without a state machine.</summary>
-    internal Action<RaftHost, IEnumerable<RaftQuery>>? StartServing { get; set; }
+    private protected virtual bool HasStateMachine => false;
 }
 
 /// <summary>Adds further services to a Raft node with a state machine. Returned by <c>AddRaft</c>.</summary>
@@ -54,6 +49,8 @@ public class RaftBuilder
 public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
 {
     internal RaftBuilder(IServiceCollection services) : base(services) { }
+
+    private protected override bool HasStateMachine => true;
 
     /// <summary>Lets the leader do the work that waits in an <see cref="Outbox{T}"/> of the state, each item at least once.</summary>
     /// <typeparam name="TItem">Describes the work.</typeparam>

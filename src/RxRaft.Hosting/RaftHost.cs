@@ -15,11 +15,10 @@ namespace RxRaft.Hosting;
 /// <param name="startNode">Starts the node on its storage and transport.</param>
 /// <param name="nodeFactory">Opens the storage and the transport.</param>
 /// <param name="options">Already validated.</param>
-/// <param name="serveClients">Null unless the application has called <see cref="RaftBuilder.ServeClients"/>.</param>
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
     ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, HostedOutboxes outboxes,
-    ClientServingStarter? serveClients = null)
+    ClientServingStarter clientServing)
     : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>Exit code of the process if the node has halted.</summary>
@@ -85,12 +84,12 @@ internal sealed class RaftHost(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), serveClients is not null);
+        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
         Running = running;
         Operators = new(running.Node, new(running, options.Value, history, Time), logger);
         running.Resources.Peers.Serve(Operators.ReplyAsync);
         Monitoring = MonitorNodeAsync(running.Node);
-        serveClients?.Invoke(this);
+        if (clientServing.IsNeeded) clientServing.Start(this);
         nodeStarted.OnNext(running.Node);
         _ = Monitoring.ContinueWith(
             _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

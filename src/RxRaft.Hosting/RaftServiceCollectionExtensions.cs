@@ -15,7 +15,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds a Raft node, or a client of a cluster, to the services of an application.</summary>
 public static class RaftServiceCollectionExtensions
 {
-    /// <summary>Adds a node that only elects leaders, with options from a configuration section.</summary>
+    /// <summary>Adds a node for leader election and parts, with options from a configuration section.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
     /// <remarks>
@@ -27,14 +27,14 @@ public static class RaftServiceCollectionExtensions
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder AddRaft(this IServiceCollection services, IConfiguration section) =>
-        services.AddNode(ConfigureFrom(section), _ => RaftNode.Run);
+        services.AddNode(ConfigureFrom(section));
 
-    /// <summary>Adds a node that only elects leaders, with options that are set in code.</summary>
+    /// <summary>Adds a node for leader election and parts, with options that are set in code.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="configure">Sets the options. Called once.</param>
     /// <inheritdoc cref="AddRaft(IServiceCollection, IConfiguration)"/>
     public static RaftBuilder AddRaft(this IServiceCollection services, Action<RaftOptions> configure) =>
-        services.AddNode(ConfigureFrom(configure), _ => RaftNode.Run);
+        services.AddNode(ConfigureFrom(configure));
 
     /// <summary>Adds a node with a replicated state machine.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
@@ -83,14 +83,14 @@ public static class RaftServiceCollectionExtensions
     /// <param name="services">Services of the application. They can contain clients of several state machines.</param>
     /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
     /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
-    /// <returns>The services.</returns>
+    /// <returns>Adds the parts that the application uses. They share the connections.</returns>
     /// <exception cref="InvalidOperationException">The services already contain a node or a client with these types.</exception>
     /// <remarks>
     /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RemoteClient{TState, TCommand, TResult}"/> at
     /// any time, and a <see cref="TimeProvider"/> and an <see cref="IScheduler"/> as after <c>AddRaft</c>. The client connects when it is
     /// first injected, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
     /// </remarks>
-    public static IServiceCollection AddRaftClient<TState, TCommand, TResult>(
+    public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
         this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -102,15 +102,30 @@ public static class RaftServiceCollectionExtensions
     /// <param name="configure">Sets the options. Called once.</param>
     /// <param name="stateMachine">That of the nodes, in any version.</param>
     /// <inheritdoc cref="AddRaftClient{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})"/>
-    public static IServiceCollection AddRaftClient<TState, TCommand, TResult>(
+    public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
         this IServiceCollection services, Action<RaftClientOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
         ArgumentNullException.ThrowIfNull(stateMachine);
         ClientRegistration.AddConfigured(services, stateMachine, configure);
-        return services;
+        return new(services) { GetSender = provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().Sender };
     }
+
+    /// <summary>Adds a client that uses only parts of a cluster, such as its locks.</summary>
+    /// <param name="services">Services of the application. They can contain one such client.</param>
+    /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
+    /// <returns>Adds the parts.</returns>
+    /// <exception cref="InvalidOperationException">The services already contain such a client.</exception>
+    public static RaftClusterBuilder AddRaftClient(this IServiceCollection services, IConfiguration section) =>
+        services.AddRaftClient(section, NoStateMachine.Instance);
+
+    /// <summary>Adds a client that uses only parts of a cluster, with options that are set in code.</summary>
+    /// <param name="services">Services of the application. They can contain one such client.</param>
+    /// <param name="configure">Sets the options. Called once.</param>
+    /// <inheritdoc cref="AddRaftClient(IServiceCollection, IConfiguration)"/>
+    public static RaftClusterBuilder AddRaftClient(this IServiceCollection services, Action<RaftClientOptions> configure) =>
+        services.AddRaftClient(configure, NoStateMachine.Instance);
 
     /// <summary>
     /// Adds a <see cref="RaftGroup"/>, with which a library brings a state machine of its own into an application, and a
@@ -195,24 +210,37 @@ public static class RaftServiceCollectionExtensions
         this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,
         Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> createStateMachine)
     {
-        services.AddNode(configureOptions, provider => options => RaftNode.Run(options, createStateMachine(provider)));
-        var builder = new RaftBuilder<TState, TCommand, TResult>(services);
+        services.AddHost(configureOptions, (provider, options) => RaftNode.Run(options, createStateMachine(provider)));
         services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
         ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
             provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value));
-        builder.StartServing = (host, queries) =>
-        {
-            var node = (RaftNode<TState, TCommand, TResult>)host.Node;
-            node.ServeClients(host.Resources.Clients, () => host.Resources.Peers.Addresses, queries);
-        };
-        return builder;
+        services.AddClientServing<TState, TCommand, TResult>();
+        return new(services);
     }
 
-    private static RaftBuilder AddNode(
+    private static RaftBuilder AddNode(this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions)
+    {
+        services.AddHost(configureOptions, (_, options) => RaftNode.Run(options));
+        services.AddClientServing<Nothing, Nothing, Nothing>();
+        return new(services);
+    }
+
+    private static void AddClientServing<TState, TCommand, TResult>(this IServiceCollection services) =>
+        services.AddSingleton(provider =>
+        {
+            var queries = provider.GetService<ServedQueries>();
+            var hasParts = provider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RaftPart));
+            return new ClientServingStarter(IsNeeded: queries is not null || hasParts, Start);
+
+            void Start(RaftHost host) => ((RaftNode<TState, TCommand, TResult>)host.Node).ServeClients(
+                host.Resources.Clients, () => host.Resources.Peers.Addresses, queries?.All ?? [], servesMain: queries is not null);
+        });
+
+    private static void AddHost(
         this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,
-        Func<IServiceProvider, NodeStarter> createNodeStarter)
+        Func<IServiceProvider, RaftNodeOptions, RaftNode> startNode)
     {
         ArgumentNullException.ThrowIfNull(services);
         if (services.Any(service => service.ServiceType == typeof(RaftHost)))
@@ -227,7 +255,8 @@ public static class RaftServiceCollectionExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
 
-        services.AddSingleton(createNodeStarter);
+        services.AddSingleton<NodeStarter>(provider => options =>
+            startNode(provider, options with { Parts = [.. provider.GetServices<RaftPart>()] }));
         services.AddSingleton<INodeEnvironment, SystemEnvironment>();
         services.AddSingleton(_ => new NodeHistory(DefaultScheduler.Instance));
         services.AddSingleton<HostedOutboxes>();
@@ -241,6 +270,5 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().NodeStarted);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Leadership);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Lease);
-        return new(services);
     }
 }

@@ -15,30 +15,35 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private readonly RaftClient<TCommand, TResult> client;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
-    private readonly StateMachineProgress progress;
+    private readonly NodeStateMachines machines;
+    private readonly KeyLimit keyLimit;
 
-    internal RaftNode(NodeRuntime runtime, IStateMachine<TState, TCommand, TResult> stateMachine) : base(runtime)
+    internal RaftNode(NodeStateMachines machines, string part, IStateMachine<TState, TCommand, TResult> stateMachine)
+        : base(machines.Runtime)
     {
+        var runtime = machines.Runtime;
+        this.machines = machines;
         StateMachine = stateMachine;
-        progress = new(() => runtime.View.Now);
+        keyLimit = new(() => runtime.View.Now);
         var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
         var channel = new LocalChannel<TState, TCommand, TResult>(
-            runtime.View, runtime.Clients, proposing, () => ElapsedTime, () => KeyCapacity);
+            runtime.View, runtime.Clients, proposing, () => ElapsedTime, () => KeyCapacity, part);
         client = new(channel);
         streams = new(channel, MeasureAttempt);
         Queries = new(Id);
         Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
-        var monitor = new StateMachineMonitor(
-            progress, bytes => CommandText.Format(stateMachine.CommandSerializer, bytes), runtime.Threads.LeaderWork);
         var sampled = AddChecks(stateMachine, runtime);
-        var timers = new TimerRunner<TState, TCommand, TResult>(
-            new(sampled, runtime.Clients, runtime.View), runtime.View, runtime.Threads.Timers, runtime.Report);
-        var worker = new StateMachineWorker<TState, TCommand, TResult>(
-            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? sampled,
-            runtime.Options.Storage, runtime.Clients.Pending, states, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
-            runtime.Options.Settings, progress, timers, Feed);
-        runtime.Start(worker, monitor);
+        var settings = runtime.Options.Settings;
+        Applier = new(
+            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? sampled, runtime.Clients.Pending, states, machines.Progress,
+            runtime.Threads.StateMachine, Feed, new(settings.Limits.IdempotencyLimit, keyLimit), part)
+        {
+            MaxVerifiedBytes = settings.Snapshots.MaxVerifiedBytes,
+            Timers = new(
+                new(sampled, runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers, runtime.Report,
+                problem => machines.TimerAlarm.Set(part, problem)),
+        };
     }
 
     /// <inheritdoc/>
@@ -51,6 +56,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     internal IObservable<(LogIndex Index, TState State)> LocalStates => Runtime.Observers.Guard(Feed.States);
 
     internal IStateMachine<TState, TCommand, TResult> StateMachine { get; }
+
+    /// <summary>Only for the thread that applies commands.</summary>
+    internal EntryApplier<TState, TCommand, TResult> Applier { get; }
+
+    /// <inheritdoc cref="IEntryApplier.Part"/>
+    internal string Part => Applier.Part;
 
     internal LocalQueries<TState, TCommand, TResult> Queries { get; }
 
@@ -67,10 +78,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     }
 
     /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
-    internal TimeSpan ElapsedTime => progress.ElapsedTime;
+    internal TimeSpan ElapsedTime => machines.Progress.ElapsedTime;
 
-    /// <inheritdoc cref="StateMachineProgress.KeyCapacity"/>
-    internal int KeyCapacity => progress.KeyCapacity;
+    /// <inheritdoc cref="KeyLimit"/>
+    internal int KeyCapacity => keyLimit.Capacity;
 
     /// <summary>Every later state, on the thread that applies commands, for tests: an observer that throws halts the node.</summary>
     internal IObservable<(LogIndex Index, TState State)> UnguardedAppliedStates => states.WithExceptionSafeCompletion();
@@ -161,7 +172,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     {
         ArgumentNullException.ThrowIfNull(read);
         var sample = Telemetry?.ReadLatency?.Start();
-        var result = Runtime.Clients.Repeat(deadline => Runtime.Clients.Read(read, deadline, cancellationToken), cancellationToken);
+        var result = Runtime.Clients.Repeat(
+            deadline => Runtime.Clients.Read(() => read(Applier.State), deadline, cancellationToken), cancellationToken);
         sample?.StopAfter(result);
         return result;
     }
@@ -256,8 +268,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
 
     void IStreamContext.ReportFailure(string stream, Exception failure) => Runtime.Observers.ReportFailure(stream, failure);
 
-    internal override Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
-        Runtime.Clients.Read(static (TState _) => true, deadline, cancellationToken);
+    private protected override RaftNode? FindPart(string name) => machines.FindPart(name);
 
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)

@@ -62,6 +62,8 @@ public class RaftNode : IAsyncDisposable
     /// <summary>Starts a node with or without an initial configuration.</summary>
     internal static RaftNode Run(RaftNodeOptions options)
     {
+        if (options.Parts is not []) return Run(options, NoStateMachine.Instance);
+
         var node = new RaftNode(new NodeRuntime(options));
         node.Runtime.Start(new NullStateMachineWorker(options.Storage, node.Runtime.Clients.Pending));
         return node;
@@ -72,16 +74,27 @@ public class RaftNode : IAsyncDisposable
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        stateMachine.RequireImmutableTypes();
-        stateMachine.RequireSerializableState();
-        stateMachine.RequireConstantInitialState();
+        stateMachine.RequireValid(options.Settings?.FeatureLevelLimit);
+        PartValidation.Validate(options.Id, options.Parts);
 
         // A test in virtual time may run a state machine alone, and look at its outbox.
         if (options.Host is not null || NodeBoot.IsRealRun(options)) stateMachine.RequireOutboxHandlers(options.Host?.Outboxes ?? []);
-        stateMachine.RequireValidFeatureLevels(options.Settings?.FeatureLevelLimit);
         var runtime = new NodeRuntime(options, stateMachine.MaxFeatureLevel);
-        return new RaftNode<TState, TCommand, TResult>(runtime, stateMachine);
+        return new NodeStateMachines(runtime).Start(stateMachine);
     }
+
+    /// <summary>Returns this node with the types of one of its parts, for the commands, reads and feed of that part.</summary>
+    /// <param name="part">Has the name and the types of one of the <see cref="RaftNodeOptions.Parts"/>.</param>
+    /// <returns>Always the same object for a part. It is no second node: disposing it stops this one.</returns>
+    /// <exception cref="ArgumentException">The node was not started with this part.</exception>
+    public RaftNode<TState, TCommand, TResult> GetPart<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+    {
+        ArgumentNullException.ThrowIfNull(part);
+        return FindPart(part.Name) as RaftNode<TState, TCommand, TResult>
+            ?? throw new ArgumentException($"{Id} has no part '{part.Name}' with these types: start it with that part", nameof(part));
+    }
+
+    private protected virtual RaftNode? FindPart(string name) => null;
 
     /// <summary>The node's own id.</summary>
     public NodeId Id => State.Self;
@@ -313,8 +326,8 @@ public class RaftNode : IAsyncDisposable
     internal string DescribeDelay() => Runtime.View.DescribeDelay();
 
     /// <summary>Makes one attempt of a linearizable read, to see whether the node can serve.</summary>
-    internal virtual Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
-        Runtime.Clients.Read(static (object? _) => true, deadline, cancellationToken);
+    internal Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
+        Runtime.Clients.Confirm(deadline, cancellationToken);
 
     /// <summary>Ends a pause of a restored cluster. Call it at the leader; it ends like a change of the members.</summary>
     internal Task<RequestOutcome> EndPauseAsync(ClusterPauses pause, CancellationToken cancellationToken = default) =>

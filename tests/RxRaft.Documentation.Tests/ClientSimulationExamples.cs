@@ -22,7 +22,7 @@ public sealed class ClientSimulationExamples
             services.AddRaft(section, new Bank()).ServeClients());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         var worker = cluster.AddClient("w1", services =>
-            services.AddSingleton(receipts).AddRaftClient(section, new Bank()).AddHostedService<Saver>());
+            services.AddSingleton(receipts).AddHostedService<Saver>().AddRaftClient(section, new Bank()));
 
         cluster.RunFor(TimeSpan.FromSeconds(15));
         cluster.Isolate(worker);

@@ -23,6 +23,7 @@ internal sealed class ClientConnection : IDisposable
     private readonly SingleAssignmentDisposable statusChanges = new();
     private (Request Request, int Cost)? waitingRequest;
     private List<(ReplyTarget Target, Query Query)> arrivedReads = [];
+    private RequestScope scopeOfReads;
     private bool hasQueuedCommands;
 
     // The writers of the lanes use these, too.
@@ -36,7 +37,7 @@ internal sealed class ClientConnection : IDisposable
         replies = CreateLane(lane => Loop.Schedule(lane.Execute));
         commandReplies = CreateLane(handler.QueueContinuation);
         readReplies = CreateLane(RunOnWorker);
-        subscriptions = new(handler, client, Loop, CreateLane(RunOnWorker), CreateLane(RunOnWorker), new(options.Network.Workers));
+        subscriptions = new(Loop, CreateLane(RunOnWorker), CreateLane(RunOnWorker), new(options.Network.Workers));
     }
 
     private IEventLoop Loop => connection.Loop;
@@ -111,14 +112,42 @@ internal sealed class ClientConnection : IDisposable
 
     private void Accept(Request request, int cost)
     {
+        if (FindScope(request, In(replies)) is not { } scope) return;
+
         hasQueuedCommands |= request.Command is not null;
-        if (request.Command is { } command) CloseOnFailure(handler.EnqueueAsync(command, client, In(commandReplies), ended.Token));
-        else if (request.Read is { } query) arrivedReads.Add((In(readReplies), query));
+        if (request.Command is { } command)
+            CloseOnFailure(scope.Handler.EnqueueAsync(command, scope.Client, In(commandReplies), ended.Token));
+        else if (request.Read is { } query) AddRead(scope, In(readReplies), query);
         else if (request is not { Observe: null, Subscribe: null })
-            CloseOnFailure(subscriptions.AddAsync(request, In(replies), ended.Token));
-        else CloseOnFailure(AnswerAsync(request, In(request.ReadStale is null ? replies : readReplies)));
+            CloseOnFailure(subscriptions.AddAsync(scope, request, In(replies), ended.Token));
+        else CloseOnFailure(AnswerAsync(scope, request, In(request.ReadStale is null ? replies : readReplies)));
 
         ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost);
+    }
+
+    /// <returns>Null if the request was rejected.</returns>
+    private RequestScope? FindScope(Request request, ReplyTarget target)
+    {
+        try
+        {
+            if (request.Ping is not null) return new(handler, client);
+            if (request.Part is not { } part) return new(handler.GetHandler(PartLevel.Main), client);
+
+            var version = client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel };
+            return new(handler.GetHandler(part.Name), version);
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+        {
+            target.Send(() => Rejections.CreateReply(cause, reason));
+            return null;
+        }
+    }
+
+    private void AddRead(RequestScope scope, ReplyTarget target, Query query)
+    {
+        if (scope != scopeOfReads && arrivedReads.Count > 0) StartRequests();
+        scopeOfReads = scope;
+        arrivedReads.Add((target, query));
     }
 
     /// <summary>Commands that have arrived together share one step. Reads share one linearizable read, which begins after them.</summary>
@@ -132,12 +161,12 @@ internal sealed class ClientConnection : IDisposable
         arrivedReads = [];
     }
 
-    private async Task AnswerAsync(Request request, ReplyTarget target) =>
-        target.Send(await handler.ExecuteAsync(request, client, ended.Token).ContinueInline());
+    private async Task AnswerAsync(RequestScope scope, Request request, ReplyTarget target) =>
+        target.Send(await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline());
 
     private async Task AnswerReadsAsync(List<(ReplyTarget Target, Query Query)> reads)
     {
-        var answer = await handler.ReadAsync(reads.Count, client, ended.Token).ContinueInline();
+        var answer = await scopeOfReads.Handler.ReadAsync(reads.Count, scopeOfReads.Client, ended.Token).ContinueInline();
         foreach (var (target, query) in reads) target.Send(() => answer(query));
     }
 

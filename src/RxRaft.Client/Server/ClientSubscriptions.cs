@@ -5,15 +5,12 @@ using RxRaft.Client.Wire;
 namespace RxRaft.Client;
 
 /// <summary>The observations and the feeds of one remote client, at a node. Use it on the loop of the connection.</summary>
-/// <param name="handler">The node.</param>
-/// <param name="client">The version of the client.</param>
 /// <param name="loop">That loop.</param>
 /// <param name="values">The lane of the observations.</param>
 /// <param name="feeds">The lane of the feeds.</param>
 /// <param name="states">Serializes the resets of the feeds.</param>
 internal sealed class ClientSubscriptions(
-    IRequestHandler handler, ClientVersion client, IEventLoop loop, MessageLane<QueuedReply> values, MessageLane<QueuedReply> feeds,
-    StateEncoder states) : IDisposable
+    IEventLoop loop, MessageLane<QueuedReply> values, MessageLane<QueuedReply> feeds, StateEncoder states) : IDisposable
 {
     private const int MaxCount = 4_096, MaxMebibytes = 16;
 
@@ -26,7 +23,7 @@ internal sealed class ClientSubscriptions(
     /// <param name="request">One of the two.</param>
     /// <param name="target">Gets a rejection, or else nothing, which returns the credits of the request.</param>
     /// <param name="ended">Cancelled when the connection ends.</param>
-    public Task AddAsync(Request request, ReplyTarget target, CancellationToken ended)
+    public Task AddAsync(RequestScope scope, Request request, ReplyTarget target, CancellationToken ended)
     {
         var entry = new Entry(request.CalculateSize(), new());
         if (entries.Count >= MaxCount || totalBytes + entry.Bytes > MaxMebibytes << 20 || !entries.TryAdd(request.Id, entry))
@@ -39,9 +36,9 @@ internal sealed class ClientSubscriptions(
         }
 
         totalBytes += entry.Bytes;
-        if (request.Subscribe is null) return ObserveAsync(request, entry, target, ended);
+        if (request.Subscribe is null) return ObserveAsync(scope, request, entry, target, ended);
 
-        Subscribe(request.Subscribe, entry, target);
+        Subscribe(scope, request.Subscribe, entry, target);
         return Task.CompletedTask;
     }
 
@@ -60,20 +57,20 @@ internal sealed class ClientSubscriptions(
         foreach (var id in entries.Keys.ToList()) Remove(id);
     }
 
-    private async Task ObserveAsync(Request request, Entry entry, ReplyTarget target, CancellationToken ended)
+    private async Task ObserveAsync(RequestScope scope, Request request, Entry entry, ReplyTarget target, CancellationToken ended)
     {
-        var readLatest = await handler.ExecuteAsync(request, client, ended).ContinueInline();
+        var readLatest = await scope.Handler.ExecuteAsync(request, scope.Client, ended).ContinueInline();
         target.Send(static () => null);
-        var sender = new ValueSender(handler, new(values, target.Id, Cost: 0), loop);
+        var sender = new ValueSender(scope.Handler, new(values, target.Id, Cost: 0), loop);
         entry.Sender.Disposable = sender.Start(readLatest, onEnded: () => loop.Schedule(() => Remove(target.Id)));
     }
 
-    private void Subscribe(Subscription request, Entry entry, ReplyTarget target)
+    private void Subscribe(RequestScope scope, Subscription request, Entry entry, ReplyTarget target)
     {
         try
         {
             var output = new FeedOutput(new ReplyTarget(feeds, target.Id, Cost: 0).Send, states, FeedBuffer, loop);
-            entry.Sender.Disposable = handler.Subscribe(request, client, output);
+            entry.Sender.Disposable = scope.Handler.Subscribe(request, scope.Client, output);
             target.Send(static () => null);
             Grant(target.Id, request.Credit);
         }

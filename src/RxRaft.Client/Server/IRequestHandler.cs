@@ -15,6 +15,10 @@ internal interface IRequestHandler
     /// <summary>Completes when the next entry is applied. Get it before reading the state, so that no change is missed.</summary>
     IObservable<Unit> NextState { get; }
 
+    /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
+    /// <exception cref="RaftRequestException">The node does not serve it.</exception>
+    IRequestHandler GetHandler(string part);
+
     Reply GetStatus();
 
     /// <summary>Makes one attempt of a request, except a command or a read. A query uses the latest state for each reply.</summary>
@@ -37,3 +41,6 @@ internal interface IRequestHandler
     /// <exception cref="RaftRequestException">The client or its filter is rejected.</exception>
     IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output);
 }
+
+/// <summary>The state machine that a request is for, and the client's version of it.</summary>
+internal readonly record struct RequestScope(IRequestHandler Handler, ClientVersion Client);

@@ -14,25 +14,27 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly Dictionary<string, RaftQuery> queries;
     private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly Func<RequestOutcome<TResult>, Reply> createCommandReply;
+    private readonly ServedStateMachines served;
     private readonly Lock gate = new();
     private CancellationToken nextChange = new(canceled: true);
 
     public RequestHandler(
         RaftNode<TState, TCommand, TResult> node, TcpTransportOptions options, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
-        Dictionary<string, RaftQuery> queries)
+        Dictionary<string, RaftQuery> queries, ServedStateMachines served)
     {
+        this.served = served;
         (this.node, this.options, this.getAddresses, this.queries) = (node, options, getAddresses, queries);
         createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome);
         var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 
-        // The subscription ends with the node.
+        // The subscription ends with the node. Connections use only that of the main state machine.
         StatusChanges = node.Runtime.Observers.States
             .DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
             .Select(_ => Unit.Default)
             .DeliverLatestOn(options.Network.Workers)
             .Publish()
-            .AutoConnect(0);
+            .AutoConnect(minObservers: node.Part == PartLevel.Main ? 0 : 1);
     }
 
     public IObservable<Unit> StatusChanges { get; }
@@ -45,7 +47,11 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private int MaxFrameBytes => options.MaxFrameBytes;
 
-    private int FeatureLevel => node.State.CommittedMetadata.FeatureLevel;
+    /// <remarks>A part that is not active has its initial state, which is one of its lowest level.</remarks>
+    private int FeatureLevel =>
+        node.State.CommittedMetadata.GetFeatureLevel(node.Part) is > 0 and var level ? level : node.StateMachine.MinFeatureLevel;
+
+    public IRequestHandler GetHandler(string part) => served.Get(part);
 
     public Reply GetStatus()
     {
@@ -88,7 +94,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             if (FindTooOld(client) is { } tooOld) throw new RaftRequestException(tooOld);
 
             var prepared = CheckAndPrepare(command);
-            if (command.Session.ClusterIdentity != ClusterIdentity || prepared.FindMissingLevel(node.State) is not null)
+            if (!IsOwn(command.Session) || prepared.FindMissingLevel(node.State, node.Part) is not null)
                 return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
 
             Enqueue(command, prepared, target, cancellationToken);
@@ -159,6 +165,14 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
     }
 
+    /// <summary>Whether a session can be one of this state machine. Its id decides which state machine gets a command.</summary>
+    private bool IsOwn(Session session)
+    {
+        var id = new SessionId(session.Id);
+        var ownNumber = node.Part == PartLevel.Main ? 0 : node.State.CommittedMetadata.FindPartNumber(node.Part).IfNone(-1);
+        return session.ClusterIdentity == ClusterIdentity && id.PartNumber == ownNumber && id.OpenedAt != LogIndex.Zero;
+    }
+
     private static bool IsReady(NodeState state) =>
         !state.IsShuttingDown && !state.IsServicePaused && !state.HasAlarm(AlarmKind.ApplyStopped);
 
@@ -189,7 +203,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
-        var outcome = await Requests.OpenSession(isOrdered, Requests.CreateDeadline(), cancellationToken).ContinueInline();
+        var outcome = await Requests.OpenSession(node.Part, isOrdered, Requests.CreateDeadline(), cancellationToken).ContinueInline();
         var lifetime = (uint)node.State.Settings.SessionLifetime.TotalMilliseconds;
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
@@ -202,11 +216,11 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             return () => Rejections.CreateReply(RejectionCause.InvalidRequest, $"a claim needs a session, and a name: {StreamName.Rule}");
 
         // This node may not know the cluster's identity yet. In a restored cluster, the id may belong to another session.
-        if (session.ClusterIdentity != ClusterIdentity)
+        if (!IsOwn(session))
         {
             var read = await TryReadAsync(cancellationToken).ContinueInline();
             if (read is not RequestOutcome<bool>.Applied) return () => CreateFailure(read);
-            if (session.ClusterIdentity != ClusterIdentity)
+            if (!IsOwn(session))
                 return () => Rejections.CreateReply(RejectionCause.SessionExpired, "the cluster was restored: run the stream again");
         }
 
@@ -241,8 +255,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var read = await TryReadAsync(cancellationToken).ContinueInline();
         if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
         else if (read is not RequestOutcome<bool>.Applied) target.Send(() => CreateFailure(read));
-        else if (command.Session.ClusterIdentity != ClusterIdentity) target.Send(() => new() { SessionExpired = new() });
-        else if (prepared.FindMissingLevel(node.State) is { } reason)
+        else if (!IsOwn(command.Session)) target.Send(() => new() { SessionExpired = new() });
+        else if (prepared.FindMissingLevel(node.State, node.Part) is { } reason)
             SendRejection(target, new(RejectionCause.UnsupportedFeatureLevel, reason));
         else Enqueue(command, prepared, target, cancellationToken);
         ProcessCommands();

@@ -11,7 +11,7 @@ namespace RxRaft.Protocol;
 public readonly record struct RequestId(SessionId Session, ulong Sequence) : IComparable<RequestId>
 {
     /// <summary>Whether the request belongs to a session. Otherwise a command may be applied twice if it is retried.</summary>
-    public bool HasSession => Session.Value != 0;
+    public bool HasSession => Session.OpenedAt != LogIndex.Zero;
 
     /// <inheritdoc/>
     public int CompareTo(RequestId other) =>

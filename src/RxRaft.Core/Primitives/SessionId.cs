@@ -1,18 +1,31 @@
 namespace RxRaft;
 
 /// <summary>The id of a client's session with the cluster.</summary>
-/// <param name="Value">The index of the log entry that opened the session; 0 means no session.</param>
+/// <param name="Value">
+/// The index of the log entry that opened the session; 0 means no session. For a part, the highest byte is the number of that part.
+/// </param>
 /// <remarks>§6.3.</remarks>
 public readonly record struct SessionId(ulong Value) : IComparable<SessionId>
 {
     /// <summary>No session. A command without a session may be applied twice if it is retried.</summary>
     public static readonly SessionId None;
 
+    private const int IndexBits = 56;
+
+    /// <summary>The state machine that the requests are for, even without a session: 0 for the main one, and from 1 for a part.</summary>
+    /// <remarks>Every command has a session id, so neither the log nor a message needs another field for its part.</remarks>
+    internal int PartNumber => (int)(Value >> IndexBits);
+
+    /// <summary>The entry that opened the session; zero if there is no session.</summary>
+    internal LogIndex OpenedAt => new(Value & ((1UL << IndexBits) - 1));
+
+    internal static SessionId Create(int partNumber, LogIndex openedAt) => new((ulong)partNumber << IndexBits | openedAt.Value);
+
     /// <inheritdoc/>
     public int CompareTo(SessionId other) => Value.CompareTo(other.Value);
 
-    /// <summary>Returns a text like <c>C17</c>.</summary>
-    public override string ToString() => $"C{Value}";
+    /// <summary>Returns a text like <c>C17</c>, or <c>P2:C17</c> for the second part.</summary>
+    public override string ToString() => PartNumber == 0 ? $"C{Value}" : $"P{PartNumber}:C{OpenedAt.Value}";
 
     /// <summary>Whether the left session was opened earlier.</summary>
     public static bool operator <(SessionId left, SessionId right) => left.CompareTo(right) < 0;

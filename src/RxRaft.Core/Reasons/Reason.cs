@@ -37,6 +37,9 @@ public abstract record Reason
     /// <summary>The leader has appended the entry that activates a feature level.</summary>
     public sealed record FeatureLevelRaised(int Level) : Reason;
 
+    /// <summary>The leader has appended the entry that activates a part, or a higher feature level of it.</summary>
+    public sealed record PartActivated(string Name, int Level) : Reason;
+
     /// <summary>The state machine threw an exception for a command. The state is unchanged.</summary>
     /// <param name="Index">The index of the command.</param>
     /// <param name="Problem">The exception and the command, as text.</param>

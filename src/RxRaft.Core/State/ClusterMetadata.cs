@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
 /// <summary>What a cluster has agreed on besides its members. It is part of each configuration, and so replicated like them.</summary>
@@ -28,6 +30,9 @@ public sealed record ClusterMetadata(
     /// <summary>The <see cref="ApplyContext.FeatureLevel"/> of the commands after this configuration.</summary>
     public int FeatureLevel { get; init; } = 1;
 
+    /// <summary>The active parts with their levels. Entries name a part by its position, from 1, so parts are only appended.</summary>
+    public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
+
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
     public Map<Ascending<NodeId>, NodeId, string> Addresses { get; init; } = [];
 
@@ -47,9 +52,26 @@ public sealed record ClusterMetadata(
     public bool IsEmpty => LibraryLevel == 0;
 
     /// <summary>The approximate size in bytes.</summary>
-    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count
+    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count + 32 * Parts.Count
         + Addresses.Fold(0, static (size, _, address) => size + 16 + address.Length)
         + AddressChanges.Fold(0, static (size, _, change) => size + 16 + change.Previous.Length + change.Announced.Length);
+
+    /// <summary>How many levels above the first one all state machines have together. It grows with each upgrade.</summary>
+    internal int UpgradeCount
+    {
+        get
+        {
+            var count = FeatureLevel - 1;
+            for (var i = 0; i < Parts.Count; i++) count += Parts[i].FeatureLevel - 1;
+            return count;
+        }
+    }
+
+    /// <summary>Returns the active level of a part or of <see cref="PartLevel.Main"/>; 0 if the part is not active.</summary>
+    internal int GetFeatureLevel(string part) => part == PartLevel.Main ? FeatureLevel : PartLevel.GetLevel(Parts, part);
+
+    /// <summary>Returns the <see cref="SessionId.PartNumber"/> of a state machine; none if it is a part that is not active.</summary>
+    internal Option<int> FindPartNumber(string part) => part == PartLevel.Main ? 0 : PartLevel.FindNumber(Parts, part);
 
     /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>
     internal bool IsPaused(ClusterPauses pause) => (Pauses & pause) != 0;

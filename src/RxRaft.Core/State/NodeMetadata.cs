@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
 /// <summary>What a node says about itself in every message.</summary>
@@ -18,6 +20,9 @@ public sealed record NodeInfo(
     /// <summary>The highest feature level that the node's state machine supports.</summary>
     public int MaxFeatureLevel { get; init; } = 1;
 
+    /// <summary>The node's parts, each with the highest feature level that it supports.</summary>
+    public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
+
     /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }
 
@@ -29,6 +34,9 @@ public sealed record NodeInfo(
 
     /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
     public string? Address { get; init; }
+
+    /// <summary>Returns the highest level of a part or of <see cref="PartLevel.Main"/>; 0 if the node lacks the part.</summary>
+    internal int GetMaxFeatureLevel(string part) => part == PartLevel.Main ? MaxFeatureLevel : PartLevel.GetLevel(Parts, part);
 
     /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
     internal bool IsSupersededBy(NodeInfo other) =>

@@ -32,6 +32,9 @@ public abstract record Payload
         _ => throw Unreachable.Case(this),
     };
 
+    /// <summary>The <see cref="SessionId.PartNumber"/> of the state machine that the entry is for; none if it is for all.</summary>
+    internal Option<int> PartNumber => RequestId is { IsSome: true } request ? ((RequestId)request).Session.PartNumber : None;
+
     /// <summary>No content. A new leader appends such an entry to have an entry of its own term.</summary>
     /// <remarks>§6.4: before it is committed, the leader's commit index may be too low.</remarks>
     public sealed record Noop : Payload
@@ -99,6 +102,9 @@ public abstract record Payload
         /// <see cref="ProtocolSettings.SessionLifetime"/> of the proposing node. Above 0, at most one day.
         /// </summary>
         public TimeSpan Lifetime { get; init; } = ProtocolSettings.Default.SessionLifetime;
+
+        /// <summary>Returns the id of the session, if this is the entry at an index.</summary>
+        internal SessionId GetSessionId(LogIndex index) => SessionId.Create(Request.Session.PartNumber, index);
     }
 
     /// <summary>Gives a named stream to a session, and ends the session that had it. The answer counts its applied commands.</summary>

@@ -104,9 +104,9 @@ public sealed class RaftLog : IEquatable<RaftLog>
     public ClusterConfiguration ConfigurationAt(LogIndex index) => configurations[FindConfiguration(index)].Configuration;
 
     /// <summary>Returns the index of the entry that activates a feature level.</summary>
-    /// <param name="featureLevel">That of a configuration in the log, and above that of the snapshot.</param>
-    internal LogIndex FindFirstIndexAt(int featureLevel) =>
-        configurations.Filter(configured => configured.Configuration.Metadata.FeatureLevel >= featureLevel).Head.Index;
+    /// <param name="upgradeCount">That of a configuration in the log, and above that of the snapshot.</param>
+    internal LogIndex FindFirstIndexAt(int upgradeCount) =>
+        configurations.Filter(configured => configured.Configuration.Metadata.UpgradeCount >= upgradeCount).Head.Index;
 
     /// <summary>Returns a log with these entries after the last one.</summary>
     /// <exception cref="InvariantViolationException">The indexes are not consecutive, or a term decreases.</exception>

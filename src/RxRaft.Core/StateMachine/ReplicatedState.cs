@@ -97,6 +97,15 @@ public static class ReplicatedState
         return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number]);
     }
 
+    /// <summary>Passes the next entries, which are for another state machine. All state machines of a log share its clocks.</summary>
+    internal static void Skip<TState, TResult>(this ReplicatedStateBuilder<TState, TResult> builder, EntryRun run)
+    {
+        Require(builder.LastApplied.Next == run.First.Index, "entries are skipped in order, each once (§3.5)");
+        builder.LastApplied += run.Count;
+        builder.Term = run.First.Term;
+        AdvanceClocks(builder, run.First.Payload);
+    }
+
     /// <exception cref="NotSupportedException">The state machine does not have the rules of this level.</exception>
     internal static void RequireFeatureLevel<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, int level)
@@ -119,7 +128,10 @@ public static class ReplicatedState
     private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
-        SetFeatureLevel(stateMachine, builder, metadata.FeatureLevel);
+        var level = metadata.GetFeatureLevel(builder.Part);
+        if (level == 0) return None;        // a part keeps its initial state until it is active
+
+        SetFeatureLevel(stateMachine, builder, level);
         if (metadata.RestoreIndex == builder.LastApplied)
             builder.State = stateMachine.ApplyRestore(builder.State, isCopy: metadata.IsPaused(ClusterPauses.Outbox), builder.Context);
         return None;

@@ -40,6 +40,9 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         KeyedResults = Keys.ToImmutable(),
     };
 
+    /// <summary>The name of the part that this is the state of. It selects the feature level in a configuration.</summary>
+    internal string Part { get; init; } = PartLevel.Main;
+
     internal int FeatureLevel { get; set; }
 
     /// <summary>That of the entry that is being applied. It is not part of the state.</summary>

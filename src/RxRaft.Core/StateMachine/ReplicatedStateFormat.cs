@@ -59,14 +59,7 @@ internal static class ReplicatedStateFormat
 
     /// <summary>Returns the part of a snapshot that the state serializer has written.</summary>
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot.</exception>
-    public static ReadOnlySequence<byte> GetStateBytes(ReadOnlySequence<byte> snapshot)
-    {
-        var end = snapshot.Length - sizeof(ulong);
-        var trailer = new SequenceReader<byte>(snapshot.Slice(Math.Max(0, end)));
-        var length = ReadFixed(ref trailer);
-        Require(length <= (ulong)end, "a snapshot is complete");
-        return snapshot.Slice(end - (long)length, (long)length);
-    }
+    public static ReadOnlySequence<byte> GetStateBytes(ReadOnlySequence<byte> snapshot) => GetLastBlock(snapshot);
 
     /// <summary>Reads a snapshot. It drops results that cannot be read.</summary>
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of a known version.</exception>

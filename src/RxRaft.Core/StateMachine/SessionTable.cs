@@ -53,7 +53,7 @@ public sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, 
             NextSequence = request.IsOrdered ? 1UL : None,
             Lifetime = request.Lifetime,
         };
-        var sessions = ById.Add(new SessionId(index.Value), session);
+        var sessions = ById.Add(request.GetSessionId(index), session);
         while (sessions.Count > request.MaxSessions) sessions = sessions.Remove(FindLeastRecentlyUsed(sessions));
         return With(sessions);
     }

@@ -65,6 +65,16 @@ internal static class SnapshotBytes
         return block;
     }
 
+    /// <summary>Returns the block at the end. Its length follows it as a fixed number, because it was not known before.</summary>
+    public static ReadOnlySequence<byte> GetLastBlock(ReadOnlySequence<byte> snapshot)
+    {
+        var end = snapshot.Length - sizeof(ulong);
+        var trailer = new SequenceReader<byte>(snapshot.Slice(Math.Max(0, end)));
+        var length = ReadFixed(ref trailer);
+        Require(length <= (ulong)end, "a snapshot is complete");
+        return snapshot.Slice(end - (long)length, (long)length);
+    }
+
     public static string ReadText(ref SequenceReader<byte> reader) => Encoding.UTF8.GetString(ReadBlock(ref reader));
 }
 

@@ -41,7 +41,8 @@ internal static class ClientRegistration
         var name = $"{typeof(IRaftClient<TState, TCommand, TResult>)}";
         AddRemote(services, stateMachine, Connect);
         services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
-        services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, stateMachine.GetType().Name));
+        var subject = stateMachine is NoStateMachine ? "parts" : stateMachine.GetType().Name;
+        services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, subject));
 
         RequestSender Connect(IServiceProvider provider)
         {

@@ -8,7 +8,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>The client that <c>AddRaft</c> provides. It waits for its node, as a remote client waits for a connection.</summary>
 /// <remarks>The node itself cannot be injected into a hosted service, because the host creates them all before it starts one.</remarks>
-internal sealed class HostedNodeClient<TState, TCommand, TResult>(RaftHost host, RaftOptions options)
+internal sealed class HostedNodeClient<TState, TCommand, TResult>(
+    RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part = null)
     : IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
     public IObservable<(LogIndex Index, TState State)> States => Defer(node => node.States);
@@ -16,7 +17,7 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(RaftHost host,
     /// <remarks>Before the start, the source may run on the thread that is to start the node.</remarks>
     public bool CanBlock => StartedNode is IStreamContext { CanBlock: true };
 
-    private IRaftClient<TState, TCommand, TResult>? StartedNode => (IRaftClient<TState, TCommand, TResult>?)host.Running?.Node;
+    private IRaftClient<TState, TCommand, TResult>? StartedNode => host.Running is { } running ? GetClient(running.Node) : null;
 
     private TimeSpan RequestTimeout => options.RequestTimeout == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : options.RequestTimeout;
 
@@ -75,6 +76,9 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(RaftHost host,
         else host.LogObserverFailure(stream, failure);
     }
 
+    private IRaftClient<TState, TCommand, TResult> GetClient(RaftNode node) =>
+        part is null ? (IRaftClient<TState, TCommand, TResult>)node : node.GetPart(part);
+
     private Task<T> Run<T>(Func<IRaftClient<TState, TCommand, TResult>, Task<T>> request, CancellationToken cancellationToken)
     {
         return StartedNode is { } started ? request(started) : RunLaterAsync();
@@ -90,7 +94,7 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(RaftHost host,
         Func<IRaftClient<TState, TCommand, TResult>, IObservable<T>> observe, [CallerMemberName] string name = "") =>
         StartedNode is { } started
             ? observe(started)
-            : host.NodeStarted.Take(1).Cast<IRaftClient<TState, TCommand, TResult>>().Select(observe).Concat()
+            : host.NodeStarted.Take(1).Select(GetClient).Select(observe).Concat()
                 .Guard(failure => ReportFailure(name, failure));
 
     private IAsyncEnumerable<TResult> RunStream(Func<IRaftClient<TState, TCommand, TResult>, IAsyncEnumerable<TResult>> run)

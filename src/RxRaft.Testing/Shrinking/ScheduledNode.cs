@@ -101,7 +101,8 @@ internal sealed class ScheduledNode(
         var boot = Raft.Boot(
             id, start.ListedMembers, start.Settings, PersistentState,
             NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId, start.Info.MaxFeatureLevel,
-            maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel));
+            maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
+            parts: start.Info.Parts);
         boot = WallClocks.OnStart(boot, start.WallClockStart);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());

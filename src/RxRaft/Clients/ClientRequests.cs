@@ -73,15 +73,24 @@ internal sealed class ClientRequests : IRequestChannel
     public void ProcessQueue() => threads.OnRequestQueued();
 
     /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
-    public Task<RequestOutcome<SessionId>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    /// <param name="part">The state machine that the session is for.</param>
+    public async Task<RequestOutcome<SessionId>> OpenSession(
+        string part, bool isOrdered, long deadline, CancellationToken cancellationToken)
     {
+        // Only a node that is current can tell that a part is not active.
+        if (node.State.CommittedMetadata.FindPartNumber(part).IsNone
+            && await Confirm(deadline, cancellationToken).ContinueInline() is { HasResult: false } failed)
+            return failed.Map(_ => SessionId.None);
+        if (node.State.CommittedMetadata.FindPartNumber(part).Case is not int partNumber)
+            return RequestOutcome<SessionId>.From(FeatureLevels.RefuseInactivePart(node.State, part));
+
         var settings = node.State.Settings;
-        var payload = new Payload.OpenSession(Ids.Next(), settings.Limits.MaxSessions)
+        var payload = new Payload.OpenSession(Ids.Next(partNumber), settings.Limits.MaxSessions)
         {
             IsOrdered = isOrdered,
             Lifetime = settings.SessionLifetime,
         };
-        return Propose<SessionId>(payload, deadline, cancellationToken);
+        return await Propose<SessionId>(payload, deadline, cancellationToken).ContinueInline();
     }
 
     /// <summary>Submits one attempt to claim a stream, with the limit of this node, and waits for its outcome.</summary>
@@ -89,9 +98,9 @@ internal sealed class ClientRequests : IRequestChannel
         Propose<long>(claim with { MaxStreams = node.State.Settings.Limits.MaxNamedStreams }, deadline, cancellationToken);
 
     /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
-    public Task<RequestOutcome<T>> Read<TState, T>(Func<TState, T> read, long deadline, CancellationToken cancellationToken)
+    public Task<RequestOutcome<T>> Read<T>(Func<T> read, long deadline, CancellationToken cancellationToken)
     {
-        var attempt = new PendingRead<TState, T>(Ids.Next(), read) { Deadline = deadline, CancellationToken = cancellationToken };
+        var attempt = new PendingRead<T>(Ids.Next(), read) { Deadline = deadline, CancellationToken = cancellationToken };
         attempt.BeginWait(Pending);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.AddRead(attempt.Request);
@@ -99,6 +108,10 @@ internal sealed class ClientRequests : IRequestChannel
         ProcessQueue();
         return attempt.Task;
     }
+
+    /// <summary>Submits one attempt of a linearizable read that reads nothing. After it, the node is known to be current.</summary>
+    public Task<RequestOutcome<bool>> Confirm(long deadline, CancellationToken cancellationToken) =>
+        Read(static () => true, deadline, cancellationToken);
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => threads.RunContinuation(continuation);
 

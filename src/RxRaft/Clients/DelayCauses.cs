@@ -8,11 +8,15 @@ internal static class DelayCauses
     /// <param name="timeWithoutLeader">The time since the node last was the leader, or received a message from one.</param>
     public static string Describe(NodeState state, TimeSpan timeWithoutLeader) => string.Join("; ",
         (state.LeaderId.Case is NodeId leader ? DescribeWithLeader(state, leader) : DescribeWithoutLeader(state, timeWithoutLeader))
-            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients())));
+            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients()) + DescribePendingParts(state)));
 
     /// <summary>Whether the configuration contains the node, and, if it is a voter there, the disk that it has now.</summary>
     public static bool IsAcceptedMember(NodeState state) =>
         state.Configuration.IsVoter(state.Self) ? state.IsVoter : state.Configuration.MemberSet.Contains(state.Self);
+
+    private static Seq<string> DescribePendingParts(NodeState state) => toSeq(state.Identity.Info.Parts)
+        .Filter(part => state.LeaderId.IsSome && state.Configuration.Metadata.FindPartNumber(part.Name).IsNone)
+        .Map(part => FeatureLevels.DescribePending(part.Name));
 
     private static string DescribeWithoutLeader(NodeState state, TimeSpan duration)
     {

@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <param name="getKeyCapacity">Returns how many idempotency keys fit into the memory.</param>
 internal sealed class LocalChannel<TState, TCommand, TResult>(
     LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime,
-    Func<int> getKeyCapacity)
+    Func<int> getKeyCapacity, string part)
     : ICommandChannel<TCommand, TResult>
 {
     public IRequestChannel Requests => requests;
@@ -27,7 +27,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
     {
-        var outcome = await requests.OpenSession(isOrdered, deadline, cancellationToken).ContinueInline();
+        var outcome = await requests.OpenSession(part, isOrdered, deadline, cancellationToken).ContinueInline();
         return outcome.Map(id => new ClientSession(id, node.State.Settings.SessionLifetime, CoarseTime));
     }
 
@@ -37,7 +37,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     public void Send(ClientCommand<TResult> command)
     {
-        if (command.Prepared.FindMissingLevel(node.State) is null) Submit(command);
+        if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
         else CheckLevelAndSubmit(command);
     }
 
@@ -47,10 +47,10 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
     private void CheckLevelAndSubmit(ClientCommand<TResult> command) =>
-        command.ContinueAfter(requests.Read(static (TState _) => true, command.Deadline, command.CancellationToken), read =>
+        command.ContinueAfter(requests.Confirm(command.Deadline, command.CancellationToken), read =>
         {
             if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read, requests);
-            else if (command.Prepared.FindMissingLevel(node.State) is not { } reason) Submit(command);
+            else if (command.Prepared.FindMissingLevel(node.State, part) is not { } reason) Submit(command);
             else command.OnOutcome(new RequestOutcome<TResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
         });
 }

@@ -1,23 +1,23 @@
 namespace RxRaft;
 
 /// <summary>A pending read of the state machine's state.</summary>
-internal interface IPendingRead<in TState>
+internal interface IPendingRead
 {
     /// <summary>Reads the state on the current thread, which applies commands, and completes the request.</summary>
-    void Read(TState state);
+    void Read();
 }
 
-/// <inheritdoc cref="IPendingRead{TState}"/>
-internal sealed class PendingRead<TState, T>(RequestId request, Func<TState, T> read) : AwaitedRequest<T>(request), IPendingRead<TState>
+/// <inheritdoc cref="IPendingRead"/>
+internal sealed class PendingRead<T>(RequestId request, Func<T> read) : AwaitedRequest<T>(request), IPendingRead
 {
     private Exception? failure;
 
-    public void Read(TState state)
+    public void Read()
     {
         T result = default!;
         try
         {
-            result = read(state);
+            result = read();
         }
         catch (Exception exception)
         {

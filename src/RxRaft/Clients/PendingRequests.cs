@@ -87,8 +87,7 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     }
 
     /// <summary>Completes a read with the current state.</summary>
-    public void CompleteRead<TState>(RequestId request, TState state) =>
-        Remove<IPendingRead<TState>>(request)?.Read(state);
+    public void CompleteRead(RequestId request) => Remove<IPendingRead>(request)?.Read();
 
     /// <summary>Completes all pending and later requests with an unknown outcome, because the node stops.</summary>
     public void Close()

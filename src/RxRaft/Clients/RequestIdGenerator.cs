@@ -10,12 +10,12 @@ internal sealed class RequestIdGenerator(ulong startId)
     private readonly System.Threading.Lock gate = new();
     private Randomness random = new(startId);
 
-    public RequestId Next()
+    public RequestId Next(int partNumber = 0)
     {
         lock (gate)
         {
             (var bits, random) = random.Next();
-            return new RequestId(SessionId.None, bits);
+            return new RequestId(SessionId.Create(partNumber, LogIndex.Zero), bits);
         }
     }
 }

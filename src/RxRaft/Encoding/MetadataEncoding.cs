@@ -1,4 +1,6 @@
+using System.Collections.Generic;
 using System.Linq;
+using Google.Protobuf.Collections;
 
 namespace RxRaft.Transport;
 
@@ -16,6 +18,7 @@ internal static class MetadataEncoding
         ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
         MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
+        Parts              = { ToProto(info.Parts) },
         FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
@@ -29,6 +32,7 @@ internal static class MetadataEncoding
             FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts))
         {
             MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
+            Parts             = FromProto(proto.Parts),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.ServesLeaseReads,
             LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
@@ -43,6 +47,7 @@ internal static class MetadataEncoding
             Identity     = metadata.Identity.Value,
             Timeouts     = ToProto(metadata.Timeouts),
             FeatureLevel = metadata.FeatureLevel == 1 ? 0 : metadata.FeatureLevel,
+            Parts        = { ToProto(metadata.Parts) },
             Pauses       = (uint)metadata.Pauses,
             RestoreIndex = metadata.RestoreIndex.Value,
         };
@@ -62,6 +67,7 @@ internal static class MetadataEncoding
             ConfigurationEncoding.ReadSet(proto.Removed))
         {
             FeatureLevel = Math.Max(1, proto.FeatureLevel),
+            Parts        = FromProto(proto.Parts),
             Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex = new(proto.RestoreIndex),
             Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
@@ -90,6 +96,19 @@ internal static class MetadataEncoding
         AbandonedDisk = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,
         ReplacedDisks = toSeq(proto.ReplacedDisks.Select(disk => new DiskId(disk))).Strict(),
     };
+
+    private static IEnumerable<Proto.PartLevel> ToProto(IReadOnlyList<PartLevel> parts) =>
+        parts.Select(part => new Proto.PartLevel { Name = part.Name, FeatureLevel = part.FeatureLevel == 1 ? 0 : part.FeatureLevel });
+
+    private static IReadOnlyList<PartLevel> FromProto(RepeatedField<Proto.PartLevel> parts)
+    {
+        if (parts.Count == 0) return ValueList<PartLevel>.Empty;
+
+        var validNames = parts.Select(part => part.Name).Where(PartLevel.IsValidName).ToHashSet();
+        return parts.Count <= PartLevel.MaxCount && validNames.Count == parts.Count
+            ? parts.Select(part => new PartLevel(part.Name, Math.Max(1, part.FeatureLevel))).ToValueList()
+            : throw new InvalidFrameException("There are too many parts, or the name of one is invalid or repeated");
+    }
 
     private static Proto.Timeouts ToProto(Timeouts timeouts) => new()
     {

@@ -36,7 +36,7 @@ internal static class CurrentStates
         {
             try
             {
-                await requests.Repeat(end => requests.Read(static (TState _) => true, end, unsubscribed), unsubscribed).ContinueInline();
+                await requests.Repeat(end => requests.Confirm(end, unsubscribed), unsubscribed).ContinueInline();
                 return states;
             }
             catch (RaftRequestException failure)

@@ -65,6 +65,13 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
         }
     }
 
+    /// <summary>Passes the entries of another state machine, up to this one. The stream of states gets nothing.</summary>
+    /// <remarks>They begin no term, because the first entry of a leader is for all state machines.</remarks>
+    public void Skip(LogPosition last)
+    {
+        lock (gate) latest.Entry = last;
+    }
+
     /// <summary>Begins again at a snapshot, because the commands that it replaces are unknown.</summary>
     public void Restore(LogPosition last, TState state)
     {

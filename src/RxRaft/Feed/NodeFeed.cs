@@ -25,7 +25,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
         Window = new(stateMachine.InitialState, node.State.Settings.Limits);
         Signal = new(observers);
         Confirmations = new(
-            node, timers, () => requests.Read((TState _) => Window.Latest.Entry.Index, requests.CreateDeadline(), CancellationToken.None),
+            node, timers, () => requests.Read(() => Window.Latest.Entry.Index, requests.CreateDeadline(), CancellationToken.None),
             Signal.Raise);
     }
 

@@ -51,6 +51,7 @@ internal static class NewCluster
             Metadata = metadata with
             {
                 FeatureLevel = configuration.Metadata.FeatureLevel,
+                Parts        = configuration.Metadata.Parts,
                 Pauses       = configuration.Metadata.Pauses,
                 RestoreIndex = configuration.Metadata.RestoreIndex,
             },

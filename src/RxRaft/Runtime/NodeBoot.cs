@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Security.Cryptography;
 
@@ -40,7 +41,7 @@ internal static class NodeBoot
         var settings = options.Settings with { MinTerm = GetMinTerm(options) };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
-            options.Simulation.MaxLibraryLevel);
+            options.Simulation.MaxLibraryLevel, [.. options.Parts.Select(part => part.MaxLevel)]);
     }
 
     /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Reactive.Concurrency;
 
 namespace RxRaft;
@@ -20,6 +21,10 @@ public sealed record RaftNodeOptions
     /// this node, unless it was removed before. The list never removes a member.
     /// </summary>
     public ClusterConfiguration? InitialConfiguration { get; init; }
+
+    /// <summary>Further state machines in the same log: at most 16, in any order. By default none.</summary>
+    /// <remarks>Use one with <see cref="RaftNode.GetPart"/>. A node must have every part that was ever active in its cluster.</remarks>
+    public IReadOnlyList<RaftPart> Parts { get; init; } = [];
 
     /// <summary>Timeouts and limits; by default <see cref="ProtocolSettings.Default"/>.</summary>
     public ProtocolSettings Settings { get; init; } = ProtocolSettings.Default;

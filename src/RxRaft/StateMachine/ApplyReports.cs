@@ -19,6 +19,9 @@ internal static class ApplyReports
     public static Input.ApplyStopped ForSnapshot(Snapshot snapshot, LogIndex lastApplied, Exception failure) =>
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
 
+    public static Input.ApplyStopped ForMissingPart(string part, LogIndex lastApplied) =>
+        new(lastApplied, $"the cluster uses the part '{part}', which this program lacks. Restart it with a version that adds that part");
+
     public static Input.ResultsDropped ForDroppedResults(LogIndex snapshot, DroppedResults dropped, bool wereRead) => new(
         snapshot,
         TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading;
@@ -5,16 +6,15 @@ using System.Threading;
 namespace RxRaft;
 
 /// <summary>Computes the digests with which nodes compare their states, in the background.</summary>
-/// <param name="stateMachine">Selects what is compared.</param>
 /// <param name="scheduler">Computes the digests while commands are being applied.</param>
-internal sealed class DigestWorker<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, IScheduler scheduler)
+internal sealed class DigestWorker(IScheduler scheduler)
 {
     /// <summary>The state that waits for its digest. A newer one replaces it, so that slow digests do not form a queue.</summary>
-    private ReplicatedState<TState, TResult>? queuedState;
+    private IStateCopy[]? queuedState;
 
     /// <summary>Queues a state.</summary>
     /// <returns>Emits the digest of the latest queued state. None if an earlier result will do that.</returns>
-    public Option<IObservable<Input>> Enqueue(ReplicatedState<TState, TResult> state)
+    public Option<IObservable<Input>> Enqueue(IStateCopy[] state)
     {
         var isScheduled = Interlocked.Exchange(ref queuedState, state) is not null;
         return isScheduled ? None : Some(Observable.Defer(ComputeDigest).StartOn(scheduler));
@@ -22,14 +22,12 @@ internal sealed class DigestWorker<TState, TCommand, TResult>(IStateMachine<TSta
 
     private IObservable<Input> ComputeDigest()
     {
-        var (index, state, _) = Interlocked.Exchange(ref queuedState, null)!;
+        var copies = Interlocked.Exchange(ref queuedState, null)!;
         try
         {
-            // The schema must not depend on the current state: a difference could otherwise hide itself.
-            var comparedType = stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
-            var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(comparedType));
-            var value = ValueDigest.Compute(stateMachine.GetComparedValue(state));
-            return Observable.Return(new Input.DigestComputed(new(index, schema, value)));
+            var (schema, value) = copies.Select(copy => copy.ComputeDigest())
+                .Aggregate((all, next) => (StableHash.Add(all.Schema, next.Schema), StableHash.Add(all.Value, next.Value)));
+            return Observable.Return(new Input.DigestComputed(new(copies[0].LastApplied, schema, value)));
         }
         catch (Exception failure)
         {

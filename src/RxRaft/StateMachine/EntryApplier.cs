@@ -1,4 +1,4 @@
-using System.IO;
+using System.Buffers;
 using System.Reactive.Concurrency;
 
 namespace RxRaft;
@@ -14,14 +14,12 @@ namespace RxRaft;
 internal sealed class EntryApplier<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, PendingRequests requests,
     IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
-    NodeFeed<TState, TCommand, TResult>? feed, KeyMemory<TResult> keyMemory)
+    NodeFeed<TState, TCommand, TResult>? feed, KeyMemory<TResult> keyMemory,
+    string part = PartLevel.Main) : IEntryApplier
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private readonly EarlyUseCheck<TState, TCommand, TResult> earlyUse = new(stateMachine);
-    private ReplicatedStateBuilder<TState, TResult> replicatedState = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
-
-    /// <summary>The state at the last <see cref="Payload.CheckState"/> entry of the current work item.</summary>
-    private ReplicatedState<TState, TResult>? stateToCheck;
+    private ReplicatedStateBuilder<TState, TResult> replicatedState = new(ReplicatedState.CreateInitial(stateMachine)) { Part = part };
 
     /// <summary>The commands of the current work item for which the state machine has thrown.</summary>
     private Seq<Input> failedCommands = [];
@@ -29,66 +27,83 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <summary>Why nothing is applied any more; null while the state machine runs.</summary>
     private Input.ApplyStopped? stopped;
 
-    /// <summary>Whether an entry or a snapshot could not be applied. Only <see cref="Restore"/> ends that.</summary>
-    public bool HasStopped => stopped is not null;
+    /// <summary>Fires the timers; by default they are ignored.</summary>
+    public TimerRunner<TState, TCommand, TResult>? Timers { get; init; }
 
-    /// <summary>The state of the application.</summary>
+    /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
+    public long? MaxVerifiedBytes { get; init; }
+
+    public string Part => part;
+
     public TState State => replicatedState.State;
 
-    /// <summary>The state with its index, term and clocks, for reading only; null if nothing is applied any more.</summary>
-    public ReplicatedStateBuilder<TState, TResult>? Current => HasStopped ? null : replicatedState;
+    public ApplyContext Context => replicatedState.Context;
 
-    /// <summary>Returns an immutable copy of all that a snapshot contains.</summary>
-    public ReplicatedState<TState, TResult> GetReplicatedState() => replicatedState.ReplicatedState;
+    public IStateCopy Copy() => new StateCopy<TState, TCommand, TResult>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes);
 
-    /// <summary>Applies entries, up to the first one that cannot be applied.</summary>
-    /// <returns>
-    /// How far it came, as <see cref="Input.Applied"/> or <see cref="Input.ApplyStopped"/>; the commands for which the state machine has
-    /// thrown; and the state that the nodes must compare, if an entry asks for that.
-    /// </returns>
-    public (Input Progress, Seq<Input> FailedCommands, Option<ReplicatedState<TState, TResult>> StateToCheck) Apply(LogEntries entries)
+    public Input.ApplyStopped? Apply(EntryRun run)
     {
-        for (var i = 0; i < entries.RunCount; i++)
-        {
-            var run = entries.GetRun(i);
-            for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
-        }
-
-        keyMemory.OnBatchApplied(replicatedState.Keys, replicatedState.ElapsedTime);
-        var result = (stopped ?? (Input)new Input.Applied(replicatedState.LastApplied), failedCommands, Optional(stateToCheck));
-        failedCommands = [];
-        stateToCheck = null;
-        return result;
+        for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
+        return stopped;
     }
 
-    /// <summary>Replaces the state with that of a snapshot.</summary>
-    /// <returns>
-    /// <see cref="Input.Applied"/>, after a report if results were dropped; or <see cref="Input.ApplyStopped"/> if it cannot be read.
-    /// </returns>
-    public Seq<Input> Restore(Snapshot snapshot, Stream bytes)
+    public void Skip(EntryRun run)
     {
-        Option<DroppedResults> dropped;
-        try
-        {
-            using (bytes) replicatedState = ReplicatedStateFormat.Read(stateMachine, bytes.AsLazySequence(), out dropped).ToBuilder();
-            stopped = null;
-        }
-        catch (Exception failure) when (failure is not InvariantViolationException)
-        {
-            stopped = ApplyReports.ForSnapshot(snapshot, stopped?.LastApplied ?? replicatedState.LastApplied, failure);
-            return Seq1<Input>(stopped);
-        }
+        replicatedState.Skip(run);
+        feed?.Window.Skip(new(run.First.Term, replicatedState.LastApplied));
+        states.OnNext((replicatedState.LastApplied, State));
+    }
 
-        if (replicatedState.LastApplied != snapshot.LastIncluded.Index)
-            throw new InvariantViolationException(
-                $"the snapshot at {snapshot.LastIncluded} has the state at {replicatedState.LastApplied}");
+    public Seq<Input> EndBatch()
+    {
+        keyMemory.OnBatchApplied(replicatedState.Keys, replicatedState.ElapsedTime);
+        var reports = failedCommands;
+        failedCommands = [];
+        return reports;
+    }
 
-        progress.ElapsedTime = replicatedState.ElapsedTime;
-        keyMemory.OnRestored(replicatedState.Keys, replicatedState.ElapsedTime);
+    public Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section)
+    {
+        Restore(snapshot, ReplicatedStateFormat.Read(stateMachine, section, out var dropped));
+        return dropped;
+    }
+
+    public void RestoreInitial(Snapshot snapshot, ApplyContext clocks) => Restore(snapshot, ReplicatedState.CreateInitial(stateMachine) with
+    {
+        LastApplied = snapshot.LastIncluded.Index, ElapsedTime = clocks.ElapsedTime, WallClock = clocks.WallClock,
+    });
+
+    public void Publish(Snapshot snapshot)
+    {
         feed?.OnRestored(snapshot.LastIncluded, State);
         states.OnNext((replicatedState.LastApplied, State));
-        var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(replicatedState.LastApplied, results, wereRead: true));
-        return report.ToSeq().Add(new Input.Applied(replicatedState.LastApplied));
+    }
+
+    public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) => Timers?.AddWakeUps(work) ?? work;
+
+    public void CheckTimers(bool isWakeUp, bool isApplying)
+    {
+        if (isWakeUp) Timers?.OnWakeUp();
+        Timers?.Check(isApplying ? replicatedState : null);
+    }
+
+    public string FormatCommand(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
+
+    public void End(Exception? reason)
+    {
+        if (reason is null) states.OnCompleted();
+        else states.OnError(reason);
+    }
+
+    private void Restore(Snapshot snapshot, ReplicatedState<TState, TResult> state)
+    {
+        if (state.LastApplied != snapshot.LastIncluded.Index)
+            throw new InvariantViolationException($"the snapshot at {snapshot.LastIncluded} has the state at {state.LastApplied}");
+
+        replicatedState = new(state) { Part = part };
+        stopped = null;
+        progress.ElapsedTime = replicatedState.ElapsedTime;
+        keyMemory.OnRestored(replicatedState.Keys, replicatedState.ElapsedTime);
     }
 
     /// <summary>Applies an entry, publishes its state, and only then answers its client, which thus never sees an older state.</summary>
@@ -103,7 +118,6 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
         if (hasKey && outcome.Case is RequestOutcome<TResult> keyed)
             keyMemory.OnApplied(replicatedState.Keys, keyed, replicatedState.ElapsedTime);
-        if (run.First.Payload is Payload.CheckState) stateToCheck = replicatedState.ReplicatedState;
         progress.ElapsedTime = replicatedState.ElapsedTime;
         AppliedCommand<TResult>? command = null;
         if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<TResult>.Applied(var result))
@@ -150,7 +164,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 requests.Answer<long>(claim.Request, replicatedState.LastClaim);
                 break;
             case Payload.OpenSession openSession:
-                requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(new(entry.Index.Value)));
+                requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(openSession.GetSessionId(entry.Index)));
                 break;
         }
     }

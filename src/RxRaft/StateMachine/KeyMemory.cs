@@ -10,8 +10,8 @@ namespace RxRaft;
 /// A result counts with all that it reaches, even if that is shared: a snapshot writes each result separately.
 /// </remarks>
 /// <param name="maxBytes">The limit.</param>
-/// <param name="progress">Gets the number of keys that fit.</param>
-internal sealed class KeyMemory<TResult>(long maxBytes, StateMachineProgress progress)
+/// <param name="limit">Gets the number of keys that fit.</param>
+internal sealed class KeyMemory<TResult>(long maxBytes, KeyLimit limit)
 {
     /// <summary>A key in its queue and its index, with a result of up to 8 bytes.</summary>
     private const int KeyBytes = 60;
@@ -55,8 +55,8 @@ internal sealed class KeyMemory<TResult>(long maxBytes, StateMachineProgress pro
 
         // Far from the limit, the average of a few keys says little.
         var bytes = outcomeBytes + (long)keys.Count * KeyBytes;
-        if (bytes <= maxBytes / 2) progress.RemoveKeyLimit();
-        else progress.LimitKeys(GetCapacity(), duration: keys.GetLastExpiry() - elapsedTime);
+        if (bytes <= maxBytes / 2) limit.Remove();
+        else limit.Set(GetCapacity(), duration: keys.GetLastExpiry() - elapsedTime);
 
         int GetCapacity() => (int)Math.Clamp((double)maxBytes / bytes * keys.Count, 1, int.MaxValue);
     }

@@ -5,28 +5,26 @@ using System.Reactive.Linq;
 
 namespace RxRaft;
 
-/// <summary>Writes the snapshots of a state machine, in the background.</summary>
-/// <param name="verifier">Serializes a state, and checks that it can be read back.</param>
+/// <summary>Writes the snapshots of the state machines of a node, in the background.</summary>
 /// <param name="storage">Stores the snapshots.</param>
 /// <param name="scheduler">Writes snapshots while commands are being applied.</param>
-internal sealed class SnapshotWorker<TState, TCommand, TResult>(
-    SnapshotVerifier<TState, TCommand, TResult> verifier, IStorage storage, IScheduler scheduler)
+internal sealed class SnapshotWorker(IStorage storage, IScheduler scheduler)
 {
     /// <summary>A result that is dropped from one snapshot is dropped from the next ones too, until it expires.</summary>
     private readonly ReportLimit dropLimit = new(maxReportsPerPeriod: 1, TimeSpan.FromMinutes(10));
 
-    /// <summary>Writes a snapshot. The given state is immutable, so later entries can be applied meanwhile.</summary>
+    /// <summary>Writes a snapshot. The given states are immutable, so later entries can be applied meanwhile.</summary>
     /// <returns>Emits <see cref="Input.SnapshotTaken"/> or <see cref="Input.SnapshotFailed"/>, after any report of results.</returns>
-    public IObservable<Input> Take(ReplicatedState<TState, TResult> state, LogPosition last, ClusterConfiguration configuration)
+    public IObservable<Input> Take(IStateCopy[] states, LogPosition last, ClusterConfiguration configuration)
     {
-        if (state.LastApplied != last.Index)
-            throw new InvariantViolationException($"the snapshot at {last} has the state at {state.LastApplied}");
+        if (states[0].LastApplied != last.Index)
+            throw new InvariantViolationException($"the snapshot at {last} has the state at {states[0].LastApplied}");
 
         Option<DroppedResults> dropped = None;
-        var sample = verifier.SampleIfMutable(state.State);
-        return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => dropped = Write(state, last, writer)))
-            .Do(_ => verifier.VerifyUnchanged(state.State, sample))
-            .Do(snapshot => Verify(state.State, snapshot))
+        foreach (var state in states) state.TakeSample();
+        return Observable.Defer(() => storage.SaveSnapshot(last, configuration, writer => dropped = Write(states, last, writer)))
+            .Do(_ => System.Array.ForEach(states, state => state.VerifyUnchanged()))
+            .Do(snapshot => Verify(states, snapshot))
             .StartOn(scheduler)
             .ToInput()
             .SelectMany(result => Report(dropped, last.Index).Add(result));
@@ -37,13 +35,16 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
             ? Seq1<Input>(ApplyReports.ForDroppedResults(index, results, wereRead: false))
             : [];
 
-    private void Verify(TState state, Snapshot snapshot)
+    private void Verify(IStateCopy[] states, Snapshot snapshot)
     {
         // If it is gone, a later snapshot from the leader has replaced it, and the node ignores it.
         using var stream = storage.OpenSnapshot(snapshot).Case as Stream;
         try
         {
-            if (stream is not null) verifier.VerifyState(state, stream.AsLazySequence());
+            if (stream is null) return;
+
+            var sections = SnapshotSections.Split(stream.AsLazySequence(), states.Length);
+            for (var i = 0; i < states.Length; i++) states[i].Verify(sections[i]);
         }
         catch (StorageCorruptionException damage)
         {
@@ -51,11 +52,11 @@ internal sealed class SnapshotWorker<TState, TCommand, TResult>(
         }
     }
 
-    private Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, LogPosition last, IBufferWriter<byte> writer)
+    private static Option<DroppedResults> Write(IStateCopy[] states, LogPosition last, IBufferWriter<byte> writer)
     {
         try
         {
-            return verifier.Write(state, writer);
+            return SnapshotSections.Write(states, writer);
         }
         catch (Exception failure) when (!SnapshotResults.IsRecoverable(failure))
         {

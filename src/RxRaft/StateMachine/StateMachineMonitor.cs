@@ -10,7 +10,7 @@ namespace RxRaft;
 /// <param name="formatCommand">Returns a command as text. It may run the same code that hangs, so nothing waits for it.</param>
 /// <param name="background">Runs <paramref name="formatCommand"/>.</param>
 internal sealed class StateMachineMonitor(
-    StateMachineProgress progress, Func<ReadOnlyMemory<byte>, string> formatCommand, IScheduler background)
+    StateMachineProgress progress, Func<Payload.Command, string> formatCommand, IScheduler background)
 {
     private const int IdleAfter = 2 * StateMachineSample.Second;
 
@@ -85,7 +85,7 @@ internal sealed class StateMachineMonitor(
 
         var name = $"the command at {entry.Index}";
         var work = new StrongBox<StalledWork?>(new(entry.Index, name));
-        background.Schedule(() => Volatile.Write(ref work.Value, new(entry.Index, $"{name} ({formatCommand(command.Bytes)})")));
+        background.Schedule(() => Volatile.Write(ref work.Value, new(entry.Index, $"{name} ({formatCommand(command)})")));
         return work;
     }
 }

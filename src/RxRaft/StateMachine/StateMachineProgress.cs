@@ -5,16 +5,13 @@ namespace RxRaft;
 
 /// <summary>What a state machine is doing, for the <see cref="StateMachineMonitor"/> on another thread.</summary>
 /// <remarks>Takes no lock, because it is updated for every entry. Each field has one writer at a time.</remarks>
-/// <param name="getNow">Reads the node's clock, only while keys are limited. Without it, no time passes.</param>
-internal sealed class StateMachineProgress(Func<MonotonicTime>? getNow = null)
+internal sealed class StateMachineProgress
 {
     private readonly ConcurrentQueue<StateMachineWorkItem> pending = new();
     private long queuedCount;
     private long completedCount;
     private long elapsedTicks;
-    private long keyLimitEndTicks;
     private ulong index;
-    private volatile int keyCapacity = int.MaxValue;
     private volatile StateMachineActivity activity;
 
     /// <summary>The number of work items so far, including the completed ones.</summary>
@@ -33,20 +30,6 @@ internal sealed class StateMachineProgress(Func<MonotonicTime>? getNow = null)
         get => new(Volatile.Read(ref elapsedTicks));
         set => Volatile.Write(ref elapsedTicks, value.Ticks);
     }
-
-    /// <summary>How many idempotency keys fit into <see cref="Limits.MaxIdempotencyBytes"/> at the moment.</summary>
-    public int KeyCapacity => keyCapacity < int.MaxValue && NowTicks <= Volatile.Read(ref keyLimitEndTicks) ? keyCapacity : int.MaxValue;
-
-    private long NowTicks => getNow?.Invoke().SinceStart.Ticks ?? 0;
-
-    /// <summary>Sets the <see cref="KeyCapacity"/> until all keys have expired, which no entry tells an idle node.</summary>
-    public void LimitKeys(int capacity, TimeSpan duration)
-    {
-        Volatile.Write(ref keyLimitEndTicks, NowTicks + duration.Ticks);
-        keyCapacity = capacity;
-    }
-
-    public void RemoveKeyLimit() => keyCapacity = int.MaxValue;
 
     public void OnQueued(StateMachineWorkItem workItem)
     {

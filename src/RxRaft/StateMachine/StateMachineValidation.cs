@@ -8,6 +8,17 @@ internal static class StateMachineValidation
 {
     private const int MaxNamedMembers = 10;
 
+    /// <summary>Runs all checks.</summary>
+    /// <exception cref="ArgumentException">One has failed; the message says what to change.</exception>
+    public static void RequireValid<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, int? featureLevelLimit)
+    {
+        stateMachine.RequireImmutableTypes();
+        stateMachine.RequireSerializableState();
+        stateMachine.RequireConstantInitialState();
+        stateMachine.RequireValidFeatureLevels(featureLevelLimit);
+    }
+
     /// <remarks>Commands may be mutable, because <c>Apply</c> gets a copy of its own from the log.</remarks>
     /// <exception cref="ArgumentException">A state or result can be changed in place; the message names the members.</exception>
     public static void RequireImmutableTypes<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)

@@ -4,66 +4,51 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Runs the work items of a replicated state machine in order, and turns their results into inputs of the node.</summary>
-internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMachineWorker
+/// <summary>Runs the work items of a node's state machines in order, and turns their results into inputs of the node.</summary>
+/// <param name="replica">Applies entries to states.</param>
+/// <param name="storage">Stores the snapshots.</param>
+/// <param name="requests">The clients that wait for results.</param>
+/// <param name="scheduler">
+/// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that reads a connection.
+/// </param>
+/// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
+/// <param name="settings">Has the limits.</param>
+/// <param name="progress">Tells a monitor what the state machines are doing.</param>
+internal sealed class StateMachineWorker(
+    Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
+    ProtocolSettings settings, StateMachineProgress progress) : IStateMachineWorker
 {
-    private readonly PendingRequests requests;
-    private readonly IObserver<(LogIndex Index, TState State)> states;
-    private readonly IScheduler scheduler;
-    private readonly StateMachineProgress progress;
-    private readonly EntryApplier<TState, TCommand, TResult> applier;
-    private readonly SnapshotWorker<TState, TCommand, TResult> snapshots;
-    private readonly DigestWorker<TState, TCommand, TResult> digests;
-    private readonly TimerRunner<TState, TCommand, TResult>? timers;
-    private readonly int maxQueuedReads;
+    private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
+    private readonly DigestWorker digests = new(snapshotScheduler);
+    private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private int queuedReads;
 
-    /// <param name="stateMachine">Applies commands to states.</param>
-    /// <param name="storage">Stores the snapshots.</param>
-    /// <param name="requests">The clients that wait for results.</param>
-    /// <param name="states">Gets every state with the index of its entry, and completes when the node ends.</param>
-    /// <param name="scheduler">
-    /// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that reads a connection.
-    /// </param>
-    /// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
-    /// <param name="settings">Has the limits; by default <see cref="ProtocolSettings.Default"/>.</param>
-    /// <param name="progress">Tells a monitor what the state machine is doing, if there is one.</param>
-    /// <param name="timers">Fires the state machine's timers; by default they are ignored.</param>
-    /// <param name="feed">Gets the applied commands; by default they are not kept.</param>
-    public StateMachineWorker(
+    /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests and benchmarks.</summary>
+    /// <param name="states">Gets every state with the index of its entry, and completes when the work ends.</param>
+    public static StateMachineWorker Create<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
-        IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler,
-        ProtocolSettings? settings = null, StateMachineProgress? progress = null, TimerRunner<TState, TCommand, TResult>? timers = null,
-        NodeFeed<TState, TCommand, TResult>? feed = null)
+        IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler)
     {
-        this.requests = requests;
-        this.timers = timers;
-        this.states = states;
-        this.scheduler = scheduler;
-        this.progress = progress ?? new();
-        var maxKeyBytes = (settings ?? ProtocolSettings.Default).Limits.IdempotencyLimit;
-        var keyMemory = new KeyMemory<TResult>(maxKeyBytes, this.progress);
-        applier = new(stateMachine, requests, states, this.progress, scheduler, feed, keyMemory);
-        snapshots = new(new(stateMachine, settings?.Snapshots.MaxVerifiedBytes), storage, snapshotScheduler);
-        digests = new(stateMachine, snapshotScheduler);
-        maxQueuedReads = (settings ?? ProtocolSettings.Default).Limits.MaxPendingReads;
+        var progress = new StateMachineProgress();
+        var applier = new EntryApplier<TState, TCommand, TResult>(
+            stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
+        return new(new(applier), storage, requests, scheduler, snapshotScheduler, ProtocolSettings.Default, progress);
     }
 
-    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => (timers?.AddWakeUps(work) ?? work)
+    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => replica.AddWakeUps(work)
         .Where(TryAdmit)
         .Do(progress.OnQueued)
         .ObserveOn(scheduler)
         .SelectMany(workItem =>
         {
             var results = Process(workItem);
-            if (workItem is StateMachineWorkItem.CheckTimers) timers?.OnWakeUp();
             if (workItem is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
-            else timers?.Check(applier.Current);
+            else replica.CheckTimers(isWakeUp: workItem is StateMachineWorkItem.CheckTimers);
             progress.OnCompleted();
             return results;
         })
-        .Do(_ => { }, states.OnError)
-        .Finally(states.OnCompleted);
+        .Do(_ => { }, replica.End)
+        .Finally(() => replica.End(reason: null));
 
     /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
     private bool TryAdmit(StateMachineWorkItem workItem)
@@ -83,35 +68,35 @@ internal sealed class StateMachineWorker<TState, TCommand, TResult> : IStateMach
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Restore(var snapshot, var bytes) => applier.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
-        _ when applier.HasStopped => Drop(workItem),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) => replica.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
+        _ when replica.HasStopped => Drop(workItem, requests),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.CheckTimers => Observable.Empty<Input>(),
-        StateMachineWorkItem.TakeSnapshot(var last, var configuration) => snapshots.Take(applier.GetReplicatedState(), last, configuration),
+        StateMachineWorkItem.TakeSnapshot(var last, var configuration) => snapshots.Take(replica.Copy(), last, configuration),
         _ => throw Unreachable.Case(workItem),
     };
 
     private IObservable<Input> Apply(StateMachineWorkItem.Apply workItem)
     {
-        var (applied, failedCommands, stateToCheck) = applier.Apply(workItem.Entries);
-        if (applier.HasStopped) Drop(workItem);
+        var (applied, failedCommands, statesToCheck) = replica.Apply(workItem.Entries);
+        if (replica.HasStopped) Drop(workItem, requests);
 
         var results = Observable.Return<Input>(applied);
         if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
-        if (stateToCheck.Case is ReplicatedState<TState, TResult> state && digests.Enqueue(state).Case is IObservable<Input> digest)
+        if (statesToCheck is not null && digests.Enqueue(statesToCheck).Case is IObservable<Input> digest)
             results = results.Concat(digest);
         return results;
     }
 
     private IObservable<Input> CompleteReads(Seq<RequestId> reads)
     {
-        foreach (var request in reads) requests.CompleteRead(request, applier.State);
+        foreach (var request in reads) requests.CompleteRead(request);
         return Observable.Empty<Input>();
     }
 
     /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
-    private IObservable<Input> Drop(StateMachineWorkItem workItem)
+    public static IObservable<Input> Drop(StateMachineWorkItem workItem, PendingRequests requests)
     {
         var dropped = workItem is StateMachineWorkItem.Apply(var entries) ? entries.Choose(entry => entry.Payload.RequestId)
             : workItem is StateMachineWorkItem.Read(var reads) ? reads : [];

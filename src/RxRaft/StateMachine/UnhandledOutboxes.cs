@@ -21,7 +21,7 @@ internal static class UnhandledOutboxes
     public static void RequireOutboxHandlers<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine, IReadOnlyList<HandledOutbox> handled)
     {
-        var declared = DeclaredPart.FindAll(typeof(TState), "state").FindAll(part => part.Type.IsAssignableTo(typeof(IOutbox)));
+        var declared = FindDeclared(typeof(TState));
         if (declared.Count == 0) return;
 
         var unhandled = FindByName(stateMachine.InitialState, handled).Concat(FindByType(declared, handled));
@@ -32,6 +32,9 @@ internal static class UnhandledOutboxes
                 + $"call AddOutbox<{type.GenericTypeArguments[0].Name}, THandler> after AddRaft of RxRaft.Hosting",
             nameof(stateMachine));
     }
+
+    public static List<DeclaredPart> FindDeclared(Type state) =>
+        DeclaredPart.FindAll(state, "state").FindAll(part => part.Type.IsAssignableTo(typeof(IOutbox)));
 
     private static IEnumerable<Unhandled> FindByName(object? state, IReadOnlyList<HandledOutbox> handled)
     {

@@ -80,7 +80,7 @@ internal static class ApplyCost
         var (work, states) = (new Subject<StateMachineWorkItem>(), new Subject<(LogIndex, long)>());
 
         // Not the immediate scheduler: in Rx 7 each of its calls takes longer than the last.
-        var worker = new StateMachineWorker<long, byte, byte>(
+        var worker = StateMachineWorker.Create(
             SumStateMachine.Instance, new InMemoryStorage(), requests, states, Scheduler.CurrentThread, Scheduler.CurrentThread);
         worker.Run(work).Subscribe();
         if (hasPendingRequests)

@@ -326,6 +326,8 @@ public sealed class ClientConnectionTests : IDisposable
         public IFeedSender Subscribe(Wire.Subscription request, ClientVersion client, FeedOutput output) =>
             throw new NotSupportedException();
 
+        public IRequestHandler GetHandler(string part) => this;
+
         public Reply GetStatus() => new() { Status = new() };
 
         public async Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken) =>

@@ -27,7 +27,7 @@ public sealed class ClientRegistrationTests
     public async Task Invalid_option_fails_the_start_and_names_its_client(string name, string? value, string error)
     {
         using var host = ClientContract.CreateHost(services => services
-            .AddRaftClient(TestOptions.CreateSection(Valid), KeyValueStateMachine.Instance)
+            .AddRaftClient(TestOptions.CreateSection(Valid), KeyValueStateMachine.Instance).Services
             .AddRaftClient(TestOptions.CreateSection([.. Valid, (name, value)]), ListStateMachine.Instance));
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());

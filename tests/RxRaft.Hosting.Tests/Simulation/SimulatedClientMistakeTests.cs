@@ -62,7 +62,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         Fails<InvalidOperationException>("have no client", () => Cluster.AddClient("w1", _ => { }));
         Fails<InvalidOperationException>("instead of AddRaft", () => Cluster.AddClient("w1", services => services.AddRaft(_ => { })));
         Fails<NotSupportedException>("several Raft clusters", () =>
-            Cluster.AddClient("w1", services => AddCounter(services.AddRaftClient(_ => { }, new OldShop()))));
+            Cluster.AddClient("w1", services => AddCounter(services.AddRaftClient(_ => { }, new OldShop()).Services)));
     }
 
     [Fact]

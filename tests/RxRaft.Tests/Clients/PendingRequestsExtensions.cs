@@ -13,6 +13,6 @@ internal static class PendingRequestsExtensions
     public static AwaitedRequest<T> Add<T>(this PendingRequests requests, RequestId request) =>
         requests.AddAttempt(new AwaitedRequest<T>(request));
 
-    public static AwaitedRequest<T> AddRead<TState, T>(this PendingRequests requests, RequestId request, Func<TState, T> read) =>
-        requests.AddAttempt(new PendingRead<TState, T>(request, read));
+    public static AwaitedRequest<T> AddRead<T>(this PendingRequests requests, RequestId request, Func<T> read) =>
+        requests.AddAttempt(new PendingRead<T>(request, read));
 }

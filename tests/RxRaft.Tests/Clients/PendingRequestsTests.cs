@@ -50,7 +50,7 @@ public sealed class PendingRequestsTests
     {
         requests.Answer(First, new RequestOutcome.Unknown());
         requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
-        requests.CompleteRead(First, "state");
+        requests.CompleteRead(First);
 
         Assert.False(requests.Add<int>(First).Task.IsCompleted);
     }
@@ -61,7 +61,7 @@ public sealed class PendingRequestsTests
         var pending = requests.Add<int>(First);
 
         requests.Answer<SessionId>(First, new RequestOutcome<SessionId>.Applied(new SessionId(9)));
-        requests.CompleteRead(First, "state");
+        requests.CompleteRead(First);
         Assert.False(pending.Task.IsCompleted);
 
         requests.Answer<int>(First, new RequestOutcome<int>.Applied(5));
@@ -110,9 +110,9 @@ public sealed class PendingRequestsTests
     [Fact]
     public void Read_returns_a_value_from_the_state()
     {
-        var read = requests.AddRead<string, int>(First, state => state.Length);
+        var read = requests.AddRead(First, () => 4);
 
-        requests.CompleteRead(First, "four");
+        requests.CompleteRead(First);
 
         Assert.Equal(new RequestOutcome<int>.Applied(4), GetResult(read.Task));
     }
@@ -120,9 +120,9 @@ public sealed class PendingRequestsTests
     [Fact]
     public void Exception_of_a_read_fails_only_its_task()
     {
-        var read = requests.AddRead<string, int>(First, _ => throw new InvalidOperationException("read"));
+        var read = requests.AddRead<int>(First, () => throw new InvalidOperationException("read"));
 
-        requests.CompleteRead(First, "state");
+        requests.CompleteRead(First);
 
         Assert.Equal("read", read.Task.Exception?.InnerException?.Message);
     }

@@ -37,9 +37,10 @@ public sealed class SampledStateMachineTests
     {
         var (stateMachine, scheduler) = (CreateSum(0), new System.Reactive.Concurrency.HistoricalScheduler());
         var state = ReplicatedState.CreateInitial(stateMachine) with { LastApplied = new(1) };
-        var worker = new SnapshotWorker<int[], int, int>(new(stateMachine, maxBytes: null), new InMemoryStorage(), scheduler);
+        var worker = new SnapshotWorker(new InMemoryStorage(), scheduler);
         Input? result = null;
-        worker.Take(state, new(new(1), new(1)), ClusterConfiguration.Of(1)).Subscribe(input => result = input);
+        var copy = new StateCopy<int[], int, int>(stateMachine, state, maxVerifiedBytes: null);
+        worker.Take([copy], new(new(1), new(1)), ClusterConfiguration.Of(1)).Subscribe(input => result = input);
 
         state.State[0]++;
         scheduler.Start();

@@ -73,7 +73,7 @@ public sealed class StateMachineMonitorTests
     {
         progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
             new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, new byte[index]))).Strict()));
-        new StateMachineMonitor(progress, bytes => $"{bytes.Length} bytes", background).Run(clock)
+        new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock)
             .Subscribe(input => firstStall |= ((Input.StateMachineMeasured)input).Status.Stall);
     }
 

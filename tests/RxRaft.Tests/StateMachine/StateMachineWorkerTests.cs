@@ -55,7 +55,7 @@ public sealed class StateMachineWorkerTests
     [Fact]
     public void Snapshot_that_is_too_large_for_its_serializer_fails_before_the_log_depends_on_it()
     {
-        var worker = new StateMachineWorker<Arr<string>, string, int>(
+        var worker = StateMachineWorker.Create(
             ListStateMachine.Instance, new LargeSnapshotStorage(), requests, states,
             ImmediateScheduler.Instance, ImmediateScheduler.Instance);
         using var subscription = worker.Run(workItems)
@@ -73,7 +73,7 @@ public sealed class StateMachineWorkerTests
     {
         var snapshotScheduler = new TestScheduler();
         var storage = new EndlessSnapshotStorage();
-        var worker = new StateMachineWorker<Arr<string>, string, int>(
+        var worker = StateMachineWorker.Create(
             ListStateMachine.Instance, storage, requests, states, ImmediateScheduler.Instance, snapshotScheduler);
         var subscription = worker.Run(workItems).Subscribe();
         workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
@@ -91,7 +91,7 @@ public sealed class StateMachineWorkerTests
     public void Snapshot_that_does_not_fit_on_the_disk_fails_without_halting_the_node(bool hasStateMachine)
     {
         IStateMachineWorker worker = hasStateMachine
-            ? new StateMachineWorker<Arr<string>, string, int>(
+            ? StateMachineWorker.Create(
                 ListStateMachine.Instance, new FullStorage(), requests, states,
                 ImmediateScheduler.Instance, ImmediateScheduler.Instance)
             : new NullStateMachineWorker(new FullStorage(), new PendingRequests(_ => { }));
@@ -108,7 +108,7 @@ public sealed class StateMachineWorkerTests
     public void Digest_is_computed_in_the_background_for_the_latest_check_only()
     {
         var (background, digests) = (new TestScheduler(), new List<(ulong, ulong)>());
-        var worker = new StateMachineWorker<Arr<string>, string, int>(
+        var worker = StateMachineWorker.Create(
             ListStateMachine.Instance, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background);
         using var subscription = worker.Run(workItems).OfType<Input.DigestComputed>()
             .Subscribe(input => digests.Add((input.Digest.Index.Value, input.Digest.Value)));
@@ -134,7 +134,7 @@ public sealed class StateMachineWorkerTests
         states.Subscribe(
             applied => events.Add($"{applied.Index} {string.Join(' ', applied.State)}"),
             failure => events.Add($"states: {failure.Message}"));
-        new StateMachineWorker<Arr<string>, string, int>(
+        StateMachineWorker.Create(
                 stateMachine, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, ImmediateScheduler.Instance)
             .Run(workItems)
             .Subscribe(

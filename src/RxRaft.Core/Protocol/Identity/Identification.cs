@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Protocol;
@@ -18,7 +19,8 @@ internal static class Identification
     private static readonly TimeSpan ForeignPeerAlarmTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Counts a start of the node, and records what it was started with.</summary>
-    public static Transition OnStart(NodeState state, ulong startId, int maxLibraryLevel, int maxFeatureLevel, string? address)
+    public static Transition OnStart(
+        NodeState state, ulong startId, int maxLibraryLevel, int maxFeatureLevel, IReadOnlyList<PartLevel> parts, string? address)
     {
         var stored = state.Identity.Stored;
         var timeouts = Timeouts.From(state.Settings);
@@ -26,6 +28,7 @@ internal static class Identification
             stored.Info.Cluster, stored.Info.Disk, stored.Info.StartCount + 1, startId, maxLibraryLevel, timeouts, timeouts)
         {
             MaxFeatureLevel = maxFeatureLevel,
+            Parts = parts,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
             ServesLeaseReads = state.Settings.LeaseReads,
             LeaderPriority = state.Settings.LeaderPriority,

@@ -1,17 +1,25 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
-/// <summary>Activates the highest feature level that all members support and allow.</summary>
+/// <summary>Activates the parts that all members have, and the highest feature levels that they support and allow.</summary>
 /// <remarks>
 /// An addition to §4.1. The level is part of a configuration entry, so every node changes its rules at the same index, also on replay.
 /// </remarks>
 internal static class FeatureLevels
 {
-    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster can begin above level 1.</summary>
+    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster can begin with parts, or above level 1.</summary>
     /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
-    public static Payload CreateFirstPayload(NodeState state) =>
-        state.LastLog == LogPosition.Zero && GetLowest(state, GetAllowedLevel) is > 1 and var level
-            ? new Payload.Configure(state.Configuration with { Metadata = state.Configuration.Metadata with { FeatureLevel = level } })
-            : Payload.Noop.Instance;
+    public static Payload CreateFirstPayload(NodeState state)
+    {
+        if (state.LastLog != LogPosition.Zero) return Payload.Noop.Instance;
+
+        var metadata = state.Configuration.Metadata with { FeatureLevel = GetLowest(state, GetAllowedLevel) };
+        var first = FindHigherParts(state).Fold(metadata, WithPart);
+        return first is { FeatureLevel: 1, Parts.Count: 0 }
+            ? Payload.Noop.Instance
+            : new Payload.Configure(state.Configuration with { Metadata = first });
+    }
 
     /// <summary>Raises the library level or the feature level, if all members allow that and work with their current programs.</summary>
     /// <param name="state">Any node; a leader has just started a round.</param>
@@ -23,7 +31,7 @@ internal static class FeatureLevels
         if (state.Role is not Role.Leader leader || !Membership.IsIdle(state, leader)) return state.ToTransition();
 
         var check = leader.Requests.LevelCheck;
-        if (FindHigherLevel(state) is not { } raised) return (check is null ? state : WithCheck(null)).ToTransition();
+        if (FindHigherLevel(state) is not var (raised, reason)) return (check is null ? state : WithCheck(null)).ToTransition();
         if (check is null || state.Now > check.Deadline)
             return WithCheck(new(state.Round, check?.Index ?? state.CommitIndex, state.Now + 2 * SlowStorage.GetWriteRoundTimeout(state)))
                 .ToTransition();
@@ -31,25 +39,43 @@ internal static class FeatureLevels
         var areAllReady = HasApplied(StateMachineStalls.CreateReport(state), check) && leader.Followers.Values.ForAll(follower =>
             follower.LastAnsweredRound >= check.Round && HasApplied(follower.Applied, check));
         return !areAllReady ? state.ToTransition()
-            : Membership.AppendConfiguration(WithCheck(null), state.Configuration, raised).WithReason(
-                raised.LibraryLevel > state.Configuration.Metadata.LibraryLevel
-                    ? new Reason.LibraryLevelRaised(raised.LibraryLevel)
-                    : new Reason.FeatureLevelRaised(raised.FeatureLevel));
+            : Membership.AppendConfiguration(WithCheck(null), state.Configuration, raised).WithReason(reason);
 
         NodeState WithCheck(LevelCheck? next) =>
             state with { Role = leader with { Requests = leader.Requests with { LevelCheck = next } } };
     }
 
-    /// <summary>Whether a node is known to lack the rules of the active level.</summary>
+    /// <summary>Whether a node is known to lack an active part, or the rules of an active level.</summary>
     public static bool IsTooOld(NodeState state, NodeId node) =>
-        state.FindInfo(node).Exists(info => info.MaxFeatureLevel < state.Configuration.Metadata.FeatureLevel);
+        state.FindInfo(node).Exists(info => info.MaxFeatureLevel < state.Configuration.Metadata.FeatureLevel
+            || state.Configuration.Metadata.Parts.Exists(part => info.GetMaxFeatureLevel(part.Name) < part.FeatureLevel));
+
+    /// <summary>Says what the program of a voter must support.</summary>
+    public static string DescribeActive(ClusterMetadata metadata) => metadata.Parts.Fold(
+        TextFormat.Invariant($"feature level {metadata.FeatureLevel}"),
+        (text, part) => TextFormat.Invariant($"{text}, with the part '{part.Name}' at level {part.FeatureLevel}"));
+
+    /// <summary>Returns the outcome of a command for a part that is not active. It may be repeated if no program must change.</summary>
+    public static RequestOutcome RefuseInactivePart(NodeState state, string part)
+    {
+        var lacking = FindMembers(state, node => node.GetMaxFeatureLevel(part) == 0);
+        var limited = FindMembers(state, node => node.FeatureLevelLimit <= state.Configuration.Metadata.FeatureLevel);
+        return !lacking.IsEmpty ? Reject($"is not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node")
+            : !limited.IsEmpty ? Reject($"is held back by the FeatureLevelLimit of {TextFormat.Nodes(limited)}")
+            : new RequestOutcome.Busy(DescribePending(part));
+
+        RequestOutcome Reject(string problem) => new RequestOutcome.Rejected(RejectionCause.PartNotActive, $"the part '{part}' {problem}");
+    }
+
+    public static string DescribePending(string part) => $"the part '{part}' is not active until all members run with it";
 
     /// <summary>Says why a feature level is not active, as far as this node knows.</summary>
-    public static string DescribeInactive(NodeState state, int level)
+    public static string DescribeInactive(NodeState state, int level, string part = PartLevel.Main)
     {
         var members = state.Configuration.MemberSet;
-        var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.MaxFeatureLevel >= level));
-        var limited = members.Filter(member => state.FindInfo(member).Exists(node => node.FeatureLevelLimit < level));
+        var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.GetMaxFeatureLevel(part) >= level));
+        var neededLimit = part == PartLevel.Main ? level : state.Configuration.Metadata.FeatureLevel + 1;
+        var limited = FindMembers(state, node => node.FeatureLevelLimit < neededLimit);
         return !tooOld.IsEmpty
             ? TextFormat.Invariant(
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}")
@@ -61,22 +87,48 @@ internal static class FeatureLevels
     private static bool HasApplied(ApplyProgress progress, LevelCheck check) =>
         progress.LastApplied >= check.Index && progress.Load != StateMachineLoad.Blocked;
 
-    /// <summary>Returns the metadata with a higher library level or feature level; null if both have to stay.</summary>
-    private static ClusterMetadata? FindHigherLevel(NodeState state)
+    /// <summary>Returns the metadata with one higher level or new part; null if all have to stay.</summary>
+    private static (ClusterMetadata, Reason)? FindHigherLevel(NodeState state)
     {
         var (metadata, own) = (state.Configuration.Metadata, state.Identity.Info);
-        if (own.LibraryLevel <= metadata.LibraryLevel && own.MaxFeatureLevel <= metadata.FeatureLevel) return null;
+        var parts = FindHigherParts(state);
+        if (own.LibraryLevel <= metadata.LibraryLevel && own.MaxFeatureLevel <= metadata.FeatureLevel && parts.IsEmpty) return null;
         if (GetLowest(state, node => node.FeatureLevelLimit ?? int.MaxValue) <= metadata.FeatureLevel) return null;
 
         var (libraryLevel, featureLevel) = (GetLowest(state, node => node.LibraryLevel), GetLowest(state, GetAllowedLevel));
-        return libraryLevel > metadata.LibraryLevel ? metadata with { LibraryLevel = libraryLevel }
-            : featureLevel > metadata.FeatureLevel ? metadata with { FeatureLevel = featureLevel }
-            : null;
+        if (libraryLevel > metadata.LibraryLevel)
+            return (metadata with { LibraryLevel = libraryLevel }, new Reason.LibraryLevelRaised(libraryLevel));
+        if (featureLevel > metadata.FeatureLevel)
+            return (metadata with { FeatureLevel = featureLevel }, new Reason.FeatureLevelRaised(featureLevel));
+        return parts.IsEmpty ? null : (WithPart(metadata, parts.Head), new Reason.PartActivated(parts.Head.Name, parts.Head.FeatureLevel));
     }
+
+    /// <summary>Returns the parts of which all members support more than is active. An unknown member has no part.</summary>
+    private static Seq<PartLevel> FindHigherParts(NodeState state)
+    {
+        return state.Identity.Info.Parts.Exists(IsHigher)
+            ? toSeq(state.Identity.Info.Parts).Map(own => own with { FeatureLevel = GetCommonLevel(own.Name) }).Filter(IsHigher).Strict()
+            : [];
+
+        bool IsHigher(PartLevel part) => part.FeatureLevel > state.Configuration.Metadata.GetFeatureLevel(part.Name);
+        int GetCommonLevel(string part) => GetLowest(state, node => node.GetMaxFeatureLevel(part), ofUnknown: 0);
+    }
+
+    private static ClusterMetadata WithPart(ClusterMetadata metadata, PartLevel part)
+    {
+        var parts = new List<PartLevel>(metadata.Parts);
+        if (metadata.FindPartNumber(part.Name).Case is int number) parts[number - 1] = part;
+        else parts.Add(part);
+        return metadata with { Parts = parts };
+    }
+
+    private static Set<Ascending<NodeId>, NodeId> FindMembers(NodeState state, Func<NodeInfo, bool> isSelected) =>
+        state.Configuration.MemberSet.Filter(member => state.FindInfo(member).Exists(isSelected));
 
     private static int GetAllowedLevel(NodeInfo node) => Math.Min(node.MaxFeatureLevel, node.FeatureLevelLimit ?? int.MaxValue);
 
-    /// <summary>Returns the lowest level of all members. An unknown member counts as 1.</summary>
-    private static int GetLowest(NodeState state, Func<NodeInfo, int> getLevel) =>
-        state.Configuration.MemberSet.Fold(int.MaxValue, (lowest, member) => Math.Min(lowest, state.FindInfo(member).Match(getLevel, 1)));
+    /// <summary>Returns the lowest level of all members.</summary>
+    private static int GetLowest(NodeState state, Func<NodeInfo, int> getLevel, int ofUnknown = 1) =>
+        state.Configuration.MemberSet.Fold(int.MaxValue, (lowest, member) =>
+            Math.Min(lowest, state.FindInfo(member).Match(getLevel, ofUnknown)));
 }

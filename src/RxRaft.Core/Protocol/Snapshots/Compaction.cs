@@ -99,7 +99,7 @@ internal static class Compaction
 
         // A new member must get the snapshot instead of commands of an earlier level: its program may no longer have their rules.
         if (IsAboveSnapshotLevel(state, snapshot.Configuration))
-            lastRemoved = LogIndex.Max(lastRemoved, state.Log.FindFirstIndexAt(snapshot.Configuration.Metadata.FeatureLevel));
+            lastRemoved = LogIndex.Max(lastRemoved, state.Log.FindFirstIndexAt(snapshot.Configuration.Metadata.UpgradeCount));
 
         var newBase = CatchUp.LimitCompaction(state, lastRemoved);
         var log = state.Log.WithSnapshot(snapshot, state.Log.PositionAt(newBase));
@@ -168,7 +168,7 @@ internal static class Compaction
     }
 
     private static bool IsAboveSnapshotLevel(NodeState state, ClusterConfiguration configuration) =>
-        configuration.Metadata.FeatureLevel > state.Snapshot.Configuration.Metadata.FeatureLevel;
+        configuration.Metadata.UpgradeCount > state.Snapshot.Configuration.Metadata.UpgradeCount;
 
     private static bool IsSendingSnapshot(NodeState state) =>
         state.Role is Role.Leader leader && leader.Followers.Values.Exists(follower => follower is FollowerProgress.Install);

@@ -11,7 +11,7 @@ namespace RxRaft;
 /// <param name="requests">Gives the commands their memory and their ids.</param>
 /// <param name="view">The node.</param>
 internal sealed class DueTimers<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, ClientRequests requests, LocalNodeView view)
+    IStateMachine<TState, TCommand, TResult> stateMachine, ClientRequests requests, LocalNodeView view, string part)
 {
     private const int MaxBatchCount = 256;
     private const int MaxBatchBytes = 256 << 10;
@@ -28,6 +28,9 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
 
     /// <summary>Whether the state machine threw in the last call of <see cref="GetNext"/>, so that any timer may be due.</summary>
     public bool IsNextUnknown { get; private set; }
+
+    /// <remarks>Timers are only checked once the part is active.</remarks>
+    private int PartNumber => (int)view.State.Configuration.Metadata.FindPartNumber(part);
 
     /// <summary>When a stuck timer is tried again; <see cref="MonotonicTime.Never"/> if none has a pause after this time.</summary>
     public MonotonicTime GetPauseEnd(MonotonicTime now) => MonotonicTime.Min(
@@ -71,7 +74,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         List<Proposal>? batch = null;
         for (var bytes = 0; SelectDue(next, context, allowsDates, now) is var (backoff, due, serialized);)
         {
-            (batch ??= []).Add(new(new Payload.Command(requests.Ids.Next(), FirstUnanswered: 0, serialized)));
+            (batch ??= []).Add(new(new Payload.Command(requests.Ids.Next(PartNumber), FirstUnanswered: 0, serialized)));
             bytes += serialized.Length;
 
             var (after, problem) = TryApply(state, serialized, context with { Index = context.Index + (batch.Count - 1) });
@@ -125,7 +128,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
             var maxBytes = node.Settings.Limits.MaxCommandBytes;
             return (prepared.Bytes, prepared.Bytes.Length > maxBytes
                 ? TextFormat.Invariant($"it has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {maxBytes}")
-                : prepared.FindMissingLevel(node));
+                : prepared.FindMissingLevel(node, part));
         }
         catch (Exception failure)
         {

@@ -10,8 +10,9 @@ namespace RxRaft;
 /// <param name="view">The node.</param>
 /// <param name="clock">Ends the waits. It does not need the thread pool.</param>
 /// <param name="report">Submits an input to the node.</param>
+/// <param name="setAlarm">Gets each change of why timers are late; null when they are not.</param>
 internal sealed class TimerRunner<TState, TCommand, TResult>(
-    DueTimers<TState, TCommand, TResult> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report)
+    DueTimers<TState, TCommand, TResult> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report, Action<string?> setAlarm)
 {
     /// <summary>A restart can lose the time since the last tick. So a timer is late by about an eighth of its remaining time.</summary>
     private const int TicksPerRemainingTime = 8;
@@ -153,7 +154,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
     private void SetAlarm(string? message)
     {
-        if (message != alarm) report(new Input.AlarmChanged(AlarmKind.TimerStuck, Optional(message)));
+        if (message != alarm) setAlarm(message);
         alarm = message;
     }
 

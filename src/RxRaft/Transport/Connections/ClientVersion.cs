@@ -19,7 +19,7 @@ internal sealed record ClientVersion(
     /// <summary>Describes this process as a client of a state machine.</summary>
     public static ClientVersion Of<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) => new(
         Sanitize(ProgramVersion.Application), Sanitize(ProgramVersion.OfApplication), Sanitize(ProgramVersion.OfLibrary),
-        stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
+        stateMachine.MinFeatureLevel, stateMachine is NoStateMachine ? 0 : stateMachine.MaxFeatureLevel);
 
     public static ClientVersion FromProto(Proto.ClientVersion proto) => new(
         Sanitize(proto.Application), Sanitize(proto.ApplicationVersion), Sanitize(proto.LibraryVersion),

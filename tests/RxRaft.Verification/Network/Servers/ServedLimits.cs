@@ -94,6 +94,10 @@ internal static class ServedLimits
             world.Await(() => cluster.Order.Count > applied, world.Plan.RoundTrip, "A command starts at once, whatever follows it");
         }
 
+        var ofPart = client.CreateCommand();
+        ofPart.Command.Session.Id = SessionId.Create(partNumber: 1, new(ofPart.Command.Session.Id)).Value;
+        world.Check(client.Call(ofPart).SessionExpired is not null, "A command needs a session of its own state machine");
+
         var (feed, foreign) = (new Request { Subscribe = new() { Credit = 9 } }, client.CreateCommand());
         foreign.Command.Session.ClusterIdentity++;
         client.Send(feed, feed, foreign, new(), new() { ReadStale = new() }, new() { Command = new() }, client.CreateCommand(40_000));

@@ -1,0 +1,31 @@
+using System.Reactive.Concurrency;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What the client of a part needs from its process, also in virtual time. Inject it after <c>AddPart</c>. Thread-safe.</summary>
+public sealed class RaftProcess : IDisposable
+{
+    private readonly IProcessEnvironment environment;
+    private readonly Lazy<IScheduler> leaseScheduler;
+
+    internal RaftProcess(IProcessEnvironment environment)
+    {
+        this.environment = environment;
+        leaseScheduler = new(() => environment.CreateLeaseScheduler("RxRaft leases"));
+    }
+
+    /// <summary>The clock and the timers for leases. It ends with the host.</summary>
+    /// <remarks>
+    /// A <see cref="RxRaft.LeaseScheduler"/>, whatever scheduler the application has registered. In a simulation it is the virtual time of
+    /// this process.
+    /// </remarks>
+    public IScheduler LeaseScheduler => leaseScheduler.Value;
+
+    /// <summary>Returns a new random id. In a simulation, the seed repeats it.</summary>
+    public Guid CreateId() => environment.CreateId();
+
+    void IDisposable.Dispose()
+    {
+        if (leaseScheduler.IsValueCreated) (LeaseScheduler as IDisposable)?.Dispose();
+    }
+}

@@ -1,0 +1,15 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Adds parts to the cluster of an application. Returned by <c>AddRaftClient</c>, and as a subclass by <c>AddRaft</c>.</summary>
+public class RaftClusterBuilder
+{
+    internal RaftClusterBuilder(IServiceCollection services) => Services = services;
+
+    /// <summary>The services of the application.</summary>
+    public IServiceCollection Services { get; }
+
+    /// <summary>Returns the connections of the remote client. Null at a node.</summary>
+    internal Func<IServiceProvider, Client.RequestSender>? GetSender { get; init; }
+}

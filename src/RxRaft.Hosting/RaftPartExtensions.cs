@@ -1,0 +1,62 @@
+using System.Linq;
+using System.Reactive.Linq;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using RxRaft.Client;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Adds further state machines to a cluster, in the same way at its nodes and at its clients.</summary>
+public static class RaftPartExtensions
+{
+    /// <summary>Adds a part. Services can then inject an <see cref="IRaftClient{TState, TCommand, TResult}"/> with its types.</summary>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="part">Every node must add it. A client adds those that it uses.</param>
+    /// <exception cref="InvalidOperationException">The services already contain a state machine with these three types.</exception>
+    /// <remarks>
+    /// A node serves its parts to remote clients, also without <see cref="RaftBuilder.ServeClients"/>. There, services can also inject an
+    /// observable of <see cref="RaftNode{TState, TCommand, TResult}"/> with the types of the part, which emits it once it has started.
+    /// </remarks>
+    public static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(this TBuilder builder, RaftPart<TState, TCommand, TResult> part)
+        where TBuilder : RaftClusterBuilder
+    {
+        ArgumentNullException.ThrowIfNull(part);
+        return builder.AddPart(_ => part);
+    }
+
+    /// <summary>Adds a part that is created from other services.</summary>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="createPart">Called once, before the node starts or the client of the part is first used.</param>
+    /// <inheritdoc cref="AddPart{B,S,C,R}(B, RaftPart{S,C,R})"/>
+    public static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(
+        this TBuilder builder, Func<IServiceProvider, RaftPart<TState, TCommand, TResult>> createPart)
+        where TBuilder : RaftClusterBuilder
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(createPart);
+        var services = builder.Services;
+        if (services.Any(service => !service.IsKeyedService && service.ServiceType == typeof(IRaftClient<TState, TCommand, TResult>)))
+            throw new InvalidOperationException($"A state machine with the state {typeof(TState).Name} and the same commands and results "
+                + "was already added: add each part only once, and give it types of its own");
+
+        services.AddSingleton(createPart);
+        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
+        services.TryAddSingleton(provider => new RaftProcess(provider.GetRequiredService<IProcessEnvironment>()));
+        if (builder.GetSender is { } getSender)
+        {
+            ClientRegistration.Add(services, provider => RemoteClient.ForPart(getSender(provider), GetPart(provider)));
+            return builder;
+        }
+
+        services.AddSingleton<RaftPart>(GetPart);
+        services.AddSingleton(provider =>
+            provider.GetRequiredService<RaftHost>().NodeStarted.Select(node => node.GetPart(GetPart(provider))));
+        ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
+            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value, GetPart(provider)));
+        return builder;
+
+        static RaftPart<TState, TCommand, TResult> GetPart(IServiceProvider provider) =>
+            provider.GetRequiredService<RaftPart<TState, TCommand, TResult>>();
+    }
+}

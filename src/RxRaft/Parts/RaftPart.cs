@@ -1,0 +1,70 @@
+using System.Collections.Generic;
+
+namespace RxRaft;
+
+/// <summary>A <see cref="RaftPart{TState, TCommand, TResult}"/> of any types.</summary>
+public abstract class RaftPart
+{
+    private protected RaftPart(string name, IEnumerable<RaftQuery> queries)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(queries);
+        if (!PartLevel.IsValidName(name))
+            throw new ArgumentException(TextFormat.Invariant(
+                $"A part has the name '{name}': use 1 to {PartLevel.MaxNameLength} of the characters a-z, 0-9 and '-'"), nameof(name));
+
+        Name = name;
+        Queries = queries.ToValueList();
+    }
+
+    /// <summary>Identifies the part in the log and in snapshots, so it must never change.</summary>
+    public string Name { get; }
+
+    /// <summary>The queries and filters that callers may use, at a node and remotely.</summary>
+    public IReadOnlyList<RaftQuery> Queries { get; }
+
+    /// <summary>The name with the highest level that the state machine supports.</summary>
+    internal abstract PartLevel MaxLevel { get; }
+
+    internal abstract T Accept<T>(IPartVisitor<T> visitor);
+}
+
+/// <summary>A further state machine in the log of a cluster, such as its locks or settings. Nodes and clients share it.</summary>
+/// <typeparam name="TState">The state of the part.</typeparam>
+/// <typeparam name="TCommand">Its commands.</typeparam>
+/// <typeparam name="TResult">Their results.</typeparam>
+/// <remarks>
+/// A part has its own state, sessions, idempotency keys, timers, feature level and feed. It shares the members, the port, the log, the
+/// clocks and the snapshots. It becomes active when all members have it, and cannot be removed again. Until then, reads see its initial
+/// state, and commands are rejected with <see cref="RejectionCause.PartNotActive"/>. A node without an active part stops applying.
+/// </remarks>
+public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
+{
+    /// <summary>Defines a part.</summary>
+    /// <param name="name">1 to 24 lowercase ASCII letters, digits and hyphens.</param>
+    /// <param name="stateMachine">Follows the rules of every state machine, but can have no outbox.</param>
+    /// <param name="queries">The queries and filters that callers may use. They can always read the whole state.</param>
+    /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
+    public RaftPart(string name, IStateMachine<TState, TCommand, TResult> stateMachine, params IEnumerable<RaftQuery> queries)
+        : base(name, queries)
+    {
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        StateMachine = stateMachine;
+    }
+
+    /// <summary>Applies the commands of the part.</summary>
+    public IStateMachine<TState, TCommand, TResult> StateMachine { get; }
+
+    /// <summary>Returns the tables that operators see of a state. By default none. Runs at a node, while commands are applied.</summary>
+    public Func<TState, IEnumerable<PartTable>> Describe { get; init; } = _ => [];
+
+    internal override PartLevel MaxLevel => new(Name, StateMachine.MaxFeatureLevel);
+
+    internal override T Accept<T>(IPartVisitor<T> visitor) => visitor.Visit(this);
+}
+
+/// <summary>A function that needs the types of a part.</summary>
+internal interface IPartVisitor<out T>
+{
+    T Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part);
+}

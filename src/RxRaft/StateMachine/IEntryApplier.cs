@@ -1,0 +1,47 @@
+using System.Buffers;
+
+namespace RxRaft;
+
+/// <summary>An <see cref="EntryApplier{TState, TCommand, TResult}"/> of any types.</summary>
+internal interface IEntryApplier
+{
+    /// <summary>The name of the part, or <see cref="PartLevel.Main"/>.</summary>
+    string Part { get; }
+
+    /// <summary>The clocks and the index of the last entry.</summary>
+    ApplyContext Context { get; }
+
+    /// <summary>Applies entries that are for this state machine or for all, up to the first one that cannot be applied.</summary>
+    /// <returns>Null if all were applied.</returns>
+    Input.ApplyStopped? Apply(EntryRun run);
+
+    /// <summary>Passes entries of another state machine. They advance the index and the clocks, and wake no observer.</summary>
+    void Skip(EntryRun run);
+
+    /// <summary>Ends a batch of entries, and returns the reports of the commands for which the state machine has thrown.</summary>
+    Seq<Input> EndBatch();
+
+    /// <summary>Returns an immutable copy of all that a snapshot contains.</summary>
+    IStateCopy Copy();
+
+    /// <summary>Replaces the state with its section of a snapshot. Throws if it cannot be read.</summary>
+    Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section);
+
+    /// <summary>Continues after a snapshot from before this state machine was added, with the clocks of that snapshot.</summary>
+    void RestoreInitial(Snapshot snapshot, ApplyContext clocks);
+
+    /// <summary>Shows the restored state to observers, once all sections of its snapshot have been read.</summary>
+    void Publish(Snapshot snapshot);
+
+    /// <inheritdoc cref="TimerRunner{TState, TCommand, TResult}.AddWakeUps"/>
+    IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work);
+
+    /// <summary>Fires the timers that are due, or forgets them all if the node no longer applies entries.</summary>
+    void CheckTimers(bool isWakeUp, bool isApplying);
+
+    /// <summary>Returns a command as text. Thread-safe.</summary>
+    string FormatCommand(ReadOnlyMemory<byte> command);
+
+    /// <summary>Ends the stream of states, with the reason of a halt or null.</summary>
+    void End(Exception? reason);
+}

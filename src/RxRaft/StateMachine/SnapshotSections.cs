@@ -1,0 +1,40 @@
+using System.Buffers;
+using System.Collections.Generic;
+
+namespace RxRaft;
+
+/// <summary>Joins the states of several state machines in one snapshot.</summary>
+/// <remarks>
+/// Each section has the <see cref="ReplicatedStateFormat"/>. That of the main state machine comes first, and then those of the
+/// <see cref="ClusterMetadata.Parts"/> of the snapshot's configuration. Each part is followed by its length (8 bytes, little-endian).
+/// </remarks>
+internal static class SnapshotSections
+{
+    /// <returns>The stored results that were left out, of the first section that has any.</returns>
+    public static Option<DroppedResults> Write(IReadOnlyList<IStateCopy> states, IBufferWriter<byte> writer)
+    {
+        var dropped = states[0].Write(writer);
+        for (var i = 1; i < states.Count; i++)
+        {
+            var section = new CountingWriter(writer);
+            dropped |= states[i].Write(section);
+            SnapshotBytes.WriteFixed(writer, (ulong)section.Count);
+        }
+
+        return dropped;
+    }
+
+    /// <exception cref="InvariantViolationException">The snapshot is not complete.</exception>
+    public static ReadOnlySequence<byte>[] Split(ReadOnlySequence<byte> snapshot, int count)
+    {
+        var sections = new ReadOnlySequence<byte>[count];
+        for (var i = count - 1; i > 0; i--)
+        {
+            sections[i] = SnapshotBytes.GetLastBlock(snapshot);
+            snapshot = snapshot.Slice(0, sections[i].Start);
+        }
+
+        sections[0] = snapshot;
+        return sections;
+    }
+}
