@@ -50,7 +50,6 @@ internal sealed class LeaderServiceHost<T>(
         stop.Dispose();
     }
 
-    /// <remarks>Waits until the node has started, because hosts may start their services concurrently.</remarks>
     private async Task RunWhileLeaderAsync()
     {
         var node = await raft.NodeStarted.FirstAsync().ToTask(stop.Token).ConfigureAwait(false);

@@ -12,6 +12,10 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Hosting;
 
 /// <summary>Starts the node with the .NET host, transfers leadership when the shutdown begins, and stops the node.</summary>
+/// <remarks>
+/// Hosted services may need the node while they start and stop, in whatever order they were added. So it starts in the phase before
+/// theirs, and stops in the phase after theirs.
+/// </remarks>
 /// <param name="startNode">Starts the node on its storage and transport.</param>
 /// <param name="nodeFactory">Opens the storage and the transport.</param>
 /// <param name="options">Already validated.</param>
@@ -71,7 +75,7 @@ internal sealed class RaftHost(
     public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
-        "The Raft node has not started. It starts with its host, before hosted services that were added after it. Code that "
+        "The Raft node has not started. It starts with its host, before StartAsync of all hosted services. Code that "
         + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
         + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
 
@@ -80,9 +84,7 @@ internal sealed class RaftHost(
 
     public void LogObserverFailure(string stream, Exception failure) => logger.ObserverFailed(failure, stream);
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken)
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
         Running = running;
@@ -96,11 +98,13 @@ internal sealed class RaftHost(
         return Task.CompletedTask;
     }
 
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Gives up leadership. The node then serves the remaining requests as a follower.</summary>
     /// <remarks>
-    /// <see cref="StopAsync"/> would be too late: a web server stops before the node, and waits for its open requests until the whole
+    /// <see cref="StoppedAsync"/> would be too late: a web server stops before the node, and waits for its open requests until the whole
     /// shutdown timeout is over.
     /// </remarks>
     public async Task StoppingAsync(CancellationToken cancellationToken)
@@ -113,8 +117,10 @@ internal sealed class RaftHost(
         await transferTask.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <param name="cancellationToken">Ends the wait, also that of a disposal that began before.</param>
-    public async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         await StopOnceAsync(async running =>
         {
@@ -125,8 +131,6 @@ internal sealed class RaftHost(
         }, cancellationToken).ConfigureAwait(false);
         if (cancellationToken.IsCancellationRequested) await shutdownTimeout.CancelAsync().ConfigureAwait(false);
     }
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>
     /// Stops a node that the application disposes, or whose host was disposed without being stopped. Does not transfer

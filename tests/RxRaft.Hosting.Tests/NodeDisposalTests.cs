@@ -90,7 +90,7 @@ public sealed class NodeDisposalTests
     {
         var hosts = await StartWithEndlessWork(leadershipTransferTimeout: "00:00:00.050");
         using var timeout = new CancellationTokenSource();
-        var stop = hosts.GetService<RaftHost>().StopAsync(timeout.Token);       // directly, so that it comes before the disposal
+        var stop = hosts.GetService<RaftHost>().StoppedAsync(timeout.Token);       // directly, so that it comes before the disposal
 
         await hosts.GetService<RaftNode>().DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
 

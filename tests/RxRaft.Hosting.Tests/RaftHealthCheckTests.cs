@@ -73,7 +73,7 @@ public sealed class RaftHealthCheckTests
         });
         await started.Task.WaitAsync(TestHosts.MaxWait);
 
-        var stopping = hosts.GetService<RaftHost>().StopAsync(default);            // waits until the leader's work has ended
+        var stopping = hosts.GetService<RaftHost>().StoppedAsync(default);            // waits until the leader's work has ended
         var entry = await CheckHealth(hosts);
         Assert.False(node.Completion.IsCompleted);
         release.SetResult();

@@ -54,7 +54,7 @@ public sealed class SlowStartTests
     [Fact]
     public async Task Early_requests_pass_the_middleware_and_the_policies_also_before_the_node_starts()
     {
-        var (ports, service) = (FreePorts.GetPorts(2), new WaitingService());
+        var (ports, service) = (FreePorts.GetPorts(2), new WaitingService { DelaysNode = true });
         var url = $"http://127.0.0.1:{ports[0]}";
         var builder = WebApplication.CreateSlimBuilder(
         [
@@ -99,18 +99,28 @@ public sealed class SlowStartTests
             $"Voters:1:Address=127.0.0.1:{ports[0]}", $"Voters:2:Address=127.0.0.1:{ports[1]}",
         ]).Build()));
 
-    private sealed class WaitingService : IHostedService
+    private sealed class WaitingService : IHostedLifecycleService
     {
+        public bool DelaysNode { get; init; }
+
         public TaskCompletionSource Quorum { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public Task StartingAsync(CancellationToken cancellationToken) => DelaysNode ? StartAsync(cancellationToken) : Task.CompletedTask;
+
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            Started.SetResult();
+            Started.TrySetResult();
             return Quorum.Task.WaitAsync(cancellationToken);
         }
 
+        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -10,8 +10,8 @@ namespace RxRaft.Samples.KeyValue;
 
 /// <summary>Builds the .NET host of one node with all its services.</summary>
 /// <remarks>
-/// Hosted services start in the order in which they are added and stop in the reverse order. So the node runs before clients
-/// can connect, and clients have their replies before the node stops.
+/// The node runs before clients are accepted, and they have their replies before it stops. The server is added first, so that it binds
+/// its port before the node starts, and sends the last errors after the node has stopped.
 /// </remarks>
 internal static class NodeHost
 {
@@ -24,13 +24,12 @@ internal static class NodeHost
         var builder  = Host.CreateEmptyApplicationBuilder(new());       // all configuration comes from the command line
         var services = builder.Services;
 
-        services.AddRaft(raft => Configure(raft, options), new StoreStateMachine());
-        services.AddHealthChecks().AddRaft();
-
         services.AddSingleton(options);
         services.AddSingleton<StoreNode>();
         services.AddSingleton<RespServer>();
         services.AddHostedService(provider => provider.GetRequiredService<RespServer>());
+        services.AddRaft(raft => Configure(raft, options), new StoreStateMachine());
+        services.AddHealthChecks().AddRaft();
         services.AddHostedService<FailoverWarmup>();
         services.AddSingleton<IHostLifetime>(provider =>
             new ShutdownSignalLifetime(shutdownRequested, provider.GetRequiredService<IHostApplicationLifetime>()));

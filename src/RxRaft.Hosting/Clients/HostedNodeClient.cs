@@ -144,7 +144,7 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
         {
             throw new RaftRequestException(new RequestOutcome.Unknown
             {
-                TimeoutCause = "the node has not started: start the host, and call AddRaft before you add a service whose start needs it",
+                TimeoutCause = "the node has not started: start the host, and use the node in StartAsync of a service or later",
             });
         }
 

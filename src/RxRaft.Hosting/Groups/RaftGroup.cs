@@ -90,6 +90,7 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         await RequireUnusedNameAsync(resolved.Node!, cancellationToken).ConfigureAwait(false);
         foreach (var service in nodeServices.GetServices<IHostedService>())
         {
+            if (service is IHostedLifecycleService early) await early.StartingAsync(cancellationToken).ConfigureAwait(false);
             await service.StartAsync(cancellationToken).ConfigureAwait(false);
             started.Push(service);
         }
@@ -109,6 +110,8 @@ public sealed class RaftGroup : IHostedLifecycleService, IAsyncDisposable
         foreach (var service in started.OfType<IHostedLifecycleService>())
             await service.StoppingAsync(cancellationToken).ConfigureAwait(false);
         foreach (var service in started) await service.StopAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var service in started.OfType<IHostedLifecycleService>())
+            await service.StoppedAsync(cancellationToken).ConfigureAwait(false);
     }
 
     async ValueTask IAsyncDisposable.DisposeAsync()

@@ -54,22 +54,48 @@ public sealed class ClientRegistrationTests
         () => TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]).Get<RemoteClientOptions>());
 
     [Fact]
-    public async Task Service_whose_start_waits_for_a_later_node_gets_the_remedy()
+    public async Task Request_before_the_start_of_the_host_gets_the_remedy()
     {
         var section = TestOptions.CreateSection(
             ("Cluster", "test"), ("Id", "1"), ("Listen", "127.0.0.1:1"), ("Peers:1", "127.0.0.1:1"), ("RequestTimeout", "00:00:00.010"));
-        using var host = ClientContract.CreateHost(
-            services => services.AddHostedService<Announcer>().AddRaft(section, ListStateMachine.Instance));
+        using var host = ClientContract.CreateHost(services => services.AddRaft(section, ListStateMachine.Instance));
+        var client = host.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>();
 
-        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => host.StartAsync());
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => client.ProposeAsync("early"));
 
-        Assert.Contains("call AddRaft before", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("start the host", failure.Message, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Service_that_was_added_earlier_uses_the_node_while_it_starts_and_stops(bool isConcurrent)
+    {
+        using var host = ClientContract.CreateHost(services => services
+            .Configure<HostOptions>(options => options.ServicesStartConcurrently = options.ServicesStopConcurrently = isConcurrent)
+            .AddSingleton<Announcer>().AddHostedService(provider => provider.GetRequiredService<Announcer>())
+            .AddRaft(CreateNodeSection($"{FreePorts.GetEndPoint()}"), ListStateMachine.Instance));
+
+        await host.StartAsync();
+        await host.StopAsync();
+
+        Assert.Equal(Prelude.Array("started", "stopped"), host.Services.GetRequiredService<Announcer>().LastState);
+    }
+
+    private static IConfiguration CreateNodeSection(string address) => TestOptions.CreateSection(
+        ("Cluster", "test"), ("Id", "1"), ("Listen", address), ("Peers:1", address), ("AllowInMemoryStorage", "true"),
+        ("MinElectionTimeout", "00:00:00.100"), ("RequestTimeout", "00:01:00"));
 
     private sealed class Announcer(IRaftClient<Arr<string>, string, int> client) : IHostedService
     {
+        public Arr<string> LastState { get; private set; }
+
         public Task StartAsync(CancellationToken cancellationToken) => client.ProposeAsync("started", cancellationToken);
 
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        public async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await client.ProposeAsync("stopped", cancellationToken);
+            LastState = await client.ReadStateAsync(cancellationToken);
+        }
     }
 }

@@ -89,7 +89,7 @@ public sealed class RaftOptionsValidatorTests
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var service = new RecordsStart();
-        builder.Services.AddHostedService(_ => service);            // is added before the node, and would start before it
+        builder.Services.AddHostedService(_ => service);
         builder.Services.AddRaft(TestOptions.CreateSection(("Cluster", "test")));
         using var host = builder.Build();
 
