@@ -37,6 +37,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     public SocketProcess Sockets { get; }
 
+    TimeProvider IProcessEnvironment.Time => Process.Time;
+
     INetwork IProcessEnvironment.Network => Sockets;
 
     /// <summary>Returns the key of the group in these services; null if they have none.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Generic;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -268,7 +269,13 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
 
     void IStreamContext.ReportFailure(string stream, Exception failure) => Runtime.Observers.ReportFailure(stream, failure);
 
-    private protected override RaftNode? FindPart(string name) => machines.FindPart(name);
+    internal override RaftNode? FindPart(string name) => machines.FindPart(name);
+
+    internal override Action<IBufferWriter<byte>>? CaptureState()
+    {
+        var state = LatestState.State;
+        return StateMachine is NoStateMachine ? null : writer => StateMachine.StateSerializer.Serialize(state, writer);
+    }
 
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Generic;
 using System.Reactive.Linq;
 using System.Threading;
@@ -94,7 +95,10 @@ public class RaftNode : IAsyncDisposable
             ?? throw new ArgumentException($"{Id} has no part '{part.Name}' with these types: start it with that part", nameof(part));
     }
 
-    private protected virtual RaftNode? FindPart(string name) => null;
+    internal virtual RaftNode? FindPart(string name) => null;
+
+    /// <summary>Returns a function that serializes the state which the node has now; null without a state machine.</summary>
+    internal virtual Action<IBufferWriter<byte>>? CaptureState() => null;
 
     /// <summary>The node's own id.</summary>
     public NodeId Id => State.Self;

@@ -8,6 +8,9 @@ internal interface IProcessEnvironment
 {
     INetwork Network { get; }
 
+    /// <summary>The clock for timeouts. It is not that of the application, which may be a fake.</summary>
+    TimeProvider Time { get; }
+
     /// <summary>Returns a new random id.</summary>
     Guid CreateId();
 
@@ -22,6 +25,8 @@ internal interface IProcessEnvironment
 internal sealed class SystemProcess : IProcessEnvironment
 {
     public INetwork Network => SocketNetwork.Default;
+
+    public TimeProvider Time => TimeProvider.System;
 
     public Guid CreateId() => Guid.NewGuid();
 

@@ -21,6 +21,9 @@ public sealed class RaftProcess : IDisposable
     /// </remarks>
     public IScheduler LeaseScheduler => leaseScheduler.Value;
 
+    /// <inheritdoc cref="IProcessEnvironment.Time"/>
+    internal TimeProvider Time => environment.Time;
+
     /// <summary>Returns a new random id. In a simulation, the seed repeats it.</summary>
     public Guid CreateId() => environment.CreateId();
 

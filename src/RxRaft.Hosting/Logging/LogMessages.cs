@@ -98,6 +98,15 @@ internal static partial class LogMessages
     [LoggerMessage(18, LogLevel.Warning, "{Node} has an incomplete journal: {Error}")]
     public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
 
+    [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]
+    public static partial void SettingsAwaited(this ILogger logger, string obstacle);
+
+    [LoggerMessage(81, LogLevel.Error, "{Options} keeps its earlier values, because the settings are invalid for it: correct them")]
+    public static partial void SettingsRejected(this ILogger logger, Exception failure, string options);
+
+    [LoggerMessage(82, LogLevel.Error, "A listener of the configuration threw an exception at a change of the settings")]
+    public static partial void SettingsListenerFailed(this ILogger logger, Exception failure);
+
     [LoggerMessage(34, LogLevel.Warning, "{Node} keeps trying to delete a file: {Error}")]
     public static partial void ObsoleteFileKept(this ILogger logger, NodeId node, string error);
 

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Collections.Generic;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -116,6 +118,68 @@ public sealed class RaftOperations
     /// <exception cref="RaftOperationException">The request has failed.</exception>
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
         OperatorReply.From(await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+
+    /// <summary>Describes the current states of the parts.</summary>
+    internal async Task<IReadOnlyList<PartReport>> DescribePartsAsync(int maxRows, CancellationToken cancellationToken)
+    {
+        await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
+        return PartReports.Create(Node, maxRows);
+    }
+
+    /// <summary>Returns a function that serializes the current state of a part, or of <see cref="PartLevel.Main"/>.</summary>
+    internal async Task<Action<IBufferWriter<byte>>> ReadStateAsync(string part, CancellationToken cancellationToken)
+    {
+        var machine = part == PartLevel.Main ? Node : Node.FindPart(part) ?? throw new RaftOperationException(
+            RaftOperationFailure.Rejected, $"{Node.Id} has no part '{Handshake.SanitizeForLog(part)}': the status lists the parts");
+        await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
+        return machine.CaptureState()
+            ?? throw new RaftOperationException(RaftOperationFailure.Rejected, $"{Node.Id} has no main state machine: name a part");
+    }
+
+    internal async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken cancellationToken)
+    {
+        var settings = GetSettings();
+        await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
+        return settings.LatestState.State.Values;
+    }
+
+    internal async Task ChangeSettingsAsync(SettingsCommand command, CancellationToken cancellationToken)
+    {
+        var settings = GetSettings();
+        await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);       // a failure here has certainly changed nothing
+        try
+        {
+            var (outcome, reason) = await settings.ProposeAsync(command, cancellationToken).ConfigureAwait(false);
+            if (outcome == SettingsOutcome.Invalid) throw new RaftOperationException(RaftOperationFailure.Invalid, reason);
+            if (outcome == SettingsOutcome.ConditionFailed) throw new RaftOperationException(RaftOperationFailure.Rejected, reason);
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, _))
+        {
+            throw new RaftOperationException(RaftOperationFailure.Rejected, failure.Message) { Cause = cause };
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            throw new RaftOperationException(RaftOperationFailure.Unknown, $"{failure.Message}. Read the settings before you try again");
+        }
+    }
+
+    private RaftNode<SettingsState, SettingsCommand, SettingsResult> GetSettings() =>
+        Node.FindPart(SettingsStateMachine.Part.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
+        ?? throw new RaftOperationException(RaftOperationFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
+
+    private async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var requests = Node.Runtime.Clients;
+            await requests.Repeat(deadline => requests.Confirm(deadline, cancellationToken), cancellationToken).ConfigureAwait(false);
+            await Task.Yield();     // what follows may take long, and must not run on a thread of the node
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            throw new RaftOperationException(RaftOperationFailure.Unavailable, $"{Node.Id} is not current: {Node.DescribeDelay()}");
+        }
+    }
 
     private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
     {

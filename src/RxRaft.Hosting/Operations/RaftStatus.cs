@@ -115,6 +115,9 @@ public sealed record RaftNodeStatus
     /// <summary>The highest feature level that the node's program supports.</summary>
     public required int MaxFeatureLevel { get; init; }
 
+    /// <summary>The parts of the node's program.</summary>
+    public IReadOnlyList<RaftPartStatus> Parts { get; init => field = value ?? []; } = [];
+
     /// <summary>The version of RxRaft.</summary>
     public required string Version { get; init; }
 
@@ -127,3 +130,9 @@ public sealed record RaftNodeStatus
     /// <summary>Why the node cannot serve or needs attention, in one line of English; null if its state shows no problem.</summary>
     public string? Problem { get; init; }
 }
+
+/// <summary>A part of one node.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="FeatureLevel">Its active level, as far as the node knows; 0 until all members have run with the part.</param>
+/// <param name="SnapshotFeatureLevel">Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</param>
+public sealed record RaftPartStatus(string Name, int FeatureLevel, int SnapshotFeatureLevel);

@@ -1,0 +1,42 @@
+using System.Collections.Generic;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Reads and changes the settings of the cluster. Inject it after <c>AddSettings</c>. Thread-safe.</summary>
+/// <remarks>
+/// A change reaches the configuration of each process a moment after it is applied, also that of this one.
+/// <see cref="SettingsChange"/> has the rules for keys and values. All of them together have at most 262,144 characters.
+/// </remarks>
+public sealed class RaftSettings
+{
+    private readonly IRaftClient<SettingsState, SettingsCommand, SettingsResult> client;
+
+    internal RaftSettings(IRaftClient<SettingsState, SettingsCommand, SettingsResult> client) => this.client = client;
+
+    /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
+    public IObservable<IReadOnlyDictionary<string, string>> Values => client.States.Select(latest => latest.State.Values);
+
+    /// <summary>Reads all settings of the cluster linearizably, sorted by key. Other sources of the configuration are left out.</summary>
+    /// <exception cref="RaftRequestException">The read has timed out, or was rejected.</exception>
+    public async Task<IReadOnlyDictionary<string, string>> ReadAsync(CancellationToken cancellationToken = default) =>
+        (await client.ReadStateAsync(cancellationToken).ConfigureAwait(false)).Values;
+
+    /// <summary>Sets one key.</summary>
+    /// <inheritdoc cref="ChangeAsync" path="/exception"/>
+    public Task SetAsync(string key, string value, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new SettingsChange().Set(key, value), cancellationToken);
+
+    /// <summary>Applies a change as a whole, and at most once.</summary>
+    /// <returns>False if one of its conditions does not hold. Then nothing has changed.</returns>
+    /// <exception cref="ArgumentException">A key or value is invalid, or the settings would be too large. Nothing has changed.</exception>
+    /// <exception cref="RaftRequestException">The change was rejected; or it has timed out, and may still be applied.</exception>
+    public async Task<bool> ChangeAsync(SettingsChange change, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var (outcome, reason) = await client.ProposeAsync(change.Command, cancellationToken).ConfigureAwait(false);
+        return outcome == SettingsOutcome.Invalid ? throw new ArgumentException(reason) : outcome == SettingsOutcome.Applied;
+    }
+}
