@@ -41,9 +41,7 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
                 $"This endpoint is disabled: pass an {nameof(RaftEndpointOptions.OperatorPolicy)} to MapRaft");
 
         var http = context.HttpContext;
-        var evaluator = http.RequestServices.GetRequiredService<IPolicyEvaluator>();
-        var authentication = await evaluator.AuthenticateAsync(policy, http).ConfigureAwait(false);
-        var result = await evaluator.AuthorizeAsync(policy, authentication, http, resource: http).ConfigureAwait(false);
+        var result = await EvaluateAsync(http, policy).ConfigureAwait(false);
         if (result.Succeeded) return await next(context).ConfigureAwait(false);
         if (!result.Challenged || await FindSchemeAsync(http, policy).ConfigureAwait(false) is not { } scheme)
             return Problems.Create(StatusCodes.Status403Forbidden, $"The caller does not meet the authorization policy '{name}'");
@@ -52,6 +50,17 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
         return http.Response.HasStarted
             ? Results.Empty
             : Problems.Create(StatusCodes.Status401Unauthorized, "The request has no valid credentials");
+    }
+
+    /// <summary>Returns whether a request would pass, and does not answer it.</summary>
+    public async Task<bool> AllowsAsync(HttpContext http) =>
+        policy is not null && (await EvaluateAsync(http, policy).ConfigureAwait(false)).Succeeded;
+
+    private static async Task<PolicyAuthorizationResult> EvaluateAsync(HttpContext http, AuthorizationPolicy policy)
+    {
+        var evaluator = http.RequestServices.GetRequiredService<IPolicyEvaluator>();
+        var authentication = await evaluator.AuthenticateAsync(policy, http).ConfigureAwait(false);
+        return await evaluator.AuthorizeAsync(policy, authentication, http, resource: http).ConfigureAwait(false);
     }
 
     private static async Task<string?> FindSchemeAsync(HttpContext http, AuthorizationPolicy policy) =>

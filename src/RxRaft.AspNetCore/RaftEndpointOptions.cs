@@ -7,10 +7,16 @@ public sealed record RaftEndpointOptions
     public string Path { get; init; } = "/raft";
 
     /// <summary>
-    /// The name of the authorization policy for changes and for backups, which contain all data. While it is null, these endpoints are
+    /// The name of the authorization policy for changes, and for all data, as in backups. While it is null, these endpoints are
     /// disabled, and answer 403.
     /// </summary>
     public string? OperatorPolicy { get; init; }
+
+    /// <summary>
+    /// The name of the authorization policy for the tables of parts, also on the dashboard. They show data, such as the names of locks and
+    /// the values of settings. By default the <see cref="OperatorPolicy"/>; without either, they are not shown.
+    /// </summary>
+    public string? PartsPolicy { get => field ?? OperatorPolicy; init; }
 
     /// <summary>
     /// The name of the authorization policy for the status and the dashboard, which show addresses and versions, but no data. While it is

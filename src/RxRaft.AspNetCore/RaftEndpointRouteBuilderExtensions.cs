@@ -80,6 +80,7 @@ public static class RaftEndpointRouteBuilderExtensions
 
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
+        MapData(new(operations), all, restricted, PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy));
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
             .Describe(prefix + "AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
         restricted.MapDelete("members/{id}", endpoints.RemoveMember)
@@ -110,7 +111,7 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the page and its files.</returns>
     /// <exception cref="InvalidOperationException">There is no node, or the named policy does not exist.</exception>
     /// <remarks>
-    /// The page changes nothing, shows no data of the application, and loads nothing from other sites. From this call on, the node
+    /// The page changes nothing, shows data only under the PartsPolicy, and loads nothing from other sites. From this call on, the node
     /// samples its latency and lag, in memory.
     /// </remarks>
     public static IEndpointConventionBuilder MapRaftDashboard(this IEndpointRouteBuilder app, RaftEndpointOptions? options = null)
@@ -130,7 +131,8 @@ public static class RaftEndpointRouteBuilderExtensions
                 ? PolicyFilter.AuthorizeAsync(metadata, context, next)
                 : next(context));
 
-        all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, http, aborted))
+        var parts = PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy);
+        all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, parts.AllowsAsync, http, aborted))
             .AddEndpointFilter(Problems.CatchAsync);
         all.MapGet("{**file}", DashboardEndpoints.GetFile);
         node.GetRequiredService<NodeHistory>().StartSampling();
@@ -232,5 +234,18 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         foreach (var status in failures) endpoint.ProducesProblem(status);
         return endpoint.WithName(name).WithSummary(summary).Produces<RaftStatus>();
+    }
+
+    private static void MapData(DataEndpoints data, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter partsPolicy)
+    {
+        all.MapGet("parts", data.GetParts).AddEndpointFilter(partsPolicy).WithName("GetRaftParts")
+            .WithSummary("Describes the parts: holders of locks, workers, owners of partitions, settings.").Produces<PartReport[]>();
+        restricted.MapGet("state", data.GetState).WithName("GetRaftState")
+            .WithSummary("Downloads the current state of the state machine, or of a part, in the format of its serializer.")
+            .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(409);
+        restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")
+            .WithSummary("Reads all settings.").Produces<Dictionary<string, string>>().ProducesProblem(409);
+        restricted.MapPatch("settings", data.ChangeSettings).Accepts<ChangeSettingsRequest>("application/json", "*/*")
+            .Describe("ChangeRaftSettings", "Changes several settings together, if the conditions hold.", 400, 409, 504);
     }
 }

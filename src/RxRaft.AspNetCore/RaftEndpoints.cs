@@ -15,7 +15,6 @@ namespace RxRaft.AspNetCore;
 /// </remarks>
 internal sealed class RaftEndpoints(RaftOperations operations)
 {
-    private const int MaxBodyBytes = 4096;
     private const int MaxWaitSeconds = 600;
 
     private static readonly TimeSpan StopCheckInterval = TimeSpan.FromMilliseconds(500);
@@ -78,9 +77,7 @@ internal sealed class RaftEndpoints(RaftOperations operations)
         if (!bool.TryParse(stale ?? "false", out var allowStale))
             throw new BadHttpRequestException($"stale is '{stale}': it must be true or false");
 
-        // The web server waits for open requests before the host stops, and a caller may read slowly or not at all.
-        var stopping = response.HttpContext.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        response.RegisterForDispose(stopping.Register(response.HttpContext.Abort));
+        AbortWhenHostStops(response);
 
         var backup = await operations.CreateBackupAsync(allowStale, aborted).ConfigureAwait(false);
         response.RegisterForDispose(backup);
@@ -91,6 +88,13 @@ internal sealed class RaftEndpoints(RaftOperations operations)
     }
 
     public Task<IResult> Bootstrap(CancellationToken aborted) => GetStatusAfter(operations.BootstrapAsync(aborted), aborted);
+
+    public static void AbortWhenHostStops(HttpResponse response)
+    {
+        // The web server waits for open requests before the host stops, and a caller may read slowly or not at all.
+        var stopping = response.HttpContext.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        response.RegisterForDispose(stopping.Register(response.HttpContext.Abort));
+    }
 
     private async Task<IResult> GetStatusAfter(Task change, CancellationToken aborted)
     {
@@ -103,12 +107,12 @@ internal sealed class RaftEndpoints(RaftOperations operations)
         : throw new BadHttpRequestException($"The id is '{text}': it must be a number, such as 4");
 
     /// <returns>Null if there is no body.</returns>
-    private static async Task<T?> ReadBodyAsync<T>(HttpRequest request, T example) where T : class
+    public static async Task<T?> ReadBodyAsync<T>(HttpRequest request, T example, int maxBytes = 4096) where T : class
     {
-        var body = new byte[MaxBodyBytes + 1];
+        var body = new byte[maxBytes + 1];
         var length = await request.Body.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false).ConfigureAwait(false);
-        if (length > MaxBodyBytes)
-            throw new BadHttpRequestException($"The body has more than {MaxBodyBytes} bytes", StatusCodes.Status413PayloadTooLarge);
+        if (length > maxBytes)
+            throw new BadHttpRequestException($"The body has more than {maxBytes} bytes", StatusCodes.Status413PayloadTooLarge);
 
         try
         {

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.AspNetCore;
@@ -12,3 +13,9 @@ internal sealed record AddMemberRequest(string? Address = null, bool IsVoter = t
 /// <param name="Id">The new leader; null for the best other voter: by its priority, and then by its log.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record TransferLeadershipRequest(ulong? Id = null);
+
+/// <summary>The body of <c>PATCH /raft/settings</c>.</summary>
+/// <param name="Set">The new values by key. Null removes a key.</param>
+/// <param name="If">The values that these keys must have before. With null, a key must not exist.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record ChangeSettingsRequest(Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null);

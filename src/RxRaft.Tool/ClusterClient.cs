@@ -23,24 +23,14 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         new(await Task.WhenAll(urls.Select(url => AskAsync(url, cancellationToken))));
 
     /// <summary>Requests a change, and returns the status after it.</summary>
-    public async Task<RaftStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken)
-    {
-        var answers = await AskAllAsync(cancellationToken);
-        ToolException? first = null;
-        foreach (var node in answers.RequireOneCluster())
-            try
-            {
-                using var request = new HttpRequestMessage(method, $"{node.Url}/{path}");
-                if (body is not null) request.Content = JsonContent.Create(body);
-                return await SendAsync(request, maxWait, ReadStatusAsync, cancellationToken);
-            }
-            catch (ToolException failure) when (failure.Code == ExitCode.Unavailable)
-            {
-                first ??= failure;
-            }
+    public Task<RaftStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
+        SendToAnyAsync(method, path, body, ReadStatusAsync, cancellationToken);
 
-        throw first!;
-    }
+    public Task<T> ReadAsync<T>(string path, CancellationToken cancellationToken) =>
+        SendToAnyAsync(HttpMethod.Get, path, body: null, ReadJsonAsync<T>, cancellationToken);
+
+    public Task<byte[]> ReadBytesAsync(string path, CancellationToken cancellationToken) =>
+        SendToAnyAsync(HttpMethod.Get, path, body: null, (answer, token) => answer.Content.ReadAsByteArrayAsync(token), cancellationToken);
 
     /// <summary>Starts a download from one node. The caller reads and disposes the response.</summary>
     public async Task<HttpResponseMessage> DownloadAsync(Uri url, string path, CancellationToken cancellationToken)
@@ -50,6 +40,27 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     }
 
     public void Dispose() => http.Dispose();
+
+    private async Task<T> SendToAnyAsync<T>(
+        HttpMethod method, string path, object? body, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken)
+    {
+        var answers = await AskAllAsync(cancellationToken);
+        ToolException? first = null;
+        foreach (var node in answers.RequireOneCluster())
+            try
+            {
+                using var request = new HttpRequestMessage(method, $"{node.Url}/{path}");
+                if (body is not null) request.Content = JsonContent.Create(body);
+                return await SendAsync(request, maxWait, read, cancellationToken);
+            }
+            catch (ToolException failure) when (failure.Code == ExitCode.Unavailable)
+            {
+                first ??= failure;
+            }
+
+        throw first!;
+    }
 
     private async Task<NodeAnswer> AskAsync(Uri url, CancellationToken cancellationToken)
     {

@@ -24,6 +24,9 @@ internal sealed class Output(ParseResult input) : IDisposable
     /// <summary>Prints either the value as JSON, or the lines.</summary>
     public void Print(object value, params IEnumerable<string> lines) => Write(value, Indented, lines);
 
+    /// <summary>Prints a value as JSON, with or without the option.</summary>
+    public void PrintJson(object value) => output.WriteLine(JsonSerializer.Serialize(value, Indented));
+
     /// <summary>Prints one of many results. Its JSON is a single line.</summary>
     public void PrintItem(object value, params IEnumerable<string> lines) => Write(value, Compact, lines);
 
@@ -61,8 +64,11 @@ internal sealed class Output(ParseResult input) : IDisposable
     public static string ToOneLine(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? ' ' : letter));
 
     /// <summary>Aligns rows of equal length. Cells are never wrapped or cut, so that grep and awk work.</summary>
-    public static IEnumerable<string> FormatTable(params string[][] rows) => rows.Select(row =>
-        string.Join("  ", row.Select((cell, column) => cell.PadRight(rows.Max(other => other[column].Length)))).TrimEnd());
+    public static IEnumerable<string> FormatTable(params string[][] rows)
+    {
+        var widths = rows[0].Select((_, column) => rows.Max(row => row[column].Length)).ToArray();
+        return rows.Select(row => string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
+    }
 
     public static string FormatBytes(long bytes) =>
         bytes < 1 << 10 ? $"{bytes}B" : bytes < 1 << 20 ? $"{bytes / 1024.0:0.0}KiB" : $"{bytes / 1048576.0:0.0}MiB";

@@ -31,6 +31,7 @@ internal static class Program
             ReplayCommand.Create(),
             ChangeCommands.CreateBootstrap(),
             CertsCommand.Create(),
+            DataCommands.CreateParts(), DataCommands.CreateSettings(), DataCommands.CreateState(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),
             new VersionOption(),
@@ -56,7 +57,8 @@ internal static class Program
     private static string DescribeErrors(ParseResult input, Command root)
     {
         var command = input.CommandResult.Command;
+        var parent = command.Parents.FirstOrDefault(other => other != root) is { } group ? group.Name + " " : "";
         var problem = input.UnmatchedTokens is [var token, ..] ? $"'{token}' is unknown here" : input.Errors[0].Message.TrimEnd('.');
-        return $"{problem}: see rxraft {(command == root ? "" : command.Name + " ")}--help";
+        return $"{problem}: see rxraft {parent}{(command == root ? "" : command.Name + " ")}--help";
     }
 }

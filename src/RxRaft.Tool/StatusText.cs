@@ -19,6 +19,7 @@ internal static class StatusText
             .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
         ]),
         .. FormatClients(status.Clients),
+        .. DescribeParts(status),
         .. DescribePriorities(status),
         .. FindProblems(status),
         .. DescribeTolerance(status),
@@ -42,6 +43,20 @@ internal static class StatusText
             : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null)))
         .Append((status.Node.Id, status.Node.Problem))
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
+
+    private static IEnumerable<string> DescribeParts(RaftStatus status) =>
+        from member in status.Members
+        from part in member.Node?.Parts ?? []
+        group (member.Id, Part: part) by part.Name into nodes
+        let level = nodes.Max(node => node.Part.FeatureLevel)
+        let lacking = FormatNodes(status.Members.Select(member => member.Id).Except(nodes.Select(node => node.Id)))
+        let withOldSnapshot = FormatNodes(nodes.Where(node => node.Part.SnapshotFeatureLevel < level).Select(node => node.Id))
+        select $"Part {nodes.Key}: " + (
+            level > 0 ? $"feature level {level}" + (withOldSnapshot == "" ? "." : $", but not yet in the snapshot of {withOldSnapshot}.")
+            : lacking != "" ? $"not active until it also runs at {lacking}."
+            : "not active yet. A FeatureLevelLimit may hold it back.");
+
+    private static string FormatNodes(IEnumerable<ulong> ids) => string.Join(", ", ids.Select(id => $"S{id}"));
 
     private static string[] DescribeTolerance(RaftStatus status) => status.ToleranceDescription is { } text ? [text + "."] : [];
 

@@ -20,6 +20,8 @@ internal static class DashboardEndpoints
     /// <summary>The last segment of the page's path.</summary>
     public const string Segment = "dashboard";
 
+    private const int MaxRows = 100;
+
     private const string SecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; "
         + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
 
@@ -27,13 +29,15 @@ internal static class DashboardEndpoints
         .ToFrozenDictionary(name => name.Replace('\\', '/'), LoadFile);
 
     /// <exception cref="RaftOperationException">The node has not started.</exception>
-    public static async Task<IResult> GetPage(IServiceProvider nodeServices, HttpContext http, CancellationToken aborted)
+    public static async Task<IResult> GetPage(
+        IServiceProvider nodeServices, Func<HttpContext, Task<bool>> maySeeParts, HttpContext http, CancellationToken aborted)
     {
         var node = nodeServices.GetRequiredService<RaftHost>().Operators
             ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
         var (status, history) = await node.Status.CollectWithHistoryAsync(aborted).ConfigureAwait(false);
         var model = new DashboardModel(status, history, DateTimeOffset.UtcNow)
         {
+            Parts = await maySeeParts(http).ConfigureAwait(false) ? PartReports.Create(node.Node, MaxRows) : null,
             End = node.Node.Completion switch { { IsFaulted: true } => "halted", { IsCompleted: true } => "stopped", _ => null },
 
             // Relative, so that it also works behind a proxy that removes a prefix.

@@ -23,6 +23,9 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     /// <summary>The URL of the folder with the page's files, relative to the page.</summary>
     public string FilePrefix { get; init; } = "";
 
+    /// <summary>The tables of the parts; null if the caller may not see them.</summary>
+    public IReadOnlyList<PartReport>? Parts { get; init; }
+
     public string Self => $"S{Status.Node.Id}";
 
     /// <summary>For style sheets and browser tests.</summary>

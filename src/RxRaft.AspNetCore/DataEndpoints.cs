@@ -1,0 +1,73 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.IO.Pipelines;
+using System.Linq;
+using System.Text.Json;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.AspNetCore.Http;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>Handles the HTTP requests for the data of the application: its state, its parts and its settings.</summary>
+internal sealed class DataEndpoints(RaftOperations operations)
+{
+    private const int MaxRows = 10_000;
+
+    public async Task<IResult> GetParts(CancellationToken aborted) =>
+        Results.Json(await operations.DescribePartsAsync(MaxRows, aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
+
+    public async Task<IResult> GetState(string? part, HttpResponse response, CancellationToken aborted)
+    {
+        var write = await operations.ReadStateAsync(part ?? "", aborted).ConfigureAwait(false);
+        RaftEndpoints.AbortWhenHostStops(response);
+
+        // On a thread of its own, because a serializer cannot await a slow caller.
+        return Results.Stream(
+            body => Task.Factory.StartNew(
+                () => BlockingWriter.Run(write, PipeWriter.Create(body), aborted), aborted, TaskCreationOptions.LongRunning,
+                TaskScheduler.Default),
+            "application/octet-stream");
+    }
+
+    public async Task<IResult> GetSettings(CancellationToken aborted) =>
+        Results.Json(await operations.ReadSettingsAsync(aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
+
+    public async Task<IResult> ChangeSettings(HttpRequest request, CancellationToken aborted)
+    {
+        var example = new ChangeSettingsRequest(new() { ["Limits:Max"] = "20" }, new() { ["Limits:Max"] = "10" });
+        var body = await RaftEndpoints.ReadBodyAsync(request, example, maxBytes: 1 << 20).ConfigureAwait(false);
+        if (body?.Set is not { Count: > 0 }) throw new BadHttpRequestException("The body changes nothing: name the keys in its member set");
+
+        await operations.ChangeSettingsAsync(new([.. ToSettings(body.If)], [.. ToSettings(body.Set)]), aborted).ConfigureAwait(false);
+        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
+    }
+
+    private static IEnumerable<Setting> ToSettings(Dictionary<string, string?>? values) =>
+        (values ?? []).Select(pair => new Setting(pair.Key, pair.Value));
+
+    /// <summary>Waits for the caller after each block, so that a large state needs no second copy in memory.</summary>
+    private sealed class BlockingWriter(PipeWriter pipe, CancellationToken aborted) : IBufferWriter<byte>
+    {
+        private const int BlockBytes = 64 << 10;
+
+        public static void Run(Action<IBufferWriter<byte>> write, PipeWriter pipe, CancellationToken aborted)
+        {
+            var writer = new BlockingWriter(pipe, aborted);
+            write(writer);
+            writer.Flush();
+        }
+
+        public void Advance(int count)
+        {
+            pipe.Advance(count);
+            if (pipe.UnflushedBytes >= BlockBytes) Flush();
+        }
+
+        public Memory<byte> GetMemory(int sizeHint = 0) => pipe.GetMemory(sizeHint);
+
+        public Span<byte> GetSpan(int sizeHint = 0) => pipe.GetSpan(sizeHint);
+
+        private void Flush() => pipe.FlushAsync(aborted).AsTask().GetAwaiter().GetResult();
+    }
+}

@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using RxRaft;
+using RxRaft.Hosting;
+
+namespace Examples;
+
+public sealed class PartExamples
+{
+    private readonly HostApplicationBuilder builder = CreateBuilder($"{FreeAddresses.Take(1)[0]}");
+
+    [Fact]
+    public async Task Change_of_the_settings_reaches_the_options()
+    {
+        // example
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddSettings();       // or AddRaftClient
+        builder.Services.AddOptions<OrderLimits>().BindConfiguration("Limits");
+        // end
+        using var host = builder.Build();
+        await host.StartAsync();
+        var settings = host.Services.GetRequiredService<RaftSettings>();
+        var changed = new TaskCompletionSource<OrderLimits>(TaskCreationOptions.RunContinuationsAsynchronously);
+        host.Services.GetRequiredService<IOptionsMonitor<OrderLimits>>().OnChange(limits =>
+        {
+            if (limits.MaxItems == 20) changed.TrySetResult(limits);
+        });
+
+        // example
+        await settings.SetAsync("Limits:MaxItems", "10");
+
+        bool isApplied = await settings.ChangeAsync(new SettingsChange()
+            .If("Limits:MaxItems", "10")        // compare-and-set; null means that the key must not exist
+            .Set("Limits:MaxItems", "20")
+            .Set("Limits:MaxPrice", "500"));    // both or neither
+        // end
+
+        Assert.True(isApplied);
+        Assert.Equal(500, (await changed.Task.WaitAsync(TimeSpan.FromMinutes(1))).MaxPrice);
+    }
+
+    [Fact]
+    public async Task State_machine_becomes_a_part()
+    {
+        // example
+        var total = new RaftQuery<ImmutableDictionary<string, long>, long>("total", accounts => accounts.Values.Sum());
+        var bank = new RaftPart<ImmutableDictionary<string, long>, Deposit, long>("bank", new Bank(), total)
+        {
+            Describe = accounts => [new("accounts", ["name", "balance"], accounts.Select(pair => new[] { pair.Key, $"{pair.Value}" }))],
+        };
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddPart(bank);
+        // end
+        using var host = builder.Build();
+        await host.StartAsync();
+        var client = host.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
+
+        await client.ProposeAsync(new("ada", 100));
+
+        Assert.Equal(100, await client.ReadAsync(total));
+    }
+
+    private static HostApplicationBuilder CreateBuilder(string address)
+    {
+        string[] settings =
+        [
+            "Cluster=shop", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true",
+            "MinElectionTimeout=00:00:00.100", "RequestTimeout=00:01:00",
+        ];
+        return Host.CreateEmptyApplicationBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
+    }
+
+    private sealed class OrderLimits
+    {
+        public int MaxItems { get; set; }
+
+        public int MaxPrice { get; set; }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Linq;
+using System.Net.Http;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.AspNetCore;
+
+namespace RxRaft.Tool;
+
+public sealed class DataCommandTests(DataCommandTests.Service service) : IClassFixture<DataCommandTests.Service>
+{
+    [Fact]
+    public async Task Settings_are_printed_by_key_or_by_section()
+    {
+        (await Run("settings", "set", "Mail:Host=a=b", "Mail:Port=25", "Mailbox=x")).Succeeds("Changed Mail:Host, Mail:Port, Mailbox.");
+
+        Assert.Equal(["a=b"], (await Run("settings", "get", "mail:host")).Lines);
+        Assert.Equal(["Mail:Host=a=b", "Mail:Port=25"], (await Run("settings", "get", "Mail")).Lines);
+    }
+
+    [Fact]
+    public async Task Settings_change_only_if_the_condition_holds()
+    {
+        (await Run("settings", "set", "Mode=a", "--if-missing", "Mode")).Succeeds();
+
+        (await Run("settings", "set", "Mode=c", "--if", "Mode=b")).Fails(ExitCode.Refused, "'Mode' does not have the expected value");
+        (await Run("settings", "set", "--remove", "Mode", "--if", "Mode=a")).Succeeds();
+        (await Run("settings", "get", "Mode")).Fails(ExitCode.Refused, "There is no setting 'Mode'");
+    }
+
+    [Theory]
+    [InlineData("Bad::Key=1", "only ':' between its sections")]
+    [InlineData("--iff=Mode", "neither an option nor key=value")]
+    [InlineData("good=2", "given twice")]
+    public async Task Bad_argument_changes_nothing(string argument, string error)
+    {
+        (await Run("settings", "set", "Good=1", argument)).Fails(ExitCode.Usage, error);
+
+        (await Run("settings", "get", "Good")).Fails(ExitCode.Refused, "There is no setting");
+    }
+
+    [Fact]
+    public async Task Status_names_the_parts_and_their_tables_are_printed()
+    {
+        (await Run("settings", "set", "Colour=green")).Succeeds();
+
+        Assert.Contains("Part settings: feature level 1.", (await Run("status")).Lines);
+        Assert.Matches(@"settings: values\s+KEY +VALUE\s+Colour +green", (await Run("parts")).Output);
+    }
+
+    [Fact]
+    public async Task State_is_printed_whole()
+    {
+        var text = new string('x', 300_000);
+        await service.App.Services.GetRequiredService<IRaftClient<string, string, bool>>().ProposeAsync(text);
+
+        Assert.Equal(text, (await Run("state")).ReadJson<string>());
+        (await Run("state", "--part", "settings")).Succeeds("\"Revision\"");
+        (await Run("state", "--part", "locks")).Fails(ExitCode.Refused, "has no part 'locks'");
+    }
+
+    [Theory]
+    [InlineData("state")]
+    [InlineData("parts")]
+    [InlineData("settings get")]
+    [InlineData("settings set Key=1")]
+    public async Task Data_needs_the_authorization_of_an_operator(string command) =>
+        (await ToolRun.Run([.. command.Split(' '), "--url", service.Url])).Fails(ExitCode.NotAllowed, "operators");
+
+    [Theory]
+    [InlineData(Service.Token, true)]
+    [InlineData("other", false)]
+    public async Task Dashboard_shows_data_only_to_operators(string token, bool isShown)
+    {
+        (await Run("settings", "set", "Shown=<b>")).Succeeds();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+
+        var page = await http.GetStringAsync($"{service.Url}/raft/dashboard");
+
+        Assert.Equal(isShown, page.Contains("<td>Shown</td><td>&lt;b&gt;</td>", StringComparison.Ordinal));
+    }
+
+    private Task<ToolRun> Run(params string[] args) => ToolRun.Run([.. args, "--url", service.Url, "--token-file", service.TokenFile]);
+
+    /// <summary>One node with a text as its state, and with settings.</summary>
+    public sealed class Service : IAsyncLifetime
+    {
+        public const string Token = "operator";
+
+        public WebApplication App { get; private set; } = null!;
+
+        public string Url => App.Urls.Single();
+
+        public string TokenFile { get; } = Path.GetTempFileName();
+
+        public async Task InitializeAsync()
+        {
+            await File.WriteAllTextAsync(TokenFile, Token);
+            var address = $"127.0.0.1:{FreePorts.GetPorts(1)[0]}";
+            string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true"];
+            var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
+            builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+            builder.UseRaftEarlyStart().Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings();
+            builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(context =>
+                ((HttpContext)context.Resource!).Request.Headers.Authorization == $"Bearer {Token}"));
+            App = builder.Build();
+            App.MapRaft(new() { OperatorPolicy = "operators" });
+            App.MapRaftDashboard(new() { OperatorPolicy = "operators" });
+            await App.StartAsync().WaitAsync(Replicas.MaxWait);
+        }
+
+        public async Task DisposeAsync()
+        {
+            await App.DisposeAsync();
+            File.Delete(TokenFile);
+        }
+    }
+
+    private sealed class Text : JsonStateMachine<string, string, bool>
+    {
+        public override string InitialState => "";
+
+        public override (string State, bool Result) Apply(string state, string command, ApplyContext context) => (command, true);
+    }
+}
