@@ -18,11 +18,12 @@ public static class Raft
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
     /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
     /// <param name="parts">The parts of the node, each with its highest feature level. By default none.</param>
+    /// <param name="hasOnlyParts">Whether it has parts, but no main state machine.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId,
         int maxFeatureLevel = 1, string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
-        IReadOnlyList<PartLevel>? parts = null)
+        IReadOnlyList<PartLevel>? parts = null, bool hasOnlyParts = false)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
@@ -32,7 +33,7 @@ public static class Raft
         var stored = Recover(self, listedMembers, settings, recovered, newDisk: new(startId));
         var started = stored.ResetElectionDeadline() with { CommitIndex = stored.Snapshot.LastIncluded.Index };
         return ReportStart(started)
-            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, maxFeatureLevel, parts ?? [], address))
+            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, maxFeatureLevel, parts ?? [], hasOnlyParts, address))
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot
     }
 

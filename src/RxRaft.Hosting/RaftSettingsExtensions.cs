@@ -15,6 +15,7 @@ public static class RaftSettingsExtensions
 
     /// <summary>Makes the settings of the cluster the last source of the configuration, and adds <see cref="RaftSettings"/>.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the settings.</param>
+    /// <param name="sections">The only sections, such as <c>Limits</c>, that the cluster may override here. By default all.</param>
     /// <param name="configuration">Gets the source. By default the <see cref="IConfiguration"/> of the host.</param>
     /// <exception cref="InvalidOperationException">The services already contain settings.</exception>
     /// <remarks>
@@ -26,7 +27,8 @@ public static class RaftSettingsExtensions
     [DynamicDependency(JsonMembers, typeof(SettingsState))]
     [DynamicDependency(JsonMembers, typeof(SettingsCommand))]
     [DynamicDependency(JsonMembers, typeof(SettingsResult))]
-    public static TBuilder AddSettings<TBuilder>(this TBuilder builder, IConfigurationManager? configuration = null)
+    public static TBuilder AddSettings<TBuilder>(
+        this TBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null)
         where TBuilder : RaftClusterBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -34,7 +36,7 @@ public static class RaftSettingsExtensions
         if (services.Any(service => service.ServiceType == typeof(RaftSettings)))
             throw new InvalidOperationException("AddSettings was called twice: an application has the settings of one cluster");
 
-        services.AddSingleton<SettingsProvider>();
+        services.AddSingleton(_ => new SettingsProvider(sections ?? []));
         services.AddTransient(typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>));
         services.AddSingleton(provider => new RaftSettings(GetClient(provider)));
         services.AddSingleton(provider => CreateLoader(provider, configuration));

@@ -80,7 +80,7 @@ public class RaftNode : IAsyncDisposable
 
         // A test in virtual time may run a state machine alone, and look at its outbox.
         if (options.Host is not null || NodeBoot.IsRealRun(options)) stateMachine.RequireOutboxHandlers(options.Host?.Outboxes ?? []);
-        var runtime = new NodeRuntime(options, stateMachine.MaxFeatureLevel);
+        var runtime = new NodeRuntime(options, stateMachine.MaxFeatureLevel, hasOnlyParts: stateMachine is NoStateMachine);
         return new NodeStateMachines(runtime).Start(stateMachine);
     }
 

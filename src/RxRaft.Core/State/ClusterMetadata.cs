@@ -33,6 +33,9 @@ public sealed record ClusterMetadata(
     /// <summary>The active parts with their levels. Entries name a part by its position, from 1, so parts are only appended.</summary>
     public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
 
+    /// <summary>Whether no member had a main state machine when the first part became active. Then no node may have one.</summary>
+    public bool HasOnlyParts { get; init; }
+
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
     public Map<Ascending<NodeId>, NodeId, string> Addresses { get; init; } = [];
 

@@ -23,6 +23,9 @@ public sealed record NodeInfo(
     /// <summary>The node's parts, each with the highest feature level that it supports.</summary>
     public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
 
+    /// <summary>Whether the node has parts, but no main state machine.</summary>
+    public bool HasOnlyParts { get; init; }
+
     /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }
 

@@ -101,7 +101,7 @@ internal static partial class LogMessages
     [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]
     public static partial void SettingsAwaited(this ILogger logger, string obstacle);
 
-    [LoggerMessage(81, LogLevel.Error, "{Options} keeps its earlier values, because the settings are invalid for it: correct them")]
+    [LoggerMessage(81, LogLevel.Error, "The settings are invalid for {Options}, which keeps any earlier values: correct them")]
     public static partial void SettingsRejected(this ILogger logger, Exception failure, string options);
 
     [LoggerMessage(82, LogLevel.Error, "A listener of the configuration threw an exception at a change of the settings")]

@@ -46,10 +46,13 @@ internal sealed class SettingsLoader(
 
         var problem = await FindLagAsync(cancellationToken).ConfigureAwait(false);
         var loaded = TextFormat.Invariant($"The settings are those of revision {provider.Current.Revision}");
-        return problem is not null ? HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}")
-            : provider.RejectingOptions.FirstOrDefault() is { } options
-                ? HealthCheckResult.Degraded($"{loaded}, but {options.Name} keeps earlier values: correct the setting that the log names")
-            : HealthCheckResult.Healthy(loaded);
+        var (options, hasEarlierValues) = provider.RejectingOptions.OrderBy(rejecting => rejecting.HasEarlierValues).FirstOrDefault();
+        if (options is not null)
+            return new(hasEarlierValues ? HealthStatus.Degraded : context.Registration.FailureStatus,
+                $"{loaded}, but invalid for {options.Name}: the log says what to correct");
+        return problem is null
+            ? HealthCheckResult.Healthy(loaded)
+            : HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}");
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

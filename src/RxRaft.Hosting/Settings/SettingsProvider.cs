@@ -6,26 +6,28 @@ using Microsoft.Extensions.Configuration;
 namespace RxRaft.Hosting;
 
 /// <summary>The settings of the cluster as a source of the configuration. Thread-safe.</summary>
-internal sealed class SettingsProvider : ConfigurationProvider, IConfigurationSource
+/// <param name="sections">Those that this process takes; empty for all.</param>
+internal sealed class SettingsProvider(string[] sections) : ConfigurationProvider, IConfigurationSource
 {
     /// <summary>The state from which this thread is binding options. Work that their setup starts must not inherit it.</summary>
     [ThreadStatic]
     private static (SettingsProvider? Owner, SettingsState? State) pinned;
 
-    private readonly ConcurrentDictionary<(Type Type, string Name), Binding> bindings = [];
-    private volatile SettingsState? current;
+    private readonly ConcurrentDictionary<(Type Type, string Name), Publication> lastAccepted = [], lastRejected = [];
+    private volatile Publication? current;
 
     /// <summary>Null until the settings are loaded.</summary>
-    public SettingsState? Current => current;
+    public SettingsState? Current => current?.State;
 
-    /// <summary>The options that keep earlier values, because the current ones cannot be bound or are invalid.</summary>
-    public IEnumerable<Type> RejectingOptions =>
-        bindings.Where(binding => binding.Value.Rejected is { } rejected && rejected == current).Select(binding => binding.Key.Type);
+    /// <summary>The options for which the current values are invalid. Those without earlier values throw.</summary>
+    public IEnumerable<(Type Type, bool HasEarlierValues)> RejectingOptions => lastRejected
+        .Where(options => options.Value == current)
+        .Select(options => (options.Key.Type, lastAccepted.ContainsKey(options.Key)));
 
     /// <summary>Called when options reject a state for the first time.</summary>
     public Action<Type, Exception> OnRejected { get; set; } = (_, _) => { };
 
-    private SettingsState Visible => (pinned.Owner == this ? pinned.State : current) ?? SettingsState.Empty;
+    private SettingsState Visible => (pinned.Owner == this ? pinned.State : Current) ?? SettingsState.Empty;
 
     public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
 
@@ -33,28 +35,31 @@ internal sealed class SettingsProvider : ConfigurationProvider, IConfigurationSo
     /// <exception cref="AggregateException">A listener has thrown. The others have run.</exception>
     public void Publish(SettingsState state)
     {
-        current = state;
+        var others = state.Values.Keys.Where(key => sections is not [] && !sections.Any(own => SettingsStateMachine.IsInSection(key, own)));
+        current = new((current?.Number ?? 0) + 1, state with { Values = state.Values.RemoveRange(others) });
         OnReload();
     }
 
     /// <summary>Creates options from one state. If the current one does not fit them, it is the last one that did.</summary>
     /// <remarks>A binder reads one key at a time, so a change in between would give it a mix of old and new values.</remarks>
-    public T Bind<T>(string name, Func<T> create)
+    public T Bind<T>(string name, bool isFromConfiguration, Func<T> create)
     {
-        if (current is not { } state) return CreateFrom(SettingsState.Empty, create);
+        if (current is not { } latest) return CreateFrom(SettingsState.Empty, create);
 
         var key = (typeof(T), name);
         try
         {
-            var options = CreateFrom(state, create);
-            bindings.AddOrUpdate(key, new Binding(state), (_, other) => state == current ? new(state) : other);
+            var options = CreateFrom(latest.State, create);
+            lastAccepted.AddOrUpdate(key, latest, (_, other) => other.Number > latest.Number ? other : latest);
+            lastRejected.TryRemove(new(key, latest));
             return options;
         }
-        catch (Exception failure) when (bindings.TryGetValue(key, out var last) && last.Accepted != state)
+        catch (Exception failure) when (isFromConfiguration)
         {
-            var options = CreateFrom(last.Accepted, create);
-            if (last.Rejected != state && bindings.TryUpdate(key, last with { Rejected = state }, last)) OnRejected(typeof(T), failure);
-            return options;
+            if (lastRejected.GetValueOrDefault(key) != latest) OnRejected(typeof(T), failure);
+            lastRejected[key] = latest;
+            if (!lastAccepted.TryGetValue(key, out var earlier)) throw;
+            return CreateFrom(earlier.State, create);
         }
     }
 
@@ -87,6 +92,6 @@ internal sealed class SettingsProvider : ConfigurationProvider, IConfigurationSo
         }
     }
 
-    /// <summary>The last state from which some options were created, and a later one from which they could not be.</summary>
-    private sealed record Binding(SettingsState Accepted, SettingsState? Rejected = null);
+    /// <param name="Number">Orders the states. Their revisions go back when the cluster is restored.</param>
+    private sealed record Publication(long Number, SettingsState State);
 }

@@ -38,6 +38,10 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
             Describe = state => [new("values", ["key", "value"], state.Values.Select(setting => new[] { setting.Key, setting.Value }))],
         };
 
+    /// <summary>A wrong value there would lock operators out of every node, and a client could grant itself their rights.</summary>
+    private static readonly ImmutableArray<string> ReservedSections =
+        ["AllowedHosts", "Authentication", "Http_Ports", "Https_Ports", "Kestrel", "Raft", "Urls"];
+
     public override SettingsState InitialState => SettingsState.Empty;
 
     /// <remarks>Keys are ASCII, because nodes with and without ICU disagree about the case of some other letters.</remarks>
@@ -48,10 +52,14 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
             $"The key of a setting has {setting.Key.Length} characters: use at most {MaxKeyLength}"),
         { Key: var key } when key.AsSpan().ContainsAnyExceptInRange(' ', '~') || key.Split(':').Any(IsBadSection) =>
             $"A setting has the key '{Handshake.SanitizeForLog(key)}': use printable ASCII characters, with only ':' between its sections",
+        { Key: var key } when ReservedSections.Any(section => IsInSection(key, section)) =>
+            $"'{key}' configures how a process is reached, so it cannot be replicated: set it in the configuration of each process",
         { Value.Length: > MaxValueLength } => TextFormat.Invariant(
             $"The value of '{setting.Key}' has {setting.Value.Length} characters: use at most {MaxValueLength}"),
         _ => null,
     };
+
+    public static bool IsInSection(string key, string section) => $"{key}:".StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 
     public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
     {

@@ -102,7 +102,7 @@ internal sealed class ScheduledNode(
             id, start.ListedMembers, start.Settings, PersistentState,
             NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId, start.Info.MaxFeatureLevel,
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
-            parts: start.Info.Parts);
+            parts: start.Info.Parts, hasOnlyParts: start.Info.HasOnlyParts);
         boot = WallClocks.OnStart(boot, start.WallClockStart);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());

@@ -19,6 +19,7 @@ internal static class MetadataEncoding
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
         MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
         Parts              = { ToProto(info.Parts) },
+        HasOnlyParts       = info.HasOnlyParts,
         FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
@@ -33,6 +34,7 @@ internal static class MetadataEncoding
         {
             MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
             Parts             = FromProto(proto.Parts),
+            HasOnlyParts      = proto.HasOnlyParts,
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.ServesLeaseReads,
             LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
@@ -48,6 +50,7 @@ internal static class MetadataEncoding
             Timeouts     = ToProto(metadata.Timeouts),
             FeatureLevel = metadata.FeatureLevel == 1 ? 0 : metadata.FeatureLevel,
             Parts        = { ToProto(metadata.Parts) },
+            HasOnlyParts = metadata.HasOnlyParts,
             Pauses       = (uint)metadata.Pauses,
             RestoreIndex = metadata.RestoreIndex.Value,
         };
@@ -68,6 +71,7 @@ internal static class MetadataEncoding
         {
             FeatureLevel = Math.Max(1, proto.FeatureLevel),
             Parts        = FromProto(proto.Parts),
+            HasOnlyParts = proto.HasOnlyParts,
             Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex = new(proto.RestoreIndex),
             Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),

@@ -35,13 +35,13 @@ internal static class NodeBoot
     }
 
     /// <summary>Creates the node's first transition.</summary>
-    public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel)
+    public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel, bool hasOnlyParts)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
         var settings = options.Settings with { MinTerm = GetMinTerm(options) };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
-            options.Simulation.MaxLibraryLevel, [.. options.Parts.Select(part => part.MaxLevel)]);
+            options.Simulation.MaxLibraryLevel, [.. options.Parts.Select(part => part.MaxLevel)], hasOnlyParts);
     }
 
     /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>

@@ -25,7 +25,7 @@ internal sealed class NodeRuntime : IDisposable
     /// <param name="options">The options as the user gave them.</param>
     /// <param name="maxFeatureLevel">The highest feature level of the node's state machine.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    public NodeRuntime(RaftNodeOptions options, int maxFeatureLevel = 1)
+    public NodeRuntime(RaftNodeOptions options, int maxFeatureLevel = 1, bool hasOnlyParts = false)
     {
         NodeOptionsValidation.Validate(options);
         options = NodeBoot.WithDefaults(options);
@@ -33,7 +33,7 @@ internal sealed class NodeRuntime : IDisposable
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = NodeBoot.DrawStartId(options, recovered);
-        var boot = NodeBoot.Boot(options, recovered, startId, maxFeatureLevel);
+        var boot = NodeBoot.Boot(options, recovered, startId, maxFeatureLevel, hasOnlyParts);
 
         var queue = new RequestQueue();
         Threads = NodeThreads.Create(options, queue);

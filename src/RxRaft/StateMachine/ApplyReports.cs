@@ -22,6 +22,9 @@ internal static class ApplyReports
     public static Input.ApplyStopped ForMissingPart(string part, LogIndex lastApplied) =>
         new(lastApplied, $"the cluster uses the part '{part}', which this program lacks. Restart it with a version that adds that part");
 
+    public static Input.ApplyStopped ForNewMainStateMachine(LogIndex lastApplied) =>
+        new(lastApplied, "the cluster has only parts, and cannot get a main state machine. Restart it with yours as a part (AddPart)");
+
     public static Input.ResultsDropped ForDroppedResults(LogIndex snapshot, DroppedResults dropped, bool wereRead) => new(
         snapshot,
         TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));

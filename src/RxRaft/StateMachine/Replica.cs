@@ -122,6 +122,8 @@ internal sealed class Replica(params IEntryApplier[] all)
     /// <returns>Null if this program has all active parts.</returns>
     private Input.ApplyStopped? Activate(ClusterMetadata metadata)
     {
+        if (metadata.HasOnlyParts && !HasOnlyParts) return ApplyReports.ForNewMainStateMachine(LastApplied);
+
         var found = new IEntryApplier[1 + metadata.Parts.Count];
         found[0] = all[0];
         for (var number = 1; number < found.Length; number++)
@@ -131,6 +133,7 @@ internal sealed class Replica(params IEntryApplier[] all)
             found[number] = part;
         }
 
+        if (!found.AsSpan().StartsWith(active)) throw new InvariantViolationException("an active part keeps its number for ever");
         active = found;
         return null;
     }

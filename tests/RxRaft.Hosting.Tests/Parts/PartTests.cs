@@ -153,6 +153,18 @@ public sealed class PartTests
     }
 
     [Fact]
+    public void Node_that_brings_a_main_state_machine_to_a_cluster_of_parts_stops_alone()
+    {
+        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddPart(Notes.Part));
+
+        test.Deploy(AddBoth, S3);
+
+        Assert.Throws<RaftRequestException>(() => Add(test, S3, 1));
+        Assert.Contains(test.Cluster[S3].Status.Alarms, alarm => alarm.Message.Contains("AddPart", StringComparison.Ordinal));
+        Assert.Equal("a", Write(test, S1, "a"));
+    }
+
+    [Fact]
     public void Feature_level_of_a_part_rises_alone_and_is_saved_in_a_snapshot()
     {
         var next = new RaftPart<string, string, string>("notes", new Notes(maxLevel: 2));

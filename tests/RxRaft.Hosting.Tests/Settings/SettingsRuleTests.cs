@@ -12,6 +12,7 @@ public sealed class SettingsRuleTests
     [InlineData("")]
     [InlineData("Limits:")]
     [InlineData("Limits: Max")]
+    [InlineData("kestrel:Endpoints:Http:Url")]
     [InlineData("Größe")]
     public void Invalid_key_is_refused_by_the_caller_and_by_the_cluster(string key)
     {
@@ -51,6 +52,16 @@ public sealed class SettingsRuleTests
 
         Assert.Equal(("old", "old"), (bound.First, bound.Second));
         static SettingsState CreateState(string value) => new(1, SettingsState.Empty.Values.Add("Key", value));
+    }
+
+    [Fact]
+    public void Process_takes_only_the_sections_that_it_names()
+    {
+        var provider = new SettingsProvider(["Limits"]);
+
+        provider.Publish(new(1, SettingsState.Empty.Values.Add("limits:Max", "1").Add("LimitsToken", "2")));
+
+        Assert.Equal(["limits:Max"], provider.Current!.Values.Keys);
     }
 
     [Fact]

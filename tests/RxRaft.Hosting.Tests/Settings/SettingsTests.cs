@@ -128,6 +128,18 @@ public abstract class SettingsTests : IDisposable
     }
 
     [Fact]
+    public void Process_that_starts_with_an_invalid_value_is_not_ready()
+    {
+        Change(new SettingsChange().Set("Range:Max", "many"));
+
+        Restart();
+        Listen();
+        test.Advance(5);
+
+        Assert.Equal(HealthStatus.Unhealthy, Health.Status);
+    }
+
+    [Fact]
     public void Listener_that_throws_does_not_end_the_changes()
     {
         test.Use(process, (IOptionsMonitor<Range> range) => range.OnChange(_ => throw new InvalidOperationException()));

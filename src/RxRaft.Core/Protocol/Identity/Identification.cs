@@ -20,7 +20,8 @@ internal static class Identification
 
     /// <summary>Counts a start of the node, and records what it was started with.</summary>
     public static Transition OnStart(
-        NodeState state, ulong startId, int maxLibraryLevel, int maxFeatureLevel, IReadOnlyList<PartLevel> parts, string? address)
+        NodeState state, ulong startId, int maxLibraryLevel, int maxFeatureLevel, IReadOnlyList<PartLevel> parts, bool hasOnlyParts,
+        string? address)
     {
         var stored = state.Identity.Stored;
         var timeouts = Timeouts.From(state.Settings);
@@ -29,6 +30,7 @@ internal static class Identification
         {
             MaxFeatureLevel = maxFeatureLevel,
             Parts = parts,
+            HasOnlyParts = hasOnlyParts,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
             ServesLeaseReads = state.Settings.LeaseReads,
             LeaderPriority = state.Settings.LeaderPriority,

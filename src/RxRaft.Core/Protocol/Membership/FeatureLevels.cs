@@ -15,7 +15,7 @@ internal static class FeatureLevels
         if (state.LastLog != LogPosition.Zero) return Payload.Noop.Instance;
 
         var metadata = state.Configuration.Metadata with { FeatureLevel = GetLowest(state, GetAllowedLevel) };
-        var first = FindHigherParts(state).Fold(metadata, WithPart);
+        var first = FindHigherParts(state).Fold(metadata, (current, part) => WithPart(state, current, part));
         return first is { FeatureLevel: 1, Parts.Count: 0 }
             ? Payload.Noop.Instance
             : new Payload.Configure(state.Configuration with { Metadata = first });
@@ -100,7 +100,8 @@ internal static class FeatureLevels
             return (metadata with { LibraryLevel = libraryLevel }, new Reason.LibraryLevelRaised(libraryLevel));
         if (featureLevel > metadata.FeatureLevel)
             return (metadata with { FeatureLevel = featureLevel }, new Reason.FeatureLevelRaised(featureLevel));
-        return parts.IsEmpty ? null : (WithPart(metadata, parts.Head), new Reason.PartActivated(parts.Head.Name, parts.Head.FeatureLevel));
+        if (parts.IsEmpty) return null;
+        return (WithPart(state, metadata, parts.Head), new Reason.PartActivated(parts.Head.Name, parts.Head.FeatureLevel));
     }
 
     /// <summary>Returns the parts of which all members support more than is active. An unknown member has no part.</summary>
@@ -114,12 +115,13 @@ internal static class FeatureLevels
         int GetCommonLevel(string part) => GetLowest(state, node => node.GetMaxFeatureLevel(part), ofUnknown: 0);
     }
 
-    private static ClusterMetadata WithPart(ClusterMetadata metadata, PartLevel part)
+    private static ClusterMetadata WithPart(NodeState state, ClusterMetadata metadata, PartLevel part)
     {
         var parts = new List<PartLevel>(metadata.Parts);
         if (metadata.FindPartNumber(part.Name).Case is int number) parts[number - 1] = part;
         else parts.Add(part);
-        return metadata with { Parts = parts };
+        var hasOnlyParts = metadata.Parts.Count > 0 ? metadata.HasOnlyParts : FindMembers(state, node => !node.HasOnlyParts).IsEmpty;
+        return metadata with { Parts = parts, HasOnlyParts = hasOnlyParts };
     }
 
     private static Set<Ascending<NodeId>, NodeId> FindMembers(NodeState state, Func<NodeInfo, bool> isSelected) =>
