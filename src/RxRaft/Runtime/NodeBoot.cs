@@ -35,7 +35,8 @@ internal static class NodeBoot
     }
 
     /// <summary>Creates the node's first transition.</summary>
-    public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel, bool hasOnlyParts)
+    public static Transition Boot(
+        RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel, bool hasOnlyParts = false)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
         var settings = options.Settings with { MinTerm = GetMinTerm(options) };
