@@ -9,7 +9,7 @@ public sealed class SdkTests
 {
     [Fact]
     public void Later_SDKs_are_accepted() =>
-        Assert.Contains("\"rollForward\": \"major\"", Repository.Read("global.json"), StringComparison.Ordinal);
+        Assert.Contains("\"rollForward\": \"latestMajor\"", Repository.Read("global.json"), StringComparison.Ordinal);
 
     [Fact]
     public void Programs_start_on_later_runtimes()

@@ -49,7 +49,7 @@ public sealed class JournalTests : IDisposable
 
         Assert.InRange(Directory.GetFiles(JournalDirectory).Sum(file => new FileInfo(file).Length), 1, 2 * 65_536);
         Assert.Contains(hosts.GetLogRecords(), record => record.Level is LogLevel.Warning
-            && record.Message.StartsWith("S1 has an incomplete journal: ", StringComparison.Ordinal));
+            && record.Message.StartsWith("S1 has a problem with its journal: ", StringComparison.Ordinal));
     }
 
     [Fact]

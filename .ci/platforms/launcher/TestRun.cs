@@ -31,7 +31,7 @@ internal sealed class TestRun(Assembly assembly)
         var (passed, failed, unfinished) = Execute(tests);
         Console.WriteLine($"== {assembly.GetName().Name}: {passed} passed, {failed} failed, {unfinished} unfinished, {leftOut} left out, "
             + $"{watch.Elapsed.TotalSeconds:0} s ({RuntimeInformation.RuntimeIdentifier}, {Environment.Version})");
-        return failed + unfinished == 0 ? 0 : 1;
+        return passed > 0 && failed + unfinished == 0 ? 0 : 1;
     }
 
     public bool OnMessage(IMessageSinkMessage message) => messages.TryAdd(message);

@@ -95,7 +95,7 @@ internal static partial class LogMessages
     [LoggerMessage(17, LogLevel.Information, "{Node} records its inputs in the journal {Directory}")]
     public static partial void JournalOpened(this ILogger logger, NodeId node, string directory);
 
-    [LoggerMessage(18, LogLevel.Warning, "{Node} has an incomplete journal: {Error}")]
+    [LoggerMessage(18, LogLevel.Warning, "{Node} has a problem with its journal: {Error}")]
     public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
 
     [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]

@@ -53,7 +53,7 @@ internal sealed class EffectInterpreter(
     private IObservable<Input> WriteChunk(Effect.WriteSnapshotChunk chunk) =>
         Observable.Defer(() => storage.WriteSnapshotChunk(chunk)).FirstAsync()
             .Where(_ => chunk.IsAwaited).Select(_ => true)
-            .Catch((DiskFullException _) => Observable.Return(false))
+            .Catch((Exception error) => SnapshotStore.DropsTransfer(error) ? Observable.Return(false) : Observable.Throw<bool>(error))
             .Select(isStored => new Input.SnapshotChunkEnded(isStored, chunk.IsAwaited));
 
     /// <remarks>A chunk of a damaged snapshot counts as a lost message. The storage reports the damage.</remarks>

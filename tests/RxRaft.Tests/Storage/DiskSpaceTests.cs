@@ -7,7 +7,7 @@ using static RxRaft.Tests.StorageTestData;
 namespace RxRaft.Tests;
 
 /// <summary>The file storage reports its free space, and survives files that do not fit.</summary>
-public sealed class DiskSpaceTests
+public class DiskSpaceTests
 {
     private readonly SimulatedFileSystem files = new() { Capacity = 1 << 20 };
     private readonly StorageEngineDriver storage;
@@ -122,6 +122,16 @@ public sealed class DiskSpaceTests
         Assert.Equal(expected, real.DiskSpace.FirstAsync().Wait());
     }
 
+    [Fact]
+    public void Received_snapshot_that_stays_in_use_is_dropped_like_one_that_does_not_fit()
+    {
+        files.Sharing.Hold(StorageFileNames.ForSnapshot(1) + StorageFileNames.UnfinishedSuffix);
+
+        Assert.True(SnapshotStore.DropsTransfer(WriteChunk(0, "abcde")!));
+
+        Assert.Null(WriteChunk(0, "abcde"));
+    }
+
     private DiskSpace LeaveFree(long bytes)
     {
         files.Capacity += bytes - files.GetFreeBytes();
@@ -137,5 +147,11 @@ public sealed class DiskSpaceTests
         var observer = Observer.Create<Unit>(_ => { }, failure => error = failure);
         storage.Engine.ProcessBatch([new StorageWorkItem.WriteSnapshotChunk(Chunk(SnapshotOf5Bytes, offset, content), observer)]);
         return error;
+    }
+
+    /// <summary>The same tests under the rules of Windows for sharing files.</summary>
+    public sealed class WithScanner : DiskSpaceTests
+    {
+        public WithScanner() => files.HasScanner = true;
     }
 }

@@ -6,7 +6,7 @@ using static RxRaft.Tests.StorageTestData;
 namespace RxRaft.Tests;
 
 /// <summary>The message of the exception names the file, the offset, what was found and what was expected.</summary>
-public sealed class StorageCorruptionExceptionTests
+public class StorageCorruptionExceptionTests
 {
     private const string Segment = "log-0000000000000001", SnapshotName = "snapshot-0000000000000001", Identity = "identity";
 
@@ -136,4 +136,10 @@ public sealed class StorageCorruptionExceptionTests
 
     private string ComputeChecksum(string file, int offset, int count) =>
         $"0x{Checksum.Compute(files[file].AsSpan(offset, count)):x8}";
+
+    /// <summary>The same tests under the rules of Windows for sharing files.</summary>
+    public sealed class WithScanner : StorageCorruptionExceptionTests
+    {
+        public WithScanner() => files.HasScanner = true;
+    }
 }

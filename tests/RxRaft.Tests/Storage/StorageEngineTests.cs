@@ -8,7 +8,7 @@ using static RxRaft.Tests.StorageTestData;
 namespace RxRaft.Tests;
 
 /// <summary>After any failed call the engine acknowledges nothing more, and keeps everything that it has acknowledged.</summary>
-public sealed class StorageEngineTests
+public class StorageEngineTests
 {
     private readonly SimulatedFileSystem files = new();
 
@@ -214,5 +214,11 @@ public sealed class StorageEngineTests
         var driver = new StorageEngineDriver(files);
         foreach (var operation in scenario.Operations) driver.Execute(operation);
         return files.ChangeCount;
+    }
+
+    /// <summary>The same tests under the rules of Windows for sharing files.</summary>
+    public sealed class WithScanner : StorageEngineTests
+    {
+        public WithScanner() => files.HasScanner = true;
     }
 }

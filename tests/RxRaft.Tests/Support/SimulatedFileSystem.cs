@@ -24,11 +24,16 @@ internal sealed class SimulatedFileSystem : IFileSystem
     /// <summary>The files that other programs have open under the rules of Windows. On Unix, such programs have no effect.</summary>
     public SimulatedSharing Sharing { get; } = new();
 
-    private bool HasScanner { get; init; }
+    /// <summary>Whether a virus scanner briefly has the file open at two of three opens, renames and deletions.</summary>
+    public bool HasScanner { get; set; }
+
+    /// <summary>Whether it also has obsolete files open, which then stay. Tests of their deletion need that off.</summary>
+    private bool ScansObsoleteFiles { get; init; }
 
     /// <summary>Creates a directory. On Windows, a virus scanner has the file open at two of three opens, renames and deletions.</summary>
     /// <remarks>Names become durable as on Unix, which Windows does not promise: see Storage/README.md.</remarks>
-    public static SimulatedFileSystem CreateFor(bool isWindows) => new() { CanSyncDirectory = !isWindows, HasScanner = isWindows };
+    public static SimulatedFileSystem CreateFor(bool isWindows) =>
+        new() { CanSyncDirectory = !isWindows, HasScanner = isWindows, ScansObsoleteFiles = isWindows };
 
     /// <summary>The number of calls so far that change something.</summary>
     public int ChangeCount { get; private set; }
@@ -95,7 +100,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
     public void DeleteWithoutWaiting(string name)
     {
         OnChange($"delete {name}");
-        Scan(name);
+        if (ScansObsoleteFiles) Scan(name);
         Sharing.Demand(name, FileShare.Delete);
         DeleteName(name);
     }
@@ -200,7 +205,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
     }
 
     private SimulatedFileSystem CreateSuccessor() =>
-        new() { salt = salt + 1, CanSyncDirectory = CanSyncDirectory, HasScanner = HasScanner };
+        new() { salt = salt + 1, CanSyncDirectory = CanSyncDirectory, HasScanner = HasScanner, ScansObsoleteFiles = ScansObsoleteFiles };
 
     private void OnChange(string description)
     {

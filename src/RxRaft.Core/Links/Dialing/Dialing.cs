@@ -128,6 +128,8 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         if (race.IsAbandoned) return new(ended, new DialEffect.Close(socket));
 
         var won = ended with { LastWorking = socket.Target, Addresses = Addresses.OnConnected(race.Address), Pace = Pace.OnConnected() };
+        var request = (RacingSocket)race.Sockets.Find(other => other.Id == socket);
+        won = won with { Silence = Silence.OnConnected(now - request.StartedAt) };
         return won.Stop().With(new DialEffect.Deliver(socket));
     }
 

@@ -50,7 +50,8 @@ internal sealed class SegmentAllocator(
     }
 
     /// <summary>Starts to create a segment in the background.</summary>
-    public void Prepare(ulong number)
+    /// <param name="hasLeftover">Whether an earlier attempt may have left its unfinished file.</param>
+    public void Prepare(ulong number, bool hasLeftover = false)
     {
         var completion = new TaskCompletionSource<LogSegment>();
         lock (gate) (preparedNumber, preparedSegment, isNeededNow) = (number, completion.Task, false);
@@ -58,6 +59,7 @@ internal sealed class SegmentAllocator(
         {
             try
             {
+                if (hasLeftover) files.Delete(StorageFileNames.ForSegment(number) + StorageFileNames.UnfinishedSuffix);
                 completion.SetResult(CreateSegment(number));
             }
             catch (Exception exception)
@@ -130,7 +132,9 @@ internal sealed class SegmentAllocator(
     {
         lock (gate)
         {
-            if (preparedSegment.Exception?.InnerException is DiskFullException) Prepare(preparedNumber);
+            // The other program may have closed the file long ago.
+            var wasInUse = preparedSegment.Exception?.InnerException is { } failure && FileSharing.IsViolation(failure);
+            if (wasInUse || preparedSegment.Exception?.InnerException is DiskFullException) Prepare(preparedNumber, wasInUse);
             return preparedSegment;
         }
     }

@@ -21,7 +21,7 @@ internal sealed class SnapshotStore(
     private Option<SnapshotFile> savedFile;                 // the last complete one that the node took itself
     private Option<SnapshotFile> receivedFile;              // the last complete one from a leader
     private (Snapshot Snapshot, SnapshotWriter Writer)? incoming;
-    private DiskFullException? incomingError;               // why the snapshot that a leader sends was dropped
+    private IOException? incomingError;                     // why the snapshot that a leader sends was dropped
     private int extraFileCount;                             // files that are being saved or deleted
 
     /// <summary>The size of the current snapshot in bytes, and whether another snapshot takes space at the moment.</summary>
@@ -107,19 +107,22 @@ internal sealed class SnapshotStore(
     /// <summary>Appends a chunk of a snapshot that a leader sends.</summary>
     /// <exception cref="InvalidOperationException">The chunk does not follow the received part of the same snapshot.</exception>
     /// <returns>Null; or the error if the snapshot does not fit, for this chunk and all remaining ones.</returns>
-    public DiskFullException? WriteChunk(Effect.WriteSnapshotChunk chunk)
+    public IOException? WriteChunk(Effect.WriteSnapshotChunk chunk)
     {
         if (chunk.Offset == 0) incomingError = null;
         try
         {
             if (incomingError is null) AppendChunk(chunk);
         }
-        catch (DiskFullException full)
+        catch (IOException failure) when (DropsTransfer(failure))
         {
-            (incoming, incomingError) = (null, full);
+            (incoming, incomingError) = (null, failure);
         }
         return incomingError;
     }
+
+    /// <summary>Whether a failure ends only the snapshot that a leader sends, and not the storage.</summary>
+    public static bool DropsTransfer(Exception failure) => failure is DiskFullException || FileSharing.IsViolation(failure);
 
     private void AppendChunk(Effect.WriteSnapshotChunk chunk)
     {

@@ -80,6 +80,19 @@ public sealed class FileSharingTests
     }
 
     [Fact]
+    public void Next_segment_that_was_in_use_is_prepared_again_when_it_is_needed()
+    {
+        files.Sharing.Hold(StorageFileNames.ForSegment(2) + StorageFileNames.UnfinishedSuffix);
+        var driver = new StorageEngineDriver(files);
+        Assert.Equal(TimeSpan.FromSeconds(10), files.Sharing.Waited);
+        files.Sharing.ReleaseAll();
+
+        foreach (var operation in StorageScenario.Generate(seed: 51, operations: 60).Operations) driver.Execute(operation);
+
+        Assert.Null(driver.Engine.Failure);
+    }
+
+    [Fact]
     public void File_that_another_program_does_not_share_is_not_damaged()
     {
         using var engine = new StorageEngineDriver(files).Engine;

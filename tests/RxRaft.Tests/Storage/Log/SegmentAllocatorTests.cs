@@ -6,7 +6,7 @@ using static RxRaft.Tests.StorageTestData;
 namespace RxRaft.Tests;
 
 /// <summary>Segments are created before they are needed, and recycle the files of obsolete ones.</summary>
-public sealed class SegmentAllocatorTests
+public class SegmentAllocatorTests
 {
     /// <summary>The first obsolete segment, which is kept for reuse.</summary>
     private const string SpareFile = "log-0000000000000001" + StorageFileNames.UnfinishedSuffix;
@@ -209,4 +209,10 @@ public sealed class SegmentAllocatorTests
 
     private void AssertRecoversAllEntries(SimulatedFileSystem restarted, FileStorageOptions? options = null) =>
         Assert.Equal(entryCount, new StorageEngineDriver(restarted, options).RecoveredState.Log.LastIndex.Value);
+
+    /// <summary>The same tests under the rules of Windows for sharing files.</summary>
+    public sealed class WithScanner : SegmentAllocatorTests
+    {
+        public WithScanner() => files.HasScanner = true;
+    }
 }

@@ -6,7 +6,7 @@ using static RxRaft.Tests.StorageTestData;
 namespace RxRaft.Tests;
 
 /// <summary>Snapshots that the node takes itself. Several can be written at the same time.</summary>
-public sealed class SnapshotStoreTests
+public class SnapshotStoreTests
 {
     private static readonly LogPosition Entry5 = PositionOf(5);
 
@@ -75,4 +75,10 @@ public sealed class SnapshotStoreTests
 
     private static string Read(StorageEngine engine, Snapshot snapshot, long offset, int length) => Encoding.UTF8.GetString(
         engine.ReadSnapshot(snapshot, offset, length));
+
+    /// <summary>The same tests under the rules of Windows for sharing files.</summary>
+    public sealed class WithScanner : SnapshotStoreTests
+    {
+        public WithScanner() => files.HasScanner = true;
+    }
 }

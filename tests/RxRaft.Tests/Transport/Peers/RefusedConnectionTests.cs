@@ -74,6 +74,14 @@ public sealed class RefusedConnectionTests
         Assert.Equal([S2], reports);
     }
 
+    [Fact]
+    public void Repeated_request_to_connect_does_not_count_as_a_long_round_trip()
+    {
+        var accepted = new Links.SilentRefusal(RoundTrip: TimeSpan.FromMilliseconds(1_000), MonotonicTime.Zero);
+
+        Assert.Equal(TimeSpan.FromMilliseconds(3), accepted.OnConnected(TimeSpan.FromMilliseconds(1_003)).RoundTrip);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
