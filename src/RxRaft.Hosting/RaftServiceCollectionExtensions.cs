@@ -248,6 +248,7 @@ public static class RaftServiceCollectionExtensions
 
         services.AddMetrics();
         configureOptions(services.AddOptions<RaftOptions>().ValidateOnStart());
+        services.AddSingleton<IPostConfigureOptions<RaftOptions>, SingleNode>();
         services.TryAddSingleton(new HostName(Environment.MachineName));
         services.AddSingleton<IValidateOptions<RaftOptions>>(provider =>
             new RaftOptionsValidator(() => provider.GetRequiredService<HostName>().Name));

@@ -39,6 +39,11 @@ internal static partial class LogMessages
         + "and after a restart of all nodes the data is gone. Use this only for tests")]
     public static partial void InMemoryStorageUsed(this ILogger logger, NodeId node);
 
+    [LoggerMessage(45, LogLevel.Warning,
+        "Cluster, Id, Listen and Peers are not set, and the environment is Development. So this process is the only node of the cluster "
+        + "'{Cluster}', at {EndPoint}, with its data in {Storage}")]
+    public static partial void SingleNodeAssumed(this ILogger logger, ClusterId cluster, IPEndPoint endPoint, string storage);
+
     [LoggerMessage(44, LogLevel.Information,
         "{Node} writes to {Directory}, inside the content root. A default host watches all files there, which can cost a fifth of the "
         + "throughput: move the directory, or set the environment variable DOTNET_hostBuilder__reloadConfigOnChange=false")]

@@ -8,6 +8,8 @@ namespace RxRaft.Hosting;
 /// All options are validated when the host starts. Invalid values and unknown names are reported together, each with its name and value.
 /// The election timeouts, the heartbeat interval and the clock drift bound belong to the cluster: new values apply when all voters have
 /// been started with them.
+/// In the host's environment Development, the required options may all be missing, unless <see cref="Join"/> or <see cref="Tls"/> is set.
+/// The node is then a cluster of its own, at a free loopback port.
 /// </remarks>
 public class RaftOptions
 {
@@ -142,6 +144,9 @@ public class RaftOptions
 
     /// <summary>Limits for the health check.</summary>
     public RaftHealthOptions Health { get; set; } = new();
+
+    /// <summary>Whether <see cref="SingleNode"/> has described the cluster, because no option did.</summary>
+    internal bool IsSingleNodeAssumed { get; set; }
 
     /// <summary>Unknown names and ambiguous values in the configuration section.</summary>
     internal Seq<string> BindingProblems { get; set; } = [];

@@ -8,5 +8,9 @@ internal sealed class RaftOptionsValidator(Func<string> getHostName) : IValidate
     public ValidateOptionsResult Validate(string? name, RaftOptions options) =>
         ResolvedRaftOptions.Resolve(options, getHostName()).Match(
             _ => ValidateOptionsResult.Success,
-            problems => ValidateOptionsResult.Fail(problems.Map(problem => $"Raft: {problem}")));
+            problems => ValidateOptionsResult.Fail((problems + GetHints(options)).Map(problem => $"Raft: {problem}")));
+
+    private static Seq<string> GetHints(RaftOptions options) => SingleNode.MentionsCluster(options)
+        ? []
+        : Seq1("Only in the environment Development does a node start without these settings");
 }

@@ -81,7 +81,7 @@ public sealed class RaftOptionsValidatorTests
 
         foreach (var name in new[] { "Cluster", "Id", "Listen", "Peers", "Storage:MaxBatchBytes", "ClockDriftBound", "Listne" })
             Assert.Single(failure.Failures, problem => problem.StartsWith($"Raft: {name} ", StringComparison.Ordinal));
-        Assert.Equal(7, failure.Failures.Count());
+        Assert.Equal(8, failure.Failures.Count());      // seven problems, and the hint at Development
     }
 
     [Fact]
