@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+using RxRaft;
+
+namespace Service._1;
+
+/// <summary>Every node has a copy of the state. It must be immutable.</summary>
+public sealed record CounterState(ImmutableDictionary<string, long> Counts);
+
+/// <summary>A command. Its result is the new count.</summary>
+public sealed record Increment(string Name);
+
+public sealed class CounterStateMachine : JsonStateMachine<CounterState, Increment, long>
+{
+    public static readonly RaftQuery<CounterState, string, long> Count =
+        new("count", (state, name) => state.Counts.GetValueOrDefault(name));
+
+    public override CounterState InitialState => new(ImmutableDictionary<string, long>.Empty);
+
+    // Every node runs this and must get the same result: use no I/O, no random numbers, and only the clocks of the context.
+    public override (CounterState State, long Result) Apply(CounterState state, Increment command, ApplyContext context)
+    {
+        var count = state.Counts.GetValueOrDefault(command.Name) + 1;
+        return (new(state.Counts.SetItem(command.Name, count)), count);
+    }
+}

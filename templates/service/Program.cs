@@ -1,0 +1,25 @@
+using RxRaft;
+using Service._1;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new CounterStateMachine())
+    .ServeClients(CounterStateMachine.Count);       // other processes can use it, too
+builder.Services.AddHealthChecks().AddRaftReadiness();
+
+var app = builder.Build();
+app.UseRaftProblems();                              // answers 503 while the cluster has no quorum
+app.MapHealthChecks("/ready");
+
+app.MapPost("/counters/{name}", (string name, IRaftClient<CounterState, Increment, long> counters, CancellationToken aborted) =>
+    counters.ProposeAsync(new Increment(name), aborted));
+
+app.MapGet("/counters/{name}", (string name, IRaftClient<CounterState, Increment, long> counters, CancellationToken aborted) =>
+    counters.ReadAsync(CounterStateMachine.Count, name, aborted));
+
+if (app.Environment.IsDevelopment())                // in production, give these an authorization policy
+{
+    app.MapRaft();
+    app.MapRaftDashboard();
+}
+
+app.Run();
