@@ -6,7 +6,7 @@ namespace RxRaft.Documentation;
 /// <param name="Path">From the root, with slashes.</param>
 internal sealed record Page(string Path, string Text)
 {
-    private static readonly string Root = FindRoot(AppContext.BaseDirectory);
+    public static readonly string Root = FindRoot(AppContext.BaseDirectory);
 
     /// <summary>All pages, except what builds and tools leave behind.</summary>
     public static IReadOnlyList<Page> All { get; } = [.. ReadFiles("*.md")];

@@ -59,7 +59,7 @@ public sealed class PageTests
     {
         var packagePages = Page.All.Where(page => page.Path.EndsWith("/PACKAGE.md", StringComparison.Ordinal)).ToList();
 
-        Assert.Equal(11, packagePages.Count);
+        Assert.Equal(13, packagePages.Count);
         Assert.Equal([], packagePages.SelectMany(page => page.Links).Where(link => !link.StartsWith("https://", StringComparison.Ordinal)));
     }
 

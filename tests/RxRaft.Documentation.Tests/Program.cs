@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+using Examples;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RxRaft;
+using RxRaft.Hosting;
+
+// The application of WebApplicationFactoryExamples. Each of these settings alone would spoil a test.
+var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
+builder.Configuration.AddCommandLine(
+[
+    "Raft:IdFromHostName=true", "Raft:Listen=192.0.2.1:7000", "Raft:Peers:2=localhost:1", "Raft:Join=true", "Raft:LeaderPriority=0",
+    "Raft:DataDirectory=/dev/null/data", "Raft:Journal:Directory=/dev/null/journal", "Raft:Tls:CertificatePath=missing.pem",
+]);
+builder.Logging.ClearProviders();
+builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).AddPart(WebApplicationFactoryExamples.Tickets);
+builder.UseRaftEarlyStart();
+
+var app = builder.Build();
+app.MapRaft();
+app.MapPost("/deposits", (Deposit deposit, IRaftClient<ImmutableDictionary<string, long>, Deposit, long> bank) =>
+    bank.ProposeAsync(deposit));
+app.Run();
