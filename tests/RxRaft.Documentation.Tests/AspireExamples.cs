@@ -101,7 +101,7 @@ public sealed class AspireExamples
     {
         public class Bank : IProjectMetadata
         {
-            public string ProjectPath => Path.Combine(Page.Root, "templates", "service", "Service.1.csproj");
+            public string ProjectPath => Path.Combine(Page.Root, "samples", "RxRaft.Templates", "service", "Service.1.csproj");
         }
 
         public sealed class Shop : Bank;
