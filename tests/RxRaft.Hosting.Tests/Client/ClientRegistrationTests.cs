@@ -50,8 +50,15 @@ public sealed class ClientRegistrationTests
         Assert.Equal("test", TestOptions.CreateSection(Valid).Get<RemoteClientOptions>()!.Cluster);
 
     [Fact]
-    public void Binder_of_the_framework_does_not_drop_files_for_TLS_silently() => Assert.Throws<InvalidOperationException>(
-        () => TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]).Get<RemoteClientOptions>());
+    public void Binder_of_the_framework_does_not_drop_files_for_TLS_silently()
+    {
+        var section = TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]);
+
+        // The binder of .NET 10 throws. That of .NET 11 creates options without a certificate, which the client refuses.
+        var failure = Record.Exception(() => RemoteClient.Connect(section.Get<RemoteClientOptions>()!, ListStateMachine.Instance));
+
+        Assert.Contains("Tls", failure?.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Request_before_the_start_of_the_host_gets_the_remedy()

@@ -87,7 +87,7 @@ public sealed class TcpTransportTests
         server.Start();
         await using var node = TestTransport.Start(S1);
         node.Transport.AddPeer(S2, server.LocalEndpoint);
-        using var accepted = await server.AcceptTcpClientAsync();
+        using var accepted = await Task.Run(server.AcceptTcpClient);
         await accepted.GetStream().WriteAsync("SSH-2.0-OpenSSH\r\n"u8.ToArray());
 
         var failed = await node.WaitForEvent<TransportEvent.ConnectFailed>(failed => failed.Reason.IsSome);
