@@ -23,7 +23,10 @@ internal sealed class SimulatedLog(SimulatedCluster cluster, VirtualProcess proc
 
         var isOfHost = category == LogMessages.HostingCategory || category.StartsWith(HostCategory, StringComparison.Ordinal);
         var isFailure = level >= LogLevel.Error || eventId.Name == nameof(LogMessages.ObserverFailed);
-        if (isOfHost && isFailure && exception is not null) Fail($"{message}. {exception.Message}", exception);
+
+        // A host that is stopped while it waits for its settings logs that as an error.
+        var isCancelledStart = eventId.Name == "HostedServiceStartupFaulted" && exception is OperationCanceledException;
+        if (isOfHost && isFailure && !isCancelledStart && exception is not null) Fail($"{message}. {exception.Message}", exception);
         cluster.PublishEvent(new SimulationEvent.Logged(cluster.Now, process.Name, $"{level}", category, message, exception));
     }
 
