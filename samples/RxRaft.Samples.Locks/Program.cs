@@ -19,16 +19,14 @@ if (args is not [_, var name, var directory])
 
 var builder = Host.CreateApplicationBuilder();
 builder.Logging.SetMinimumLevel(LogLevel.Error);
-builder.Services.AddRxRaftLocks(options =>
+builder.Services.AddRaft(options =>
 {
     options.Cluster = "jobs";
-    options.Name = name;
+    options.Id = (ulong)(name[0] - 'a' + 1);
     options.DataDirectory = Path.Combine(directory, name);
-    options.AddVoter(1, "a", $"127.0.0.1:{port}");
-    options.AddVoter(2, "b", $"127.0.0.1:{port + 1}");
-    options.AddVoter(3, "c", $"127.0.0.1:{port + 2}");
-    options.Expiry = TimeSpan.FromSeconds(6);
-});
+    for (var id = 1; id <= 3; id++) options.Peers[$"{id}"] = $"127.0.0.1:{port + id - 1}";
+    options.Listen = options.Peers[$"{options.Id}"];
+}).AddLocks(new() { Lifetime = TimeSpan.FromSeconds(6) });
 builder.Services.AddHostedService(services => new Jobs(name, services.GetRequiredService<RaftLockProvider>(), new(directory)));
 
 var host = builder.Build();

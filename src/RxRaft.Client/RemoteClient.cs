@@ -177,6 +177,19 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// <summary>Ends all requests and observations, and closes the connections.</summary>
     public ValueTask DisposeAsync() => sender.DisposeAsync();
 
+    /// <summary>Makes one attempt of a stale read. Its task completes on the client's loop, so it does not need the thread pool.</summary>
+    internal Task<RequestOutcome<T>> TryReadStaleAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken)
+    {
+        var attempt = new AwaitedRequest<T>(request: default, TaskCreationOptions.None)
+        {
+            Deadline = sender.CreateDeadline(),
+            CancellationToken = cancellationToken,
+        };
+        sender.Send(new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, query.ResultSerializer).Result, attempt);
+        return attempt.Task;
+    }
+
     private static Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);

@@ -1,22 +1,28 @@
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using Medallion.Threading;
+using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>Acquires and releases the locks of one provider. Thread-safe.</summary>
-internal sealed class LockClient(
-    LockConnection connection, TimeSpan expiry, double clockDriftBound, IScheduler scheduler, LockMetrics metrics) : IDisposable
+internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, IScheduler scheduler, LockMetrics metrics) : IDisposable
 {
     /// <summary>The longest time for which a cancelled attempt waits until it has left the queue.</summary>
     private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly LeaseKeeper keeper = new(connection, expiry, clockDriftBound, scheduler, metrics);
+    private static readonly TimeSpan InactivePause = TimeSpan.FromMilliseconds(200);
+
+    private readonly GrantObserver grants = new(connection.Grants, scheduler);
+    private readonly IStopwatch clock = scheduler.StartStopwatch();
     private readonly CancellationTokenSource disposed = new();
-    private readonly SharedTimeout releaseTimeout = new(expiry, scheduler);
+    private readonly SharedTimeout releaseTimeout = new(keeper.Lifetime, scheduler);
 
     /// <summary>False in virtual time, which stands still while a thread waits.</summary>
     public bool CanBlock => scheduler is LocalScheduler;
+
+    /// <summary>Asynchronous, except in virtual time, where all must run on the thread of the scheduler.</summary>
+    private TaskCreationOptions Continuations => CanBlock ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
 
     public T Wait<T>(Func<ValueTask<T>> attempt) => CanBlock
         ? attempt().AsTask().GetAwaiter().GetResult()
@@ -36,29 +42,24 @@ internal sealed class LockClient(
             ?? throw new TimeoutException($"The {target.GetQueueName()} was not free within {timeout}");
     }
 
-    public void EndIfOverdue(Lease lease) => keeper.EndIfOverdue(lease);
-
-    /// <inheritdoc cref="LeaseKeeper.CheckIdentity"/>
-    public void CheckIdentity(ulong identity) => keeper.CheckIdentity(identity);
-
     /// <summary>Waits only for the first try. Never fails: the lock is no longer renewed, so it expires if no release arrives.</summary>
-    public async Task ReleaseAsync(Lease lease)
+    public async Task ReleaseAsync(LeaseHandle lease)
     {
         metrics.AddHeld(-1);
-        keeper.Remove(lease);
+        lease.Dispose();
         var command = CreateRelease(lease);
         var timeout = releaseTimeout.GetToken();
         var firstTry = connection.Propose(command, timeout);
         await ((Task)firstTry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (firstTry.IsCompletedSuccessfully) keeper.OnReleased(await firstTry.ConfigureAwait(false));
+        if (firstTry.IsCompletedSuccessfully) grants.OnReleased(await firstTry.ConfigureAwait(false));
         else if (disposed.IsCancellationRequested) await WithdrawAsync(lease).ConfigureAwait(false);    // the connection may still be open
         else _ = RepeatReleaseAsync(command, firstTry, timeout);
     }
 
     public void Dispose()
     {
-        keeper.Dispose();
         disposed.Cancel();
+        keeper.Dispose();
         releaseTimeout.Dispose();
     }
 
@@ -70,16 +71,16 @@ internal sealed class LockClient(
 
     private async Task<RaftLockHandle?> MeasureAttemptAsync(LockTarget target, TimeSpan? limit, CancellationToken cancellationToken)
     {
-        var (start, outcome) = (keeper.Now, "failed");
+        var (start, outcome) = (clock.Elapsed, "failed");
         metrics.RecordAttemptStarted();
         try
         {
-            var lease = await RepeatRequestAsync(target, start + limit, cancellationToken).ConfigureAwait(false);
-            outcome = lease is null ? "timed_out" : "acquired";
-            if (lease is null) return null;
+            var request = await RepeatRequestAsync(target, start + limit, cancellationToken).ConfigureAwait(false);
+            outcome = request is null ? "timed_out" : "acquired";
+            if (request is null) return null;
 
             metrics.AddHeld(1);
-            return new(this, lease);
+            return new(this, request.Lease, request.Token);
         }
         catch (OperationCanceledException)
         {
@@ -88,12 +89,12 @@ internal sealed class LockClient(
         }
         finally
         {
-            metrics.RecordAttemptEnded(keeper.Now - start, outcome);
+            metrics.RecordAttemptEnded(clock.Elapsed - start, outcome);
         }
     }
 
-    /// <summary>Sends a new request, while there is time, if the group has not answered or has ended the place in the queue.</summary>
-    private async Task<Lease?> RepeatRequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
+    /// <summary>Sends a new request, while there is time, if the cluster has not answered or has ended the place in the queue.</summary>
+    private async Task<LocalRequest?> RepeatRequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, disposed.Token);
         do
@@ -101,11 +102,16 @@ internal sealed class LockClient(
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await RequestAsync(target, deadline, stop.Token).ConfigureAwait(false) is { } lease) return lease;
+                if (await RequestAsync(target, deadline, stop.Token).ConfigureAwait(false) is { } request) return request;
             }
             catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Unknown && HasTime(deadline))
             {
                 // The client has already tried for its RequestTimeout, so this needs no pause.
+            }
+            catch (RaftRequestException failure)
+                when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.PartNotActive, _) && HasTime(deadline - InactivePause))
+            {
+                await WaitAsync(new(Continuations), clock.Elapsed + InactivePause, stop.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -119,14 +125,17 @@ internal sealed class LockClient(
         return null;
     }
 
-    private bool HasTime(TimeSpan? deadline) => deadline is null || keeper.Now < deadline;
+    private bool HasTime(TimeSpan? deadline) => deadline is null || clock.Elapsed < deadline;
 
-    private async Task<Lease?> RequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
+    private async Task<LocalRequest?> RequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
     {
-        var (lease, sent, needsRelease) = (keeper.Add(target), keeper.Now, true);
+        ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RaftLockProvider));
+        var request = new LocalRequest(keeper, Continuations, (token, reason) => metrics.RecordLost(target.Name, token, reason, CanBlock));
+        var (lease, needsRelease) = (request.Lease, true);
+        using var expectation = grants.Expect(lease);
         try
         {
-            var command = new LockCommand.Acquire(new(connection.Client, lease.Number), target, expiry, Waits: HasTime(deadline))
+            var command = new LockCommand.Acquire(lease.Id, target, keeper.Lifetime, Waits: HasTime(deadline))
             {
                 SeenToken = keeper.SeenToken,
             };
@@ -134,20 +143,22 @@ internal sealed class LockClient(
             if (result is not (LockResult.Granted or LockResult.Queued))
             {
                 needsRelease = false;
-                keeper.Remove(lease);
+                lease.Dispose();
                 return result is LockResult.Rejected(var reason)
                     ? throw new InvalidOperationException($"The {target.GetQueueName()} cannot be acquired. {reason}")
                     : null;
             }
 
-            keeper.Confirm(lease, sent, (result as LockResult.Granted)?.Token ?? 0);
+            lease.Confirm();
+            if (result is LockResult.Granted granted) lease.Hold(granted.Token);
+            using var observation = result is LockResult.Queued ? grants.Observe() : null;
 
             // The answer was so late that little is left of the lease.
-            if (result is LockResult.Granted && !lease.WaitEnded.Task.IsCompleted)
-                await keeper.RenewAsync(lease, cancellationToken).ConfigureAwait(false);
+            if (result is LockResult.Granted && !request.WaitEnded.Task.IsCompleted)
+                await lease.RenewAsync(cancellationToken).ConfigureAwait(false);
 
-            needsRelease = !await WaitAsync(lease, deadline, cancellationToken).ConfigureAwait(false);
-            return needsRelease ? null : lease;
+            needsRelease = !await WaitAsync(request.WaitEnded, deadline, cancellationToken).ConfigureAwait(false);
+            return needsRelease ? null : request;
         }
         finally
         {
@@ -155,19 +166,19 @@ internal sealed class LockClient(
         }
     }
 
-    private async Task<bool> WaitAsync(Lease lease, TimeSpan? deadline, CancellationToken cancellationToken)
+    private async Task<bool> WaitAsync(TaskCompletionSource<bool> ended, TimeSpan? deadline, CancellationToken cancellationToken)
     {
-        if (lease.WaitEnded.Task.IsCompleted) return await lease.WaitEnded.Task.ConfigureAwait(false);
+        if (ended.Task.IsCompleted) return await ended.Task.ConfigureAwait(false);
 
-        using (deadline is { } end ? scheduler.Schedule(end - keeper.Now, EndWait) : Disposable.Empty)
+        using (deadline is { } end ? scheduler.Schedule(end - clock.Elapsed, EndWait) : Disposable.Empty)
         using (cancellationToken.Register(EndWait))
-            return await lease.WaitEnded.Task.ConfigureAwait(false);
+            return await ended.Task.ConfigureAwait(false);
 
-        void EndWait() => lease.WaitEnded.TrySetResult(false);
+        void EndWait() => ended.TrySetResult(false);
     }
 
-    private LockCommand.Release CreateRelease(Lease lease) =>
-        new(new(connection.Client, lease.Number), expiry) { SeenToken = keeper.SeenToken };
+    private LockCommand.Release CreateRelease(LeaseHandle lease) =>
+        new(lease.Id, keeper.Lifetime) { SeenToken = keeper.SeenToken };
 
     private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken timeout)
     {
@@ -179,11 +190,11 @@ internal sealed class LockClient(
     }
 
     /// <summary>Ends the request of an attempt that has not got its lock, or of a disposed provider. Never fails.</summary>
-    /// <remarks>It tries only once: in a long outage each attempt makes many requests, whose releases would fill the group.</remarks>
-    private async Task WithdrawAsync(Lease lease)
+    /// <remarks>It tries only once: in a long outage each attempt makes many requests, whose releases would fill the cluster.</remarks>
+    private async Task WithdrawAsync(LeaseHandle lease)
     {
-        keeper.Remove(lease);
-        var waitEnded = new TaskCompletionSource(keeper.Continuations);
+        lease.Dispose();
+        var waitEnded = new TaskCompletionSource(Continuations);
         using (scheduler.Schedule(WithdrawalTimeout, () => waitEnded.TrySetResult()))
         using (disposed.Token.Register(() => waitEnded.TrySetResult()))
             await Task.WhenAny(TryReleaseAsync(), waitEnded.Task).ConfigureAwait(false);
@@ -191,10 +202,15 @@ internal sealed class LockClient(
         async Task TryReleaseAsync()
         {
             var timeout = new CancellationTokenSource();
-            using var timer = scheduler.Schedule(expiry, timeout.Cancel);
+            using var timer = scheduler.Schedule(keeper.Lifetime, timeout.Cancel);
             var release = connection.Propose(CreateRelease(lease), timeout.Token);
             await ((Task)release).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (release.IsCompletedSuccessfully) keeper.OnReleased(await release.ConfigureAwait(false));
+            if (release.IsCompletedSuccessfully) grants.OnReleased(await release.ConfigureAwait(false));
         }
     }
 }
+
+/// <summary>The connection of one provider to the cluster.</summary>
+/// <param name="Propose">Applies a command at most once.</param>
+/// <param name="Grants">The values of <see cref="LockStateMachine.Grants"/> for this provider.</param>
+internal sealed record LockConnection(Func<LockCommand, CancellationToken, Task<LockResult>> Propose, IObservable<Grant[]> Grants);

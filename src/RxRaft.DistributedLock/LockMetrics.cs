@@ -11,10 +11,10 @@ internal sealed partial class LockMetrics
     private volatile RaftNode<LockTable, LockCommand, LockResult>? voter;
     private long held, waiting, lost, expired;
 
-    public LockMetrics(string cluster, IMeterFactory? meterFactory, ILoggerFactory loggerFactory)
+    public LockMetrics(IMeterFactory? meterFactory, ILoggerFactory loggerFactory)
     {
         logger = loggerFactory.CreateLogger("RxRaft.DistributedLock");
-        if (meterFactory?.Create(new("RxRaft") { Tags = [new("rxraft.cluster.name", cluster)] }) is not { } meter) return;
+        if (meterFactory?.Create("RxRaft") is not { } meter) return;
 
         acquireDuration = meter.CreateHistogram<double>(
             "rxraft.lock.acquire.duration", "s", "Time of attempts to acquire a lock, by outcome", tags: null,
@@ -23,7 +23,7 @@ internal sealed partial class LockMetrics
         meter.CreateObservableUpDownCounter("rxraft.lock.waiting", () => Volatile.Read(ref waiting), "{call}", "Attempts in progress");
         meter.CreateObservableCounter("rxraft.lock.lost", () => Volatile.Read(ref lost), "{handle}", "Handles that have lost their lock");
         meter.CreateObservableCounter(
-            "rxraft.lock.expired", CountExpired, "{request}", "Holders and waiters of the group that have expired");
+            "rxraft.lock.expired", CountExpired, "{request}", "Holders and waiters of the cluster that have expired");
     }
 
     public void RecordAttemptStarted() => Interlocked.Increment(ref waiting);
@@ -46,13 +46,13 @@ internal sealed partial class LockMetrics
     /// <summary>Counts the expired requests by the state of a voter, until that stops.</summary>
     public void Watch(RaftNode<LockTable, LockCommand, LockResult> node) => voter = node;
 
-    public void RecordLost(Lease lease, string reason, bool isRealTime)
+    public void RecordLost(string name, long token, string reason, bool isRealTime)
     {
         Interlocked.Increment(ref lost);
 
         // A logger may block, and the caller has to report the loss of other locks in time.
-        if (isRealTime) ThreadPool.QueueUserWorkItem(_ => TryLogLost(lease, reason));
-        else TryLogLost(lease, reason);
+        if (isRealTime) ThreadPool.QueueUserWorkItem(_ => TryLogLost(name, token, reason));
+        else TryLogLost(name, token, reason);
     }
 
     private long CountExpired()
@@ -69,11 +69,11 @@ internal sealed partial class LockMetrics
         return Volatile.Read(ref expired);
     }
 
-    private void TryLogLost(Lease lease, string reason)
+    private void TryLogLost(string name, long token, string reason)
     {
         try
         {
-            LogLost(logger, lease.Target.Name, lease.Token, reason);
+            LogLost(logger, name, token, reason);
         }
         catch (Exception)
         {

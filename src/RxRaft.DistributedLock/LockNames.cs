@@ -5,7 +5,7 @@ using System.Text;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>Maps any text to a name that the group can store. All processes must agree, so this must never change.</summary>
+/// <summary>Maps any text to a name that the cluster can store. All processes must agree, so this must never change.</summary>
 internal static class LockNames
 {
     private const string HashMark = "#sha256:";

@@ -16,10 +16,10 @@ public abstract class RaftLockBase
     /// <param name="timeout">How long to wait in the queue. By default not at all; <see cref="Timeout.InfiniteTimeSpan"/> for ever.</param>
     /// <param name="cancellationToken">Ends the wait with an <see cref="OperationCanceledException"/>. Nothing stays held.</param>
     /// <exception cref="RaftRequestException">
-    /// The group has not answered within the timeout. Each request has its whole <c>RequestTimeout</c>, so this can take longer.
+    /// The cluster has not answered within the timeout. Each request has its whole <c>RequestTimeout</c>, so this can take longer.
     /// </exception>
     /// <exception cref="InvalidOperationException">
-    /// The group is full, its fencing tokens have gone back, or a semaphore is in use with another count. The message says what to do.
+    /// The cluster is full, its fencing tokens have gone back, or a semaphore is in use with another count. The message says what to do.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The provider was disposed.</exception>
     public RaftLockHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
@@ -30,7 +30,7 @@ public abstract class RaftLockBase
         client.TryAcquireAsync(target, timeout, cancellationToken);
 
     /// <summary>Acquires the lock or a ticket, or fails if it is not free in time.</summary>
-    /// <param name="timeout">How long to wait. By default for ever, also for a group that has no quorum.</param>
+    /// <param name="timeout">How long to wait. By default for ever, also for a cluster that has no quorum.</param>
     /// <param name="cancellationToken">Ends the wait with an <see cref="OperationCanceledException"/>. Nothing stays held.</param>
     /// <exception cref="TimeoutException">It was not free in time.</exception>
     /// <inheritdoc cref="TryAcquire" path="/exception"/>

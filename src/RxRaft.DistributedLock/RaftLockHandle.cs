@@ -1,4 +1,5 @@
 using Medallion.Threading;
+using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
@@ -7,24 +8,25 @@ namespace RxRaft.DistributedLock;
 public sealed class RaftLockHandle : IDistributedSynchronizationHandle
 {
     private readonly LockClient client;
-    private readonly Lease lease;
+    private readonly LeaseHandle lease;
     private int isDisposed;
 
-    internal RaftLockHandle(LockClient client, Lease lease) => (this.client, this.lease, FencingToken) = (client, lease, lease.Token);
+    internal RaftLockHandle(LockClient client, LeaseHandle lease, long token) =>
+        (this.client, this.lease, FencingToken) = (client, lease, token);
 
     /// <summary>Lets the lock expire.</summary>
-    ~RaftLockHandle() => lease.IsAbandoned = true;
+    ~RaftLockHandle() => lease.Abandon();
 
     /// <summary>A number above those of all earlier holders. Store it in 64 bits.</summary>
     /// <remarks>
     /// A process can be paused between a check of <see cref="HandleLostToken"/> and a write. So send this token with each write, and let
     /// the store reject it if it has seen a higher one. Readers and holders of a semaphore each have their own token.
     /// After all voters have lost data, tokens continue from the date: see <see cref="ProtocolSettings.MinTerm"/>. If a wrong clock takes
-    /// them back, the group grants nothing from the moment at which a process that has seen a higher token sends a request.
+    /// them back, the cluster grants nothing from the moment at which a process that has seen a higher token sends a request.
     /// </remarks>
     public long FencingToken { get; }
 
-    /// <summary>Cancelled if the lock is lost, before the group can give it to another holder.</summary>
+    /// <summary>Cancelled if the lock is lost, before the cluster can give it to another holder.</summary>
     /// <exception cref="ObjectDisposedException">The handle was disposed.</exception>
     /// <remarks>
     /// This holds while clock rates differ at most by the drift bound. After a pause of the process, a timer cancels the token at once;
@@ -36,8 +38,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
         get
         {
             ObjectDisposedException.ThrowIf(Volatile.Read(ref isDisposed) != 0, this);
-            client.EndIfOverdue(lease);
-            return lease.Lost.Token;
+            return lease.Lost;
         }
     }
 
@@ -49,8 +50,8 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
         if (client.CanBlock) release.GetAwaiter().GetResult();
     }
 
-    /// <summary>Releases the lock, and waits for the group at most for the expiry. Never fails; further calls do nothing.</summary>
-    /// <remarks>If the group is out of reach, the release is repeated until the lock expires or the provider is disposed.</remarks>
+    /// <summary>Releases the lock, and waits for the cluster at most for the lifetime. Never fails; further calls do nothing.</summary>
+    /// <remarks>If the cluster is out of reach, the release is repeated until the lock expires or the provider is disposed.</remarks>
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

@@ -3,11 +3,12 @@ using System.Reactive.Linq;
 using Medallion.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
 using RxRaft.Client;
+using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>Creates the locks, reader-writer locks and semaphores of a Raft group. It is thread-safe: use one for the process.</summary>
-/// <remarks>In a host, inject it after <c>AddRxRaftLocks</c>. Any text is a name. Names are compared ordinally.</remarks>
+/// <summary>Creates the locks, reader-writer locks and semaphores of a cluster. It is thread-safe: use one for the process.</summary>
+/// <remarks>In a host, inject it after <c>AddLocks</c>. Any text is a name. Names are compared ordinally.</remarks>
 public sealed class RaftLockProvider
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider, IDisposable, IAsyncDisposable
 {
@@ -17,31 +18,23 @@ public sealed class RaftLockProvider
     internal RaftLockProvider(LockClient client, Func<ValueTask> disposeResources) =>
         (this.client, this.disposeResources) = (client, disposeResources);
 
-    /// <summary>Creates a provider without a host, in a process that is no voter. It connects in the background.</summary>
-    /// <param name="options">The group, whose voters have called <c>AddRxRaftLocks</c>.</param>
-    /// <param name="expiry">See <see cref="RaftLockOptions.Expiry"/>. Default: 10 s.</param>
-    /// <param name="clockDriftBound">See <see cref="ProtocolSettings.ClockDriftBound"/>, which has the default. From 0.01 to 0.5.</param>
+    /// <summary>Creates a provider without a host, in a process that has no node. It connects in the background.</summary>
+    /// <param name="options">The cluster, whose nodes have called <c>AddLocks</c>.</param>
+    /// <param name="leases">For the locks of this provider; null for the defaults.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
-    public static RaftLockProvider Connect(RemoteClientOptions options, TimeSpan? expiry = null, double? clockDriftBound = null)
+    public static RaftLockProvider Connect(RemoteClientOptions options, LeaseOptions? leases = null)
     {
-        var lockOptions = new RaftLockOptions
-        {
-            Expiry = expiry ?? RaftLockOptions.DefaultExpiry,
-            Settings = ProtocolSettings.Default with { ClockDriftBound = clockDriftBound ?? ProtocolSettings.Default.ClockDriftBound },
-        };
-        if (lockOptions.FindProblems().FirstOrDefault() is { } problem) throw new ArgumentException(problem);
-
-        var remote = RemoteClient.Connect(options, LockStateMachine.Instance);
-        var metrics = new LockMetrics(options.Cluster, meterFactory: null, NullLoggerFactory.Instance);
+        var remote = RemoteClient.ConnectToPart(options, LockStateMachine.Part);
         var timers = new LeaseScheduler("RxRaft locks");
-        return Create(remote, lockOptions, metrics, Guid.NewGuid(), timers, () =>
+        var keeper = LeaseKeeper.Create(remote, LockStateMachine.Instance, leases ?? new(), timers);
+        return Create(remote, keeper, new(meterFactory: null, NullLoggerFactory.Instance), timers, () =>
         {
             timers.Dispose();
             return remote.DisposeAsync();
         });
     }
 
-    /// <summary>Creates a lock. That costs nothing: the group knows a lock only while it has holders or waiters.</summary>
+    /// <summary>Creates a lock. That costs nothing: the cluster knows a lock only while it has holders or waiters.</summary>
     /// <exception cref="ArgumentNullException">The name is null.</exception>
     public RaftLock CreateLock(string name) => new(client, name, LockMode.Exclusive);
 
@@ -75,13 +68,10 @@ public sealed class RaftLockProvider
     IDistributedSemaphore IDistributedSemaphoreProvider.CreateSemaphore(string name, int maxCount) => CreateSemaphore(name, maxCount);
 
     internal static RaftLockProvider Create(
-        RemoteClient<LockTable, LockCommand, LockResult> remote, RaftLockOptions options, LockMetrics metrics, Guid id, IScheduler timers,
+        IRaftClient<LockTable, LockCommand, LockResult> cluster, LeaseKeeper keeper, LockMetrics metrics, IScheduler timers,
         Func<ValueTask> disposeResources)
     {
-        var grants = remote.Observe(LockStateMachine.Grants, id).Select(value => value.Result);
-        var connection = new LockConnection(id, remote.ProposeAsync, grants);
-        var client = new LockClient(connection, options.Expiry, options.Settings.ClockDriftBound, timers, metrics);
-        remote.CheckClusterIdentity = client.CheckIdentity;
-        return new(client, disposeResources);
+        var grants = cluster.Observe(LockStateMachine.Grants, keeper.Holder).Select(value => value.Result);
+        return new(new(new(cluster.ProposeAsync, grants), keeper, timers, metrics), disposeResources);
     }
 }

@@ -27,6 +27,6 @@ internal static class RealSocketGuard
         if ((registering ?? (CodeOrigin.Current as CodeOrigin.OfProcess)?.Process) is not { } process) return;
 
         throw new NotSupportedException($"{process.Name} is simulated, but a client or a transport that it makes by hand would open real "
-            + "sockets: instead of Connect or Start, use AddRaftClient, AddRxRaftLocks or AddRaft, and inject what they add");
+            + "sockets: instead of Connect or Start, use AddRaftClient or AddRaft, and inject what they add");
     }
 }

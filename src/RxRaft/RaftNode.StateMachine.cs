@@ -277,6 +277,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         return StateMachine is NoStateMachine ? null : writer => StateMachine.StateSerializer.Serialize(state, writer);
     }
 
+    /// <summary>Proposes a command without metrics and traces, because those would need the thread pool for its result.</summary>
+    internal Task<TResult> ProposeUnmeasuredAsync(TCommand command, CancellationToken cancellationToken) =>
+        client.Propose(command, null, cancellationToken);
+
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
     {

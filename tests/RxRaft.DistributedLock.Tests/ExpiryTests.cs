@@ -1,4 +1,5 @@
 using System.Linq;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
 
 namespace RxRaft.DistributedLock;
@@ -9,11 +10,12 @@ public sealed class ExpiryTests
     [Fact]
     public void Next_leader_frees_a_lock_that_expires_after_the_first_was_killed()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services.AddRxRaftLocks(_ => { }));
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1)
+            .WithServices((_, services) => services.AddRaft(_ => { }).AddLocks());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
         var leader = cluster.Leader.Single();
-        var follower = cluster.GetNode<LockTable, LockCommand, LockResult>(cluster.Nodes.First(node => node != leader));
+        var follower = cluster[cluster.Nodes.First(node => node != leader)].GetPart(LockStateMachine.Part);
 
         _ = follower.ProposeAsync(
             new LockCommand.Acquire(new(Guid.Empty, 1), new("report", LockMode.Exclusive), TimeSpan.FromSeconds(10), Waits: false));

@@ -159,20 +159,18 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public void Holder_loses_its_lock_when_another_group_answers_even_if_that_has_its_request()
+    public void Holders_and_waiters_write_no_commands_after_their_first_renewal()
     {
         using var group = new SimulatedLocks();
-        var process = group.AddProcess();
-        process.Client.CheckIdentity(1);
-        var (holder, waiter) = (group.Await(process.Acquire()), process.Acquire());
-        group.RunFor(Seconds(1));
-        process.Client.CheckIdentity(1);
-        Assert.False(holder.HandleLostToken.IsCancellationRequested);
+        var handle = group.Await(group.AddProcess().Acquire());
+        group.AddProcess().Acquire();
+        group.RunFor(Expiry * 1.1);
+        var idle = group.Latest.State;
 
-        process.Client.CheckIdentity(2);
+        group.RunFor(Expiry * 2);
 
-        Assert.True(holder.HandleLostToken.IsCancellationRequested);
-        Assert.True(group.Await(waiter, Expiry.TotalSeconds + 1).FencingToken > holder.FencingToken);
+        Assert.Same(idle, group.Latest.State);
+        Assert.False(handle.HandleLostToken.IsCancellationRequested);
     }
 
     [Fact]

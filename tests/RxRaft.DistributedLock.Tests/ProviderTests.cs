@@ -220,9 +220,11 @@ public sealed class ProviderTests
     {
         var timers = new LeaseScheduler("test");
         var granted = Task.FromResult<LockResult>(new LockResult.Granted(1));
-        var connection = new LockConnection(Guid.Empty, (_, _) => granted, Observable.Never<Grant[]>());
-        var metrics = new LockMetrics("test", meterFactory: null, NullLoggerFactory.Instance);
-        return new(new(connection, TimeSpan.FromDays(1), clockDriftBound: 0.05, timers, metrics), () =>
+        var connection = new LockConnection((_, _) => granted, Observable.Never<Grant[]>());
+        var renewals = LeaseConnection.Create((_, _) => Task.FromResult<long[]>([]), connection.Propose, LockStateMachine.Instance, timers);
+        var keeper = new LeaseKeeper(renewals, Guid.Empty, new() { Lifetime = TimeSpan.FromHours(1) }, renewalsPerLifetime: 3, timers);
+        var metrics = new LockMetrics(meterFactory: null, NullLoggerFactory.Instance);
+        return new(new(connection, keeper, timers, metrics), () =>
         {
             timers.Dispose();
             return default;

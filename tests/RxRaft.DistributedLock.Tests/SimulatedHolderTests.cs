@@ -104,32 +104,44 @@ public sealed class SimulatedHolderTests
             cluster.Crash(holder);
             cluster.Restart(holder);
             var next = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
-            var table = cluster.GetNode<LockTable, LockCommand, LockResult>(cluster.Leader.Single()).ReadStale().State;
+            var table = cluster[cluster.Leader.Single()].GetPart(LockStateMachine.Part).ReadStale().State;
             return [.. lines, $"{first.FencingToken} {next.FencingToken} {table.Requests.Keys.Single()}"];
         }
     }
 
     [Fact]
-    public void Client_of_the_locks_needs_nodes_that_are_their_voters()
+    public void Attempt_waits_until_all_nodes_have_the_locks_or_says_that_they_lack_them()
     {
-        using var cluster = Start(services => services.AddRaft(_ => { }));
+        var isUpgraded = false;
+        using var cluster = Start(services => _ = isUpgraded ? services.AddRaft(_ => { }).AddLocks() : services.AddRaft(_ => { }));
+        cluster.RunFor(Seconds(3));
+        isUpgraded = true;
+        Restart(cluster.Nodes[0]);
+        var patient = cluster.Invoke(cluster.Nodes[0], AcquireAsync);
+        var brief = cluster.Invoke(cluster.Nodes[0], services => GetLock(services).TryAcquireAsync().AsTask());
 
-        Assert.Contains("not its voters", Assert.Throws<InvalidOperationException>(() => cluster.AddClient("w1", Register)).Message);
+        Assert.Contains("'locks'", Assert.Throws<RaftRequestException>(() => Complete(cluster, brief)).Message);
+        foreach (var node in cluster.Nodes.Skip(1)) Restart(node);
+
+        Complete(cluster, patient);
+
+        void Restart(NodeId node)
+        {
+            cluster.Kill(node);
+            cluster.Restart(node);
+            cluster.RunFor(Seconds(3));
+        }
     }
 
     private static SimulatedCluster Start(Action<IServiceCollection>? register = null)
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => (register ?? Register)(services));
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => (register ?? AddNode)(services));
         return new SimulatedCluster(options, new TestScheduler()).Start();
     }
 
-    private static void Register(IServiceCollection services) => services.AddRxRaftLocks(options =>
-    {
-        options.Cluster = "shop-locks";
-        options.Name = "web-1";
-        options.Tls = new() { CertificatePath = "no.pem" };
-        options.AddVoter(1, "web-1", "web-1.example:7000");
-    });
+    private static void Register(IServiceCollection services) => services.AddRaftClient(_ => { }).AddLocks();
+
+    private static void AddNode(IServiceCollection services) => services.AddRaft(_ => { }).AddLocks();
 
     private static RaftLock GetLock(IServiceProvider services) => services.GetRequiredService<RaftLockProvider>().CreateLock("invoices");
 

@@ -81,7 +81,7 @@ public sealed class StarvationTests
     public async Task Holder_without_a_thread_pool_learns_that_its_lock_is_lost()
     {
         using var hosts = CreateHosts(voters: 1);
-        hosts.Settings["Expiry"] = "00:00:01";
+        hosts.Lifetime = TimeSpan.FromSeconds(1);
         using var holder = StartHolder(hosts, "client");
         using var voter = await Start(hosts, "voter-1");
         Assert.Equal("held", await holder.ReadLineAsync());
@@ -93,7 +93,7 @@ public sealed class StarvationTests
 
     private static LockHosts CreateHosts(int voters)
     {
-        var hosts = new LockHosts(voters) { Settings = { ["Expiry"] = "00:00:10", ["MinElectionTimeout"] = "00:00:00.300" } };
+        var hosts = new LockHosts(voters) { Lifetime = TimeSpan.FromSeconds(10), Settings = { ["MinElectionTimeout"] = "00:00:00.300" } };
         hosts.UseTls();
         return hosts;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Linq;
 
 namespace RxRaft.DistributedLock;
@@ -8,6 +9,7 @@ public sealed class StateMachineTests
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(1);
     private static readonly LockStateMachine Machine = LockStateMachine.Instance;
+    private static readonly LockCommand Expire = Machine.Wrap(new LeaseCommand.Expire());
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
 
@@ -27,15 +29,23 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Held_locks_survive_a_restore()
+    public void Held_locks_survive_a_restore_for_one_lifetime_but_are_not_renewed()
     {
-        var (random, table) = (new SeededRandom(1), LockTable.Empty);
-        for (var number = 1; !table.Requests.Values.Any(request => request.Token > 0); number++)
-            table = new CountedTime().Apply(table, Generate(random, number, table), default).State;
+        var table = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
 
-        var restored = ((IStateMachine<LockTable, LockCommand, LockResult>)Machine).ApplyRestore(table, isCopy: false, default);
+        var restored = Machine.ApplyRestore(table, isCopy: false, new() { ElapsedTime = Expiry / 2 });
 
-        Assert.Equal(table, restored, SimulatedLocks.TableComparer);
+        Assert.Equal([1, 2], GetMissing(restored, Renew(Guid.Empty, [new(1, 1), new(2, 0)])));
+        Assert.Equal(table.Requests, Machine.Apply(restored, Expire, new() { ElapsedTime = 1.49 * Expiry }).State.Requests);
+        Assert.Empty(Machine.Apply(restored, Expire, new() { ElapsedTime = 1.5 * Expiry }).State.Requests);
+    }
+
+    [Fact]
+    public void Operators_see_each_holder_with_the_number_of_its_waiters()
+    {
+        var holders = Assert.Single(LockStateMachine.Part.Describe(Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"))));
+
+        Assert.Equal(["a", "Exclusive", $"{Guid.Empty}", "1", "1"], Assert.Single(holders.Rows));
     }
 
     [Fact]
@@ -54,13 +64,13 @@ public sealed class StateMachineTests
             Assert.Equal((command, result), (Copy(Machine.CommandSerializer, command), Copy(Machine.ResultSerializer, result)));
             Assert.Equal(expected.State, table, SimulatedLocks.TableComparer);
             Assert.Equal(
-                table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Client == GetClient(1))
+                table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Holder == GetClient(1))
                     .Select(request => new Grant(request.Key.Number, request.Token)),
                 table.GetGrants(GetClient(1)));
             kinds.Add(result.GetType().Name);
         }
 
-        Assert.Equal(7, kinds.Count);
+        Assert.Equal(6, kinds.Count);
     }
 
     [Fact]
@@ -81,7 +91,7 @@ public sealed class StateMachineTests
     {
         var backup = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
         var release = new LockCommand.Release(new(Guid.Empty, 1), Expiry);
-        var renew = new LockCommand.Renew(Guid.Empty, new(Apply(backup, release).GetGrants(Guid.Empty)));
+        var renew = Renew(Guid.Empty, Apply(backup, release).GetGrants(Guid.Empty));
         var restored = new ApplyContext { Term = new(7) };
 
         Assert.Empty(GetMissing(Apply(backup, release), renew));
@@ -93,10 +103,10 @@ public sealed class StateMachineTests
     public void Token_above_the_counter_ends_all_grants_and_renewals_until_the_term_has_passed_it()
     {
         var table = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
-        var renew = new LockCommand.Renew(Guid.Empty, Prelude.Array(new Grant(1, 1), new Grant(2, 0)));
-        Assert.Empty(GetMissing(table, renew with { SeenToken = table.Counter }));
+        var renew = Renew(Guid.Empty, [new Grant(1, 1), new Grant(2, 0)]);
+        Assert.Empty(GetMissing(table, renew with { SeenToken = table.Leases.LastToken }));
 
-        table = Copy(Machine.StateSerializer, Apply(table, new LockCommand.Renew(GetClient(1), []) { SeenToken = 5_500 }));
+        table = Copy(Machine.StateSerializer, Apply(table, Renew(GetClient(1), [], seenToken: 5_500)));
 
         Assert.Equal([1, 2], GetMissing(table, renew));
         Assert.Empty(Apply(table, new LockCommand.Release(new(Guid.Empty, 1), Expiry)).Requests);
@@ -119,7 +129,7 @@ public sealed class StateMachineTests
         Assert.Equal(2, table.Requests.Count);
         Assert.IsType<LockResult.Rejected>(small.Apply(table, Acquire(9, "a"), default).Result);
         Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(9, new('x', 257)), default).Result);
-        (table, _) = small.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = Expiry });
+        (table, _) = small.Apply(table, Expire, new() { ElapsedTime = Expiry });
         Assert.Equal((0, 0), (table.Requests.Count, table.Queues.Count));
         Assert.True(small.GetNextTimer(table).IsNone);
     }
@@ -132,7 +142,7 @@ public sealed class StateMachineTests
         for (var number = 1; number <= 60; number++)
         {
             var context = new ApplyContext { ElapsedTime = number * Expiry / 20 };
-            (table, _) = small.Apply(table, new LockCommand.Expire(), context);
+            (table, _) = small.Apply(table, Expire, context);
             (table, var result) = small.Apply(table, Acquire(number, $"{number}"), context);
             if (result is not LockResult.Rejected) accepted++;
             Assert.InRange(table.Requests.Count, 1, 5);
@@ -144,22 +154,22 @@ public sealed class StateMachineTests
     [Fact]
     public void Request_with_an_earlier_deadline_makes_the_expiry_check_earlier()
     {
-        var table = Apply(LockTable.Empty, Acquire(1, "a") with { Expiry = 9 * Expiry });
+        var table = Apply(LockTable.Empty, Acquire(1, "a") with { Lifetime = 9 * Expiry });
 
-        Assert.Equal(9 * Expiry, table.NextExpiryCheck);
-        Assert.Equal(Expiry, Apply(table, Acquire(2, "b"), Acquire(3, "c") with { Expiry = 5 * Expiry }).NextExpiryCheck);
+        Assert.Equal(9 * Expiry, table.Leases.NextCheck);
+        Assert.Equal(Expiry, Apply(table, Acquire(2, "b"), Acquire(3, "c") with { Lifetime = 5 * Expiry }).Leases.NextCheck);
     }
 
     [Fact]
-    public void Expiry_check_keeps_a_renewed_request_and_runs_again_at_its_new_deadline()
+    public void Expiry_check_keeps_a_renewed_request_and_does_not_run_again()
     {
-        var renew = new LockCommand.Renew(Guid.Empty, Prelude.Array(new Grant(1, 1)));
+        var renew = Renew(Guid.Empty, [new Grant(1, 1)]);
         var (renewed, _) = Machine.Apply(Apply(LockTable.Empty, Acquire(1, "a")), renew, new() { ElapsedTime = Expiry / 2 });
 
-        var (after, result) = Machine.Apply(renewed, new LockCommand.Expire(), new() { ElapsedTime = renewed.NextExpiryCheck });
+        var (after, _) = Machine.Apply(renewed, Expire, new() { ElapsedTime = renewed.Leases.NextCheck });
 
-        Assert.Equal(new LockResult.Expired(0), result);
-        Assert.Equal(1.5 * Expiry, after.NextExpiryCheck);
+        Assert.Single(after.Requests);
+        Assert.True(Machine.GetNextTimer(after).IsNone);
     }
 
     [Fact]
@@ -168,9 +178,9 @@ public sealed class StateMachineTests
         var table = Apply(LockTable.Empty, [.. Enumerable.Range(1, 1_000).Select(number => Acquire(number, $"{number}"))]);
         var now = Expiry - TimeSpan.FromTicks(1);
 
-        var (after, _) = Machine.Apply(table, new LockCommand.Expire(), new() { ElapsedTime = now });
+        var (after, _) = Machine.Apply(table, Expire, new() { ElapsedTime = now });
 
-        Assert.Equal(now + TimeSpan.FromMilliseconds(2), Copy(Machine.StateSerializer, after).NextExpiryCheck);
+        Assert.Equal(now + TimeSpan.FromMilliseconds(2), Copy(Machine.StateSerializer, after).Leases.NextCheck);
     }
 
     [Fact]
@@ -184,8 +194,11 @@ public sealed class StateMachineTests
     private static LockTable Apply(LockTable table, params LockCommand[] commands) =>
         commands.Aggregate(table, (current, command) => Machine.Apply(current, command, default).State);
 
-    private static long[] GetMissing(LockTable table, LockCommand.Renew renew, ApplyContext context = default) =>
-        [.. Assert.IsType<LockResult.Renewed>(Machine.Apply(table, renew, context).Result).Missing];
+    private static long[] GetMissing(LockTable table, LockCommand renew, ApplyContext context = default) =>
+        [.. Machine.Unwrap(Machine.Apply(table, renew, context).Result).Map(id => id.Number)];
+
+    private static LockCommand Renew(Guid holder, Grant[] known, long seenToken = 0) =>
+        Machine.Wrap(new LeaseCommand.Renew(holder, new(known.Select(grant => new LeaseClaim(grant.Number, grant.Token))), seenToken));
 
     private static Guid GetClient(int number) => new(number % 3, 0, 0, new byte[8]);
 
@@ -206,17 +219,18 @@ public sealed class StateMachineTests
             : table.Requests.Keys.ElementAt(random.NextInt(table.Requests.Count));
         var mode = (LockMode)random.NextInt(3);
         var target = new LockTarget(random.NextBool(0.8) ? "a" : "b", mode, mode != LockMode.Semaphore ? 1 : random.NextBool(0.9) ? 2 : 3);
-        return random.NextInt(10) switch
+        return random.NextInt(11) switch
         {
             < 5 => new LockCommand.Acquire(new(GetClient(number), number), target, Expiry, Waits: random.NextBool(0.7)),
             < 8 => new LockCommand.Release(known, Expiry),
-            < 9 => new LockCommand.Renew(known.Client, Prelude.Array(new Grant(known.Number, 0), new Grant(known.Number - 3, 0))),
-            _ => new LockCommand.Expire(),
+            < 9 => Renew(known.Holder, [new Grant(known.Number, 0), new Grant(known.Number - 3, 0)]),
+            < 10 => Machine.Wrap(new LeaseCommand.SetDeadlines(Prelude.Array(new SilentLease(known, Version: 0, Expiry / 2)))),
+            _ => Expire,
         };
     }
 
     /// <summary>A sequential model cannot know the clock and the term of a command. So here, time passes with the counter.</summary>
-    private static TimeSpan GetTime(LockTable table) => TimeSpan.FromMilliseconds(100 * table.Counter);
+    private static TimeSpan GetTime(LockTable table) => TimeSpan.FromMilliseconds(100 * table.Leases.LastToken);
 
     private sealed class CountedTime : IStateMachine<LockTable, LockCommand, LockResult>
     {
@@ -235,7 +249,7 @@ public sealed class StateMachineTests
         public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
         {
             applied.Add((SimulatedLocks.TableComparer.GetHashCode(state), command));
-            return Machine.Apply(state, command, context with { ElapsedTime = GetTime(state), Term = default });
+            return Machine.Apply(state, command, context with { ElapsedTime = GetTime(state), Term = default, Index = default });
         }
 
         public bool HasApplied(LockTable state, LockCommand command) =>
@@ -265,16 +279,20 @@ public sealed class StateMachineTests
 
         public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command)
         {
-            var (all, counter, now) = (state.Requests.Values.ToList(), state.Counter, GetTime(state));
+            var (all, counter, now) = (state.Requests.Values.ToList(), state.Leases.LastToken, GetTime(state));
+            var deadlines = state.Leases.Entries.ToDictionary(lease => lease.Key, lease => lease.Value.Deadline);
             var result = command switch
             {
                 LockCommand.Acquire acquire => Acquire(acquire),
                 LockCommand.Release(var key, _) => Release(key),
-                LockCommand.Renew(var client, var requests) => new LockResult.Renewed(
-                    new(requests.ToList().Select(request => request.Number).Where(number => !Renew(new(client, number))).ToList())),
+                LockCommand.ForLeases(LeaseCommand.Renew(var holder, var claims, _)) =>
+                    new LockResult.OfLeases(claims.Map(claim => new LeaseId(holder, claim.Number)).Filter(key => !Renew(key))),
+                LockCommand.ForLeases(LeaseCommand.SetDeadlines(var silent)) => SetDeadline(silent[0]),
                 _ => Expire(),
             };
-            return (LockTable.FromSnapshot(new(counter, [.. all])), result);
+            var leases = all.ToImmutableSortedDictionary(request => request.Key, request => new LeaseEntry(
+                Expiry, deadlines.GetValueOrDefault(request.Key, now + Expiry), FirstToken: request.Token, LastToken: request.Token));
+            return (LockTable.FromSnapshot(new(new() { LastToken = counter, Entries = leases }, [.. all])), result);
 
             List<LockRequest> GetQueue(LockTarget target) =>
                 [.. all.Where(other => other.Target?.GetQueueName() == target.GetQueueName()).OrderBy(other => other.Arrival)];
@@ -293,33 +311,37 @@ public sealed class StateMachineTests
                 var fits = Fits(acquire.Target, queue);
                 if (!fits && !acquire.Waits) return new LockResult.Refused();
 
-                all.Add(new(acquire.Key, acquire.Target, ++counter, Expiry, now + Expiry, fits ? counter : 0, HasWaited: !fits));
+                all.Add(new(acquire.Key, acquire.Target, ++counter, fits ? counter : 0, HasWaited: !fits));
                 return fits ? new LockResult.Granted(counter) : new LockResult.Queued();
             }
 
-            LockResult Release(RequestKey key)
+            LockResult Release(LeaseId key)
             {
                 if (all.Any(request => request.Key == key)) Remove([.. all.Where(request => request.Key == key && request.Target != null)]);
-                else all.Add(new(key, Target: null, Arrival: 0, Expiry, now + Expiry));
-                var granted = all.Where(request => request.Token > state.Counter && request.Key.Client == key.Client);
+                else all.Add(new(key, Target: null, Arrival: 0));
+                var granted = all.Where(request => request.Token > state.Leases.LastToken && request.Key.Holder == key.Holder);
                 return new LockResult.Released
                 {
                     Grants = [.. granted.OrderBy(request => request.Token).Select(own => new Grant(own.Key.Number, own.Token))],
                 };
             }
 
-            bool Renew(RequestKey key)
+            bool Renew(LeaseId key)
             {
-                var index = all.FindIndex(request => request.Key == key && request.Target != null);
-                if (index >= 0) all[index] = all[index] with { Deadline = now + Expiry };
-                return index >= 0;
+                if (deadlines.ContainsKey(key)) deadlines[key] = TimeSpan.MaxValue;
+                return deadlines.ContainsKey(key);
+            }
+
+            LockResult SetDeadline(SilentLease silent)
+            {
+                if (deadlines.GetValueOrDefault(silent.Id) == TimeSpan.MaxValue) deadlines[silent.Id] = now + silent.Remaining;
+                return new LockResult.OfLeases([]);
             }
 
             LockResult Expire()
             {
-                var due = all.Where(request => request.Deadline <= now).OrderBy(request => (request.Deadline, request.Key)).ToList();
-                Remove(due);
-                return new LockResult.Expired(due.Count(request => request.Target != null));
+                Remove([.. all.Where(request => deadlines[request.Key] <= now).OrderBy(request => (deadlines[request.Key], request.Key))]);
+                return new LockResult.OfLeases([]);
             }
 
             void Remove(List<LockRequest> ended)

@@ -51,9 +51,11 @@ public sealed class ClientSimulationExamples
     public void Isolated_holder_stops_before_the_next_one_starts()
     {
         var notes   = new List<string>();
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((node, services) => services.AddRxRaftLocks(section));
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42)
+            .WithServices((node, services) => services.AddRaft(section).AddLocks());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        void Register(IServiceCollection services) => services.AddSingleton(notes).AddRxRaftLocks(section).AddHostedService<Invoicer>();
+        void Register(IServiceCollection services) =>
+            services.AddSingleton(notes).AddHostedService<Invoicer>().AddRaftClient(section).AddLocks();
 
         var holder = cluster.AddClient("w1", Register);
         cluster.RunFor(TimeSpan.FromSeconds(5));

@@ -10,15 +10,16 @@ public sealed class LockExample
     public async Task Holder_of_a_lock_writes_with_its_fencing_token()
     {
         var (store, directory) = (new InvoiceStore(), Directory.CreateTempSubdirectory("rxraft-"));
+        var address = FreeAddresses.Take(1)[0];
         string[] settings =
         [
-            "Cluster=shop-locks", "Name=web-1", "Voters:1:Name=web-1", $"Voters:1:Address={FreeAddresses.Take(1)[0]}", "Expiry=00:10:00",
+            "Cluster=shop", "Id=1", $"Listen={address}", $"Peers:1={address}",
             $"DataDirectory={directory.FullName}", "MinElectionTimeout=00:00:00.100", "Storage:SegmentBytes=1048576",
         ];
-        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [.. settings.Select(setting => $"--Locks:{setting}")] });
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
 
         // example
-        builder.Services.AddRxRaftLocks(builder.Configuration.GetSection("Locks"));
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddLocks();
         // end
 
         using (var host = builder.Build())

@@ -12,8 +12,8 @@ internal interface IRequestHandler
     /// <summary>Emits after each change of the leader, the term, the members or the readiness. Completes when the node ends.</summary>
     IObservable<Unit> StatusChanges { get; }
 
-    /// <summary>Completes when the next entry is applied. Get it before reading the state, so that no change is missed.</summary>
-    IObservable<Unit> NextState { get; }
+    /// <summary>Completes when the result of a query may have changed. Call it before reading the state, to miss nothing.</summary>
+    IObservable<Unit> ObserveNextChange(string query);
 
     /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
     /// <exception cref="RaftRequestException">The node does not serve it.</exception>

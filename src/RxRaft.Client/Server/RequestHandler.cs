@@ -15,8 +15,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly FeedSource<TState, TCommand, TResult> feed;
     private readonly Func<RequestOutcome<TResult>, Reply> createCommandReply;
     private readonly ServedStateMachines served;
-    private readonly Lock gate = new();
-    private CancellationToken nextChange = new(canceled: true);
+    private readonly ChangeSignal nextEntry;
+    private readonly Dictionary<string, ChangeSignal> nextRevisions;
 
     public RequestHandler(
         RaftNode<TState, TCommand, TResult> node, TcpTransportOptions options, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
@@ -24,6 +24,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         this.served = served;
         (this.node, this.options, this.getAddresses, this.queries) = (node, options, getAddresses, queries);
+        nextEntry = new(node.Feed.Signal, () => node.Feed.Signal.Version);
+        nextRevisions = queries.Values.Where(query => query.GetRevision is not null).ToDictionary(
+            query => query.Name, query => new ChangeSignal(node.Feed.Signal, () => query.GetRevision!(node.LatestState.State)));
         createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome);
         var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
@@ -39,8 +42,6 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public IObservable<Unit> StatusChanges { get; }
 
-    public IObservable<Unit> NextState => Observable.Never<Unit>().TakeUntil(GetNextChange());
-
     private ClientRequests Requests => node.Runtime.Clients;
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
@@ -52,6 +53,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         node.State.CommittedMetadata.GetFeatureLevel(node.Part) is > 0 and var level ? level : node.StateMachine.MinFeatureLevel;
 
     public IRequestHandler GetHandler(string part) => served.Get(part);
+
+    public IObservable<Unit> ObserveNextChange(string query) => nextRevisions.GetValueOrDefault(query, nextEntry).ObserveNext();
 
     public Reply GetStatus()
     {
@@ -149,20 +152,6 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         var leader = state.LeaderId.IfNone(default(NodeId));
         return !state.IsServicePaused && (leader == node.Id || node.Runtime.Options.Transport.IsReachable(leader)) ? leader.Value : 0;
-    }
-
-    /// <summary>Returns a token that the next entry cancels.</summary>
-    /// <remarks>Thousands of observations may share it. A subject would copy all its observers for each one that comes or goes.</remarks>
-    private CancellationToken GetNextChange()
-    {
-        lock (gate)
-        {
-            if (!nextChange.IsCancellationRequested) return nextChange;
-
-            var changed = new CancellationTokenSource();
-            node.Feed.Signal.Wait(node.Feed.Signal.Version, changed.Cancel);
-            return nextChange = changed.Token;
-        }
     }
 
     /// <summary>Whether a session can be one of this state machine. Its id decides which state machine gets a command.</summary>

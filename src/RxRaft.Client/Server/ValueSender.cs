@@ -6,7 +6,7 @@ namespace RxRaft.Client;
 
 /// <summary>Sends the changing result of one query to a remote client.</summary>
 /// <remarks>It reads the state only when the connection can send. So a slow client skips values, and needs no queue at the node.</remarks>
-internal sealed class ValueSender(IRequestHandler handler, ReplyTarget target, IEventLoop loop)
+internal sealed class ValueSender(IRequestHandler handler, string query, ReplyTarget target, IEventLoop loop)
 {
     private ObservationPace pace = new(MonotonicTime.Zero);
 
@@ -25,7 +25,7 @@ internal sealed class ValueSender(IRequestHandler handler, ReplyTarget target, I
 
     private IObservable<ReplySlot> OfferSlotAndAwaitChange()
     {
-        var (change, start) = (handler.NextState, loop.Time);
+        var (change, start) = (handler.ObserveNextChange(query), loop.Time);
         return target.ObserveNextSlot()
             .Concat(Observable.Defer(() => Pause(start)))
             .Concat(WaitFor(change));

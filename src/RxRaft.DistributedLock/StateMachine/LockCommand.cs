@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using LanguageExt;
+using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
@@ -8,22 +9,16 @@ internal abstract record LockCommand
 {
     private LockCommand() { }
 
-    /// <summary>The highest fencing token that the sender has got, or 0. It shows the group if its tokens have gone back.</summary>
+    /// <summary>The highest fencing token that the sender has got, or 0. It shows the cluster if its tokens have gone back.</summary>
     public long SeenToken { get; init; }
 
-    /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the expiry, unless renewed.</summary>
-    public sealed record Acquire(RequestKey Key, LockTarget Target, TimeSpan Expiry, bool Waits) : LockCommand;
+    /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the lifetime, unless renewed.</summary>
+    public sealed record Acquire(LeaseId Key, LockTarget Target, TimeSpan Lifetime, bool Waits) : LockCommand;
 
-    /// <summary>Starts the expiry of some requests of one client again.</summary>
-    /// <param name="Client">The first part of their keys.</param>
-    /// <param name="Requests">Each with the token that the client knows, or 0. After a restore, the group may know another one.</param>
-    public sealed record Renew(Guid Client, Arr<Grant> Requests) : LockCommand;
+    /// <summary>Ends a request. If its <see cref="Acquire"/> has not arrived yet, that is refused during the lifetime.</summary>
+    public sealed record Release(LeaseId Key, TimeSpan Lifetime) : LockCommand;
 
-    /// <summary>Ends a request. If its <see cref="Acquire"/> has not arrived yet, that is refused during the expiry.</summary>
-    public sealed record Release(RequestKey Key, TimeSpan Expiry) : LockCommand;
-
-    /// <summary>Ends all requests whose time is over. Only the leader proposes it.</summary>
-    public sealed record Expire : LockCommand;
+    public sealed record ForLeases(LeaseCommand Command) : LockCommand;
 }
 
 /// <summary>The result of a <see cref="LockCommand"/>.</summary>
@@ -41,8 +36,7 @@ internal abstract record LockResult
     /// <summary>The request is wrong, or exceeds a limit.</summary>
     public sealed record Rejected(string Reason) : LockResult;
 
-    /// <param name="Missing">The numbers of the requests that were not renewed, and are lost.</param>
-    public sealed record Renewed(Arr<long> Missing) : LockResult;
+    public sealed record OfLeases(Arr<LeaseId> Ids) : LockResult;
 
     public sealed record Released : LockResult
     {
@@ -55,7 +49,4 @@ internal abstract record LockResult
 
         public override int GetHashCode() => Grants.Length;
     }
-
-    /// <param name="Count">The number of holders and waiters that were removed.</param>
-    public sealed record Expired(int Count) : LockResult;
 }

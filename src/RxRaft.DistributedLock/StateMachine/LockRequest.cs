@@ -1,10 +1,6 @@
-namespace RxRaft.DistributedLock;
+using RxRaft.Hosting;
 
-/// <summary>Identifies one attempt to acquire a lock: a random id of the provider, and a number that it uses once.</summary>
-internal readonly record struct RequestKey(Guid Client, long Number) : IComparable<RequestKey>
-{
-    public int CompareTo(RequestKey other) => Client == other.Client ? Number.CompareTo(other.Number) : Client.CompareTo(other.Client);
-}
+namespace RxRaft.DistributedLock;
 
 internal enum LockMode { Exclusive, Shared, Semaphore }
 
@@ -30,8 +26,6 @@ internal sealed record LockTarget(string Name, LockMode Mode, int MaxCount = 1)
 /// <summary>A holder or a waiter, as the cluster knows it.</summary>
 /// <param name="Target">Null if the request was released before it arrived. It then only blocks its key.</param>
 /// <param name="Arrival">Orders the waiters.</param>
-/// <param name="Deadline">On the replicated clock.</param>
 /// <param name="Token">The fencing token; 0 unless the request holds its lock.</param>
 /// <param name="HasWaited">Whether its client learns the token from the state or from a release, and not from its own command.</param>
-internal sealed record LockRequest(
-    RequestKey Key, LockTarget? Target, long Arrival, TimeSpan Expiry, TimeSpan Deadline, long Token = 0, bool HasWaited = false);
+internal sealed record LockRequest(LeaseId Key, LockTarget? Target, long Arrival, long Token = 0, bool HasWaited = false);

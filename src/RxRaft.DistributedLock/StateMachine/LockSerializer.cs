@@ -1,5 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
+using LanguageExt;
+using RxRaft.Hosting;
 using CommandKind = RxRaft.DistributedLock.Wire.Command.KindOneofCase;
 using ResultKind = RxRaft.DistributedLock.Wire.Result.KindOneofCase;
 
@@ -9,6 +11,9 @@ namespace RxRaft.DistributedLock;
 internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<LockResult>
 {
     public static readonly LockSerializer Instance = new();
+
+    private static readonly SystemTextJsonSerializer<LeaseCommand> LeaseCommands = new();
+    private static readonly SystemTextJsonSerializer<Arr<LeaseId>> LeaseIds = new();
 
     public void Serialize(LockCommand value, IBufferWriter<byte> writer)
     {
@@ -29,38 +34,32 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
 
     private static Wire.Command ToMessage(LockCommand command) => command switch
     {
-        LockCommand.Acquire(var key, var target, var expiry, var waits) => new()
+        LockCommand.Acquire(var key, var target, var lifetime, var waits) => new()
         {
-            Client = ToBytes(key.Client),
+            Client = ToBytes(key.Holder),
             Acquire = new()
             {
                 Number = key.Number,
                 Name = target.Name,
                 Mode = (int)target.Mode,
                 MaxCount = target.MaxCount,
-                Expiry = expiry.Ticks,
+                Lifetime = lifetime.Ticks,
                 Waits = waits,
             },
         },
-        LockCommand.Renew(var client, var requests) => new()
-        {
-            Client = ToBytes(client),
-            Renew = new() { Requests = { requests.AsEnumerable().Select(ToMessage) } },
-        },
-        LockCommand.Release(var key, var expiry) =>
-            new() { Client = ToBytes(key.Client), Release = new() { Number = key.Number, Expiry = expiry.Ticks } },
-        LockCommand.Expire => new() { Expire = true },
+        LockCommand.Release(var key, var lifetime) =>
+            new() { Client = ToBytes(key.Holder), Release = new() { Number = key.Number, Lifetime = lifetime.Ticks } },
+        LockCommand.ForLeases(var inner) => new() { Leases = ToBytes(LeaseCommands, inner) },
         _ => throw new ArgumentOutOfRangeException(nameof(command)),
     };
 
     private static LockCommand FromMessage(Wire.Command message) => message.KindCase switch
     {
         CommandKind.Acquire when message.Acquire is var acquire => new LockCommand.Acquire(
-            new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), new(acquire.Expiry),
+            new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), new(acquire.Lifetime),
             acquire.Waits),
-        CommandKind.Renew => new LockCommand.Renew(GetClient(message), new(message.Renew.Requests.Select(FromMessage))),
-        CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number), new(message.Release.Expiry)),
-        CommandKind.Expire => new LockCommand.Expire(),
+        CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number), new(message.Release.Lifetime)),
+        CommandKind.Leases => new LockCommand.ForLeases(LeaseCommands.Deserialize(message.Leases.Memory)),
         _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the command"),
     };
 
@@ -70,10 +69,9 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         LockResult.Queued => new() { Queued = true },
         LockResult.Refused => new() { Refused = true },
         LockResult.Rejected(var reason) => new() { Rejected = reason },
-        LockResult.Renewed(var missing) => new() { Renewed = new() { Missing = { missing.AsEnumerable() } } },
+        LockResult.OfLeases(var ids) => new() { Leases = ToBytes(LeaseIds, ids) },
         LockResult.Released { Grants: [] } => new() { Released = new() },
         LockResult.Released released => new() { Released = new() { Grants = { released.Grants.Select(ToMessage) } } },
-        LockResult.Expired(var count) => new() { Expired = count },
         _ => throw new ArgumentOutOfRangeException(nameof(result)),
     };
 
@@ -83,10 +81,9 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         ResultKind.Queued => new LockResult.Queued(),
         ResultKind.Refused => new LockResult.Refused(),
         ResultKind.Rejected => new LockResult.Rejected(message.Rejected),
-        ResultKind.Renewed => new LockResult.Renewed(new(message.Renewed.Missing)),
+        ResultKind.Leases => new LockResult.OfLeases(LeaseIds.Deserialize(message.Leases.Memory)),
         ResultKind.Released when message.Released.Grants is [] => LockResult.Released.WithoutGrants,
         ResultKind.Released => new LockResult.Released { Grants = [.. message.Released.Grants.Select(FromMessage)] },
-        ResultKind.Expired => new LockResult.Expired(message.Expired),
         _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the result"),
     };
 
@@ -95,6 +92,13 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
     private static Grant FromMessage(Wire.Grant message) => new(message.Number, message.Token);
 
     private static ByteString ToBytes(Guid client) => UnsafeByteOperations.UnsafeWrap(client.ToByteArray(bigEndian: true));
+
+    private static ByteString ToBytes<T>(SystemTextJsonSerializer<T> json, T value)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        json.Serialize(value, buffer);
+        return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
+    }
 
     private static Guid GetClient(Wire.Command message) => new(message.Client.Span, bigEndian: true);
 }

@@ -1,32 +1,25 @@
 using System.Buffers;
-using System.Globalization;
 using LanguageExt;
+using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>Locks, reader-writer locks and semaphores, each with one queue that is served in the order of arrival.</summary>
 /// <remarks>
 /// Every request has a lease of its own, and its client renews only those that it still wants. So a request whose result or release was
-/// lost ends by itself. Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
+/// lost ends by itself. With one lease for a whole process, it would stay as long as that lives (CURATOR-202).
 /// </remarks>
-internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachine<LockTable, LockCommand, LockResult>
+internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateMachine<LockTable, LockCommand, LockResult>
 {
     public static readonly LockStateMachine Instance = new();
-
-    public static readonly TimeSpan MinExpiry = TimeSpan.FromSeconds(1), MaxExpiry = TimeSpan.FromHours(1);
 
     /// <summary>One observation of this query serves all waiters of a client.</summary>
     public static readonly RaftQuery<LockTable, Guid, Grant[]> Grants = new("grants", (table, client) => table.GetGrants(client));
 
-    /// <summary>
-    /// A loss of data takes the counter back, but the next term is the Unix time in milliseconds. The counter is at least the term times
-    /// this factor, so it passes all earlier values unless a million were used per second. It is below 2^53 until the year 2255, so
-    /// stores that keep numbers as doubles compare tokens correctly.
-    /// </summary>
-    public const long NumbersPerTerm = 1_000;
+    public static readonly RaftPart<LockTable, LockCommand, LockResult> Part = new("locks", Instance, Grants) { Describe = Describe };
 
-    /// <summary>A check for expiry reads all requests. The pause limits that work, and delays an expiry by at most 0.2 s.</summary>
-    private static readonly TimeSpan CheckPausePerRequest = TimeSpan.FromMicroseconds(2);
+    /// <summary>So a holder keeps its lock through an outage of three quarters of the lifetime.</summary>
+    public int RenewalsPerLifetime => 20;
 
     public LockTable InitialState => LockTable.Empty;
 
@@ -38,73 +31,71 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
 
     public object GetComparedValue(LockTable state) => state.ToSnapshot();
 
-    public Option<Timer<LockCommand>> GetNextTimer(LockTable state) =>
-        state.Requests.IsEmpty ? default : Prelude.Some(new Timer<LockCommand>(state.NextExpiryCheck, new LockCommand.Expire()));
+    public LeaseTable GetLeases(LockTable state) => state.Leases;
+
+    public LockCommand Wrap(LeaseCommand command) => new LockCommand.ForLeases(command);
+
+    public Arr<LeaseId> Unwrap(LockResult result) => ((LockResult.OfLeases)result).Ids;
+
+    public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
+
+    public LockTable ApplyRestore(LockTable state, bool isCopy, ApplyContext context) =>
+        state with { Leases = state.Leases.ApplyRestore(context) };
 
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
     {
-        var minCounter = checked((long)context.Term.Value * NumbersPerTerm);
-        var table = state.Counter < minCounter ? state with { Counter = minCounter } : state;
-        if (command.SeenToken > Math.Max(table.Counter, table.ForgottenToken)) table = RecordForgottenToken(table, command.SeenToken);
+        var table = SetLeases(state, state.Leases.Advance(context, command.SeenToken));
         return command switch
         {
-            LockCommand.Acquire acquire => Acquire(table, acquire, context.ElapsedTime),
-            LockCommand.Renew renew => Renew(table, renew, context.ElapsedTime),
-            LockCommand.Release release => Release(table, release, context.ElapsedTime),
-            LockCommand.Expire => Expire(table, context.ElapsedTime),
+            LockCommand.Acquire acquire => Acquire(table, acquire, context),
+            LockCommand.Release release => Release(table, release, context),
+            LockCommand.ForLeases(var inner) => ApplyToLeases(table, inner, context),
             _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
     }
 
-    private static bool IsValid(TimeSpan expiry) => expiry >= MinExpiry && expiry <= MaxExpiry;
+    private static IEnumerable<PartTable> Describe(LockTable table) =>
+    [
+        new("holders", ["name", "mode", "holder", "token", "waiters"],
+            from request in table.Requests.Values
+            where request.Token > 0
+            let target = request.Target!
+            let waiters = table.Queues[target].Waiters.Count
+            orderby request.Token
+            select new[] { target.Name, $"{target.Mode}", $"{request.Key.Holder}", $"{request.Token}", $"{waiters}" }),
+    ];
 
-    /// <summary>Ends all waits, so that nothing is granted. Holders stay until they expire, because they may still be at work.</summary>
-    /// <remarks>It would not help to continue above this token: other processes may have got higher ones.</remarks>
-    private static LockTable RecordForgottenToken(LockTable table, long token) => table.Requests.Values
-        .Where(request => request is { Target: not null, Token: 0 })
-        .Aggregate(table with { ForgottenToken = token }, (current, waiter) => current.Remove(waiter));
-
-    private static string DescribeForgottenToken(LockTable table) => string.Create(CultureInfo.InvariantCulture,
-        $"The group has lost data, and its fencing tokens have gone back: a process has seen {table.ForgottenToken}, but the next would be "
-        + $"{table.Counter + 1}. Stop all voters, and start them with a MinTerm above a thousandth of the highest token in your stores: "
-        + $"at least {table.ForgottenToken / NumbersPerTerm + 1}");
-
-    private static (LockTable, LockResult) Renew(LockTable table, LockCommand.Renew renew, TimeSpan now)
+    /// <summary>Ends all waits if the tokens have gone back. Holders stay until they expire, because they may still be at work.</summary>
+    private static LockTable SetLeases(LockTable table, LeaseTable leases)
     {
-        var missing = new List<long>();
-        foreach (var (number, token) in renew.Requests)
-        {
-            var request = table.Requests.GetValueOrDefault(new(renew.Client, number));
-            if (request is { Target: not null } && (token == 0 || token == request.Token) && !table.HasGoneBack)
-                table = table.ExtendDeadline(request, now + request.Expiry);
-            else missing.Add(number);
-        }
+        var updated = table with { Leases = leases };
+        if (leases.TokenProblem.IsNone || table.Leases.TokenProblem.IsSome) return updated;
 
-        return (table, new LockResult.Renewed(new(missing)));
+        var waiters = table.Requests.Values.Where(request => request is { Target: not null, Token: 0 });
+        return waiters.Aggregate(updated, (current, waiter) => current.End(waiter));
     }
 
-    private static (LockTable, LockResult) Expire(LockTable table, TimeSpan now)
+    private static (LockTable, LockResult) ApplyToLeases(LockTable table, LeaseCommand command, ApplyContext context)
     {
-        // All are removed first, so that no lock goes to a waiter that has expired as well.
-        var expired = table.Requests.Values.Where(request => request.Deadline <= now).OrderBy(request => request.Deadline).ToList();
+        var (leases, expiredIds, result) = table.Leases.Apply(command, context);
+        var expired = expiredIds.Map(id => table.Requests[id]).ToList();
         var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
-        var rest = targets.Aggregate(expired.Aggregate(table, (current, request) => current.Remove(request)), GrantToWaiters);
-        var updated = rest with { ExpiredCount = rest.ExpiredCount + targets.Count, NextExpiryCheck = GetNextExpiryCheck(rest, now) };
-        return (updated, new LockResult.Expired(targets.Count));
-    }
 
-    private static TimeSpan GetNextExpiryCheck(LockTable table, TimeSpan now)
-    {
-        var pauseEnd = now + table.Requests.Count * CheckPausePerRequest;
-        var firstDeadline = table.Requests.Values.Select(request => request.Deadline).DefaultIfEmpty().Min();
-        return firstDeadline > pauseEnd ? firstDeadline : pauseEnd;
+        // All are removed first, so that no lock goes to a waiter that has expired as well.
+        var rest = expired.Aggregate(SetLeases(table, leases), (current, request) => current.Remove(request));
+        var granted = targets.Aggregate(rest, GrantToWaiters);
+        return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(result));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target)
     {
         while (table.Queues.GetValueOrDefault(target) is { Waiters.IsEmpty: false } queue
             && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target!))
-            table = table.Remove(first).Add(first with { Token = table.Counter + 1 });
+        {
+            var leases = table.Leases.IssueToken(first.Key);
+            table = table.Remove(first).Add(first with { Token = leases.LastToken }) with { Leases = leases };
+        }
+
         return table;
     }
 
@@ -112,20 +103,24 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
     private static (LockTable, LockResult) HandOver(LockTable before, LockTarget target, Guid client)
     {
         var after = GrantToWaiters(before, target);
-        var grantCount = (int)(after.Counter - before.Counter);
+        var grantCount = (int)(after.Leases.LastToken - before.Leases.LastToken);
         if (grantCount == 0) return (after, LockResult.Released.WithoutGrants);
 
         var grants = before.Queues[target].Waiters.Take(grantCount)
-            .Where(waiter => waiter.Key.Client == client)
+            .Where(waiter => waiter.Key.Holder == client)
             .Select(waiter => new Grant(waiter.Key.Number, after.Requests[waiter.Key].Token));
         return (after, new LockResult.Released { Grants = [.. grants] });
     }
 
-    private (LockTable, LockResult) Acquire(LockTable table, LockCommand.Acquire acquire, TimeSpan now)
+    private static LockTable BlockKey(LockTable table, LockCommand.Release release, ApplyContext context) =>
+        table.Add(new(release.Key, Target: null, Arrival: 0)) with { Leases = table.Leases.Grant(release.Key, release.Lifetime, context) };
+
+    private (LockTable, LockResult) Acquire(LockTable table, LockCommand.Acquire acquire, ApplyContext context)
     {
-        var (key, target, expiry, waits) = acquire;
-        if (target?.IsValid() != true || !IsValid(expiry)) return Reject("Its name, mode, count or expiry is out of range");
-        if (table.HasGoneBack) return Reject(DescribeForgottenToken(table));
+        var (key, target, lifetime, waits) = acquire;
+        if (target?.IsValid() != true || !LeaseTable.IsValidLifetime(lifetime))
+            return Reject("Its name, mode, count or lifetime is out of range");
+        if (table.Leases.TokenProblem.Case is string problem) return Reject(problem);
         if (table.Requests.ContainsKey(key)) return (table, new LockResult.Refused());
 
         var queue = table.Queues.GetValueOrDefault(target);
@@ -136,22 +131,23 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : IStateMachin
         var isFree = queue is null || (queue.Waiters.IsEmpty && queue.HasRoomFor(target));
         if (!isFree && !waits) return (table, new LockResult.Refused());
         if (table.Requests.Count >= maxRequests)
-            return Reject($"The group has its maximum of {maxRequests} holders and waiters: dispose of handles that are no longer needed");
+            return Reject($"The cluster has its maximum of {maxRequests} holders and waiters: dispose of handles that are not needed");
 
-        var number = table.Counter + 1;
-        var request = new LockRequest(key, target, number, expiry, now + expiry, Token: isFree ? number : 0, HasWaited: !isFree);
-        return (table.Add(request), isFree ? new LockResult.Granted(number) : new LockResult.Queued());
+        var number = table.Leases.LastToken + 1;
+        var request = new LockRequest(key, target, number, Token: isFree ? number : 0, HasWaited: !isFree);
+        var granted = table.Leases.Grant(key, lifetime, context);
+        var leases = isFree ? granted.IssueToken(key) : granted with { LastToken = number };
+        return (table.Add(request) with { Leases = leases }, isFree ? new LockResult.Granted(number) : new LockResult.Queued());
 
         (LockTable, LockResult) Reject(string reason) => (table, new LockResult.Rejected(reason));
     }
 
-    private (LockTable, LockResult) Release(LockTable table, LockCommand.Release release, TimeSpan now) =>
+    private (LockTable, LockResult) Release(LockTable table, LockCommand.Release release, ApplyContext context) =>
         table.Requests.GetValueOrDefault(release.Key) switch
         {
-            { Target: { } target } request => HandOver(table.Remove(request), target, release.Key.Client),
-            null when IsValid(release.Expiry) && table.Requests.Count < maxRequests =>
-                (table.Add(new(release.Key, Target: null, Arrival: 0, release.Expiry, now + release.Expiry)),
-                    LockResult.Released.WithoutGrants),
+            { Target: { } target } request => HandOver(table.End(request), target, release.Key.Holder),
+            null when LeaseTable.IsValidLifetime(release.Lifetime) && table.Requests.Count < maxRequests =>
+                (BlockKey(table, release, context), LockResult.Released.WithoutGrants),
             _ => (table, LockResult.Released.WithoutGrants),
         };
 

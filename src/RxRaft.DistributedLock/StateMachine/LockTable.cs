@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
@@ -7,41 +8,29 @@ internal sealed record LockTable
 {
     public static readonly LockTable Empty = new();
 
-    /// <summary>The highest number that was used, as a fencing token or as an arrival.</summary>
-    public long Counter { get; init; }
-
-    /// <summary>The highest token that a client has reported while the counter was below it; 0 if that has never happened.</summary>
-    public long ForgottenToken { get; init; }
+    /// <summary>Has a lease for each request. Its counter of tokens also numbers the arrivals.</summary>
+    public LeaseTable Leases { get; init; } = new();
 
     /// <summary>The number of holders and waiters that have expired so far, for a metric.</summary>
     public long ExpiredCount { get; init; }
 
-    /// <summary>When to look for expired requests, on the replicated clock. It has no meaning without requests.</summary>
-    /// <remarks>Renewals do not move it, so a check may find nothing. Sorting the deadlines would slow every command.</remarks>
-    public TimeSpan NextExpiryCheck { get; init; }
-
-    /// <summary>Whether a new token could be below one from before a loss of data.</summary>
-    public bool HasGoneBack => Counter < ForgottenToken;
-
-    public ImmutableSortedDictionary<RequestKey, LockRequest> Requests { get; private init; } =
-        ImmutableSortedDictionary<RequestKey, LockRequest>.Empty;
+    public ImmutableSortedDictionary<LeaseId, LockRequest> Requests { get; private init; } =
+        ImmutableSortedDictionary<LeaseId, LockRequest>.Empty;
 
     public ImmutableSortedDictionary<LockTarget, LockQueue> Queues { get; private init; } =
         ImmutableSortedDictionary.Create<LockTarget, LockQueue>(LockTarget.QueueOrder);
 
     /// <summary>The holders that have waited, so that those of one client are found without a search through all requests.</summary>
-    private ImmutableSortedSet<RequestKey> FormerWaiters { get; init; } = [];
+    private ImmutableSortedSet<LeaseId> FormerWaiters { get; init; } = [];
 
     public static LockTable FromSnapshot(LockSnapshot snapshot) =>
         snapshot.Requests.Aggregate(Empty, (table, request) => table.Add(request)) with
         {
-            Counter = snapshot.Counter,
-            ForgottenToken = snapshot.ForgottenToken,
+            Leases = snapshot.Leases,
             ExpiredCount = snapshot.ExpiredCount,
-            NextExpiryCheck = snapshot.NextExpiryCheck,
         };
 
-    public LockSnapshot ToSnapshot() => new(Counter, [.. Requests.Values], ForgottenToken, ExpiredCount, NextExpiryCheck);
+    public LockSnapshot ToSnapshot() => new(Leases, [.. Requests.Values], ExpiredCount);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
     public Grant[] GetGrants(Guid client)
@@ -51,11 +40,8 @@ internal sealed record LockTable
         return [.. Enumerable.Range(start, end - start).Select(i => new Grant(FormerWaiters[i].Number, Requests[FormerWaiters[i]].Token))];
     }
 
-    /// <summary>Adds a request, and raises the counter to its arrival and its token.</summary>
     public LockTable Add(LockRequest request) => this with
     {
-        Counter = Math.Max(Counter, Math.Max(request.Arrival, request.Token)),
-        NextExpiryCheck = Requests.IsEmpty || request.Deadline < NextExpiryCheck ? request.Deadline : NextExpiryCheck,
         Requests = Requests.Add(request.Key, request),
         FormerWaiters = request is { HasWaited: true, Token: > 0 } ? FormerWaiters.Add(request.Key) : FormerWaiters,
         Queues = request.Target is { } target ? Queues.SetItem(target, GetQueue(target).Add(request)) : Queues,
@@ -68,8 +54,8 @@ internal sealed record LockTable
         Queues = request.Target is { } target ? SetQueue(target, Queues[target].Remove(request)) : Queues,
     };
 
-    public LockTable ExtendDeadline(LockRequest request, TimeSpan deadline) =>
-        this with { Requests = Requests.SetItem(request.Key, request with { Deadline = deadline }) };
+    /// <summary>Removes a request together with its lease.</summary>
+    public LockTable End(LockRequest request) => Remove(request) with { Leases = Leases.Remove(request.Key) };
 
     private LockQueue GetQueue(LockTarget target) => Queues.GetValueOrDefault(target) ?? new(target, Holders: 0, Waiters: []);
 
@@ -79,7 +65,7 @@ internal sealed record LockTable
 
 /// <summary>The holders and waiters of one name.</summary>
 /// <param name="Held">What the holders have asked for. They all have the same mode.</param>
-internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSet<(long Arrival, RequestKey Key)> Waiters)
+internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSet<(long Arrival, LeaseId Key)> Waiters)
 {
     public bool HasRoomFor(LockTarget target) => Holders == 0 || target.Mode switch
     {
@@ -98,8 +84,7 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
 }
 
 /// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
-internal sealed record LockSnapshot(
-    long Counter, LockRequest[] Requests, long ForgottenToken = 0, long ExpiredCount = 0, TimeSpan NextExpiryCheck = default);
+internal sealed record LockSnapshot(LeaseTable Leases, LockRequest[] Requests, long ExpiredCount = 0);
 
 /// <summary>The fencing token that the request with a number has got.</summary>
 internal readonly record struct Grant(long Number, long Token);

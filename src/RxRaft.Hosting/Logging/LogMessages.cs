@@ -97,6 +97,24 @@ internal static partial class LogMessages
     [LoggerMessage(30, LogLevel.Warning, "{Problem}")]
     public static partial void QuorumLost(this ILogger logger, string problem);
 
+    [LoggerMessage(70, LogLevel.Information, "This process has joined the group '{Group}' as {Member}")]
+    public static partial void GroupJoined(this ILogger logger, string group, Guid member);
+
+    [LoggerMessage(71, LogLevel.Warning, "This process cannot join the group '{Group}' yet, and keeps trying: {Problem}")]
+    public static partial void JoinDelayed(this ILogger logger, string group, string problem);
+
+    [LoggerMessage(72, LogLevel.Error, "This process cannot join the group '{Group}': {Problem}")]
+    public static partial void JoinFailed(this ILogger logger, string group, string problem);
+
+    [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease in the group '{Group}', and stops its work: {Reason}")]
+    public static partial void MemberLeaseLost(this ILogger logger, string group, string reason);
+
+    [LoggerMessage(74, LogLevel.Warning, "The work on partition {Partition} of '{Group}' has failed, and stops on all partitions")]
+    public static partial void PartitionWorkFailed(this ILogger logger, Exception failure, int partition, string group);
+
+    [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: let it obey its cancellation")]
+    public static partial void PartitionWorkStuck(this ILogger logger, int partition, string group);
+
     [LoggerMessage(17, LogLevel.Information, "{Node} records its inputs in the journal {Directory}")]
     public static partial void JournalOpened(this ILogger logger, NodeId node, string directory);
 

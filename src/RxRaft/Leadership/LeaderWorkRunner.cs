@@ -49,9 +49,11 @@ internal sealed class LeaderWorkRunner(
     /// <remarks>The observers of the result must not throw: see <see cref="ObserverGuard"/>.</remarks>
     public IObservable<T> Observe<T>(Func<Term, IObservable<T>> work) => Observable.Create<T>(observer =>
     {
-        var forwarder = new LeaderWorkForwarder<T>(work, observer, leases, observers);
+        var forwarder = new WorkForwarder<T>("WhileLeader", observer, observers);
         var workItem = Add(
-            "WhileLeader", work.Method, static () => false, forwarder.Run, observers.Run, forwarder.End, CancellationToken.None);
+            "WhileLeader", work.Method, static () => false,
+            (lease, leaseLost) => forwarder.Run(() => work(lease.Term), () => leases.IsHeld(lease), leaseLost),
+            observers.Run, forwarder.End, CancellationToken.None);
         return () =>
         {
             forwarder.Close();

@@ -17,6 +17,9 @@ public abstract class RaftQuery
 
     internal abstract Type StateType { get; }
 
+    /// <summary>Returns a number of a state that grows whenever a result may change. Without it, that is assumed of every entry.</summary>
+    internal Func<object?, long>? GetRevision { get; init; }
+
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument);
 }

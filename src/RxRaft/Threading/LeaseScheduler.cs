@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Threading;
 
 namespace RxRaft;
 
@@ -20,15 +19,6 @@ public sealed class LeaseScheduler : LocalScheduler, IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(threadName);
         thread = new(threadName, BootTimeTimer.TryCreate());
-    }
-
-    /// <summary>Cancels the tokens of lost leases. Their callbacks neither wait for the thread pool, nor run on this thread.</summary>
-    /// <param name="sources">The sources of the tokens. All are cancelled when this returns, after about 20 ms at the latest.</param>
-    /// <remarks>Exceptions of callbacks are ignored.</remarks>
-    public static void CancelLostLeases(params CancellationTokenSource[] sources)
-    {
-        ArgumentNullException.ThrowIfNull(sources);
-        LostTokens.Cancel(sources);
     }
 
     /// <inheritdoc/>

@@ -3,6 +3,7 @@ using System.Linq;
 using System.Threading.Tasks;
 using Medallion.Threading;
 using Medallion.Threading.Redis;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Client;
 using RxRaft.DistributedLock;
@@ -35,25 +36,26 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
         ? new RedisDistributedSynchronizationProvider(
             [.. connection[1..].Select(address => ConnectionMultiplexer.Connect($"{address},abortConnect=false").GetDatabase())],
             options => options.Expiry(Expiry))
-        : RaftLockProvider.Connect(new() { Cluster = "locks", Addresses = connection[1..] }, Expiry);
+        : RaftLockProvider.Connect(new() { Cluster = "locks", Addresses = connection[1..] }, new() { Lifetime = Expiry });
 
     /// <summary>The command of a child process that is a voter until its input closes.</summary>
     public static Cli.Command CreateVoterCommand()
     {
-        Cli.Argument<string> name = new("name"), dataDirectory = new("directory");
+        var (id, dataDirectory) = (new Cli.Argument<ulong>("id"), new Cli.Argument<string>("directory"));
         var addresses = new Cli.Argument<string[]>("addresses");
-        return new Cli.Command("lock-voter") { Hidden = true, Arguments = { name, dataDirectory, addresses } }.RunsAsync(input =>
-            RunVoterAsync(input.GetRequiredValue(name), input.GetRequiredValue(dataDirectory), input.GetRequiredValue(addresses)));
+        return new Cli.Command("lock-voter") { Hidden = true, Arguments = { id, dataDirectory, addresses } }.RunsAsync(input =>
+            RunVoterAsync(input.GetRequiredValue(id), input.GetRequiredValue(dataDirectory), input.GetRequiredValue(addresses)));
     }
 
-    private static async Task RunVoterAsync(string name, string dataDirectory, string[] addresses)
+    private static async Task RunVoterAsync(ulong id, string dataDirectory, string[] addresses)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddRxRaftLocks(options =>
+        builder.Services.AddRaft(options =>
         {
-            (options.Cluster, options.Name, options.DataDirectory) = ("locks", name, dataDirectory);
-            foreach (var (index, address) in addresses.Index()) options.AddVoter((ulong)index + 1, $"{index}", address);
-        });
+            (options.Cluster, options.Id, options.DataDirectory) = ("locks", id, dataDirectory);
+            options.Listen = addresses[id - 1];
+            foreach (var (index, address) in addresses.Index()) options.Peers[$"{index + 1}"] = address;
+        }).AddLocks();
         using var host = builder.Build();
         await host.StartAsync();
         await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
@@ -70,7 +72,7 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
                 "--appendonly", count > 1 ? "yes" : "no", "--appendfsync", "always");
             servers[index] ??= isRedis
                 ? ProcessCluster.StartServer(redis, package: "redis-server")
-                : StartChild(["lock-voter", $"{index}", data, .. addresses]);
+                : StartChild(["lock-voter", $"{index + 1}", data, .. addresses]);
         }
     }
 

@@ -4,11 +4,12 @@ using System.Linq;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>Creates the real hosts of one group, with TCP and files.</summary>
+/// <summary>Creates the real hosts of one cluster, with TCP and files.</summary>
 internal sealed class LockHosts(int voters) : IDisposable
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
@@ -21,33 +22,40 @@ internal sealed class LockHosts(int voters) : IDisposable
     public Dictionary<string, string> Settings { get; } = new()
     {
         ["Cluster"] = "test",
-        ["Expiry"] = "01:00:00",
         ["RequestTimeout"] = $"{MaxWait}",
         ["Storage:SegmentBytes"] = "4194304",
     };
 
+    public TimeSpan Lifetime { get; set; } = TimeSpan.FromHours(1);
+
     public static IHost CreateHost(string[] arguments)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddRxRaftLocks(new ConfigurationBuilder().AddCommandLine(arguments).Build());
+        var configuration = new ConfigurationBuilder().AddCommandLine(arguments).Build();
+        var section = configuration.GetSection("Raft");
+        var cluster = section["Id"] is null ? builder.Services.AddRaftClient(section) : builder.Services.AddRaft(section);
+        cluster.AddLocks(new() { Lifetime = configuration.GetValue<TimeSpan>(nameof(Lifetime)) });
         return builder.Build();
     }
 
     public IHost CreateHost(string name) => CreateHost(GetArguments(name));
 
     /// <param name="name">That of a voter is <c>voter-1</c>, for example.</param>
-    public string[] GetArguments(string name) =>
-    [
-        $"Name={name}",
-        $"DataDirectory={GetPath(name)}",
-        .. Addresses.SelectMany((address, i) => new[] { $"Voters:{i + 1}:Name=voter-{i + 1}", $"Voters:{i + 1}:Address={address}" }),
-        .. Settings.Select(setting => $"{setting.Key}={setting.Value}"),
-    ];
+    public string[] GetArguments(string name)
+    {
+        var all = Settings.Select(setting => $"{setting.Key}={setting.Value}");
+        var ofClient = all.Where(setting => setting.Split(':', '=')[0] is "Cluster" or "RequestTimeout" or "Tls");
+        var peers = Addresses.Select((address, i) => $"Peers:{i + 1}={address}");
+        string[] own = name.Split('-') is ["voter", var id]
+            ? [$"Id={id}", $"DataDirectory={GetPath(name)}", $"Listen=127.0.0.1:{Addresses[id[0] - '1'].Split(':')[1]}", .. peers, .. all]
+            : [.. Addresses.Select((address, i) => $"Addresses:{i}={address}"), .. ofClient];
+        return [$"Lifetime={Lifetime}", .. own.Select(setting => $"Raft:{setting}")];
+    }
 
     public string GetPath(string name) => Path.Combine(directory.FullName, name);
 
     public RaftLockProvider Connect(TimeSpan expiry) =>
-        RaftLockProvider.Connect(new() { Cluster = "test", Addresses = Addresses, RequestTimeout = MaxWait }, expiry);
+        RaftLockProvider.Connect(new() { Cluster = "test", Addresses = Addresses, RequestTimeout = MaxWait }, new() { Lifetime = expiry });
 
     /// <summary>Gives all later hosts one certificate, which is its own authority and names all voters.</summary>
     public void UseTls()

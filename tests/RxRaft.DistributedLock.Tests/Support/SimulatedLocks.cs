@@ -21,13 +21,15 @@ internal sealed class SimulatedLocks : IDisposable
 
     public SimulatedLocks(ulong seed = 1, IMeterFactory? meterFactory = null)
     {
-        Metrics = new("test", meterFactory, NullLoggerFactory.Instance);
+        Metrics = new(meterFactory, NullLoggerFactory.Instance);
 
         // With the context of xunit, continuations would leave this thread.
         SynchronizationContext.SetSynchronizationContext(null);
         nodes = new(SimulatedClusterOptions.Create(nodes: 3, seed), LockStateMachine.Instance, scheduler, TableComparer);
         Cluster.Events.OfType<SimulationEvent.Started>().Select(started => nodes[started.Node]).Subscribe(node =>
         {
+            Monitors[node.Id] = new(LockStateMachine.Instance, scheduler);
+            Monitors[node.Id].Start(node);
             Metrics.Watch(node);
             node.States.Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
@@ -35,8 +37,11 @@ internal sealed class SimulatedLocks : IDisposable
     }
 
     public static IEqualityComparer<LockTable> TableComparer { get; } = EqualityComparer<LockTable>.Create(
-        (one, other) => one!.Counter == other!.Counter && one.Requests.Values.SequenceEqual(other.Requests.Values),
-        table => table.Requests.Values.Aggregate(table.Counter.GetHashCode(), HashCode.Combine));
+        (one, other) => one!.Leases.LastToken == other!.Leases.LastToken && one.Requests.Values.SequenceEqual(other.Requests.Values)
+            && one.Leases.Entries.SequenceEqual(other.Leases.Entries),
+        table => table.Requests.Values.Aggregate(table.Leases.LastToken.GetHashCode(), HashCode.Combine));
+
+    public Dictionary<NodeId, LeaseMonitor<LockTable, LockCommand, LockResult>> Monitors { get; } = [];
 
     public LockMetrics Metrics { get; }
 

@@ -19,12 +19,11 @@ internal sealed class SimulatedProcess
         (this.group, this.scheduler) = (group, scheduler);
         var grants = Observable.Generate(0, _ => true, tick => tick, tick => tick, _ => TimeSpan.FromMilliseconds(10), scheduler)
             .Where(_ => !LosesReplies).Select(_ => group.Latest.State.GetGrants(id));
-        var connection = new LockConnection(id, ProposeAsync, grants);
-        Client = new(connection, SimulatedLocks.Expiry, clockDriftBound: 0.05, scheduler, group.Metrics);
-        Locks = new(Client, () => default);
+        var machine = LockStateMachine.Instance;
+        var renewals = LeaseConnection.Create(RenewInMemoryAsync, ProposeAsync, machine, scheduler);
+        var keeper = new LeaseKeeper(renewals, id, new() { Lifetime = SimulatedLocks.Expiry }, machine.RenewalsPerLifetime, scheduler);
+        Locks = new(new(new(ProposeAsync, grants), keeper, scheduler, group.Metrics), () => default);
     }
-
-    public LockClient Client { get; }
 
     public RaftLockProvider Locks { get; }
 
@@ -68,22 +67,28 @@ internal sealed class SimulatedProcess
     public IEnumerable<RaftLockHandle> GetValidHandles() => handles
         .Where(held => !(scheduler.IsPaused ? held.Key.HandleLostToken : held.Value).IsCancellationRequested).Select(held => held.Key);
 
-    private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken)
-    {
-        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<LockResult>(cancellationToken);
+    private Task<long[]> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken) =>
+        SendAsync(new LockCommand.ForLeases(renew), leader => Task.FromResult(group.Monitors[leader].Renew(renew)), cancellationToken);
 
-        var reply = new TaskCompletionSource<LockResult>();
+    private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken) => SendAsync(
+        command, leader => group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command), cancellationToken);
+
+    private Task<T> SendAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T>(cancellationToken);
+
+        var reply = new TaskCompletionSource<T>();
         cancellationToken.Register(() => reply.TrySetCanceled(cancellationToken));
         scheduler.Schedule(RequestTimeout, () => reply.TrySetException(new RaftRequestException(new RequestOutcome.Unknown())));
-        if (!LosesCommands) group.Cluster.Schedule(CommandDelay(command), () => _ = DeliverAsync(command, reply));
+        if (!LosesCommands) group.Cluster.Schedule(CommandDelay(command), () => _ = DeliverAsync(execute, reply));
         return reply.Task;
     }
 
-    private async Task DeliverAsync(LockCommand command, TaskCompletionSource<LockResult> reply)
+    private async Task DeliverAsync<T>(Func<NodeId, Task<T>> execute, TaskCompletionSource<T> reply)
     {
         if (group.Cluster.Leader.Case is not NodeId leader) return;
 
-        var result = await group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command);
+        var result = await execute(leader);
         if (!LosesReplies) scheduler.Schedule(ReplyDelay, () => reply.TrySetResult(result));
     }
 }

@@ -1,10 +1,8 @@
 using System.Linq;
-using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
 
@@ -28,20 +26,21 @@ internal static class StarvedHolder
             // The first renewal may have been sent before the line.
             for (var renewals = 0; renewals < 2; renewals++)
             {
-                var before = GetLease(handle).ValidUntil;
-                SpinWait.SpinUntil(() => lost.WaitHandle.WaitOne(10) || GetLease(handle).ValidUntil > before);
+                var before = GetValidity(host);
+                SpinWait.SpinUntil(() => lost.WaitHandle.WaitOne(10) || GetValidity(host) > before);
             }
 
             Console.WriteLine(probe.IsCompleted ? "not starved" : lost.IsCancellationRequested ? "lost" : "renewed");
         }
 
+        GC.KeepAlive(handle);
         Environment.Exit(0);
     }
 
     /// <summary>So the renewals go to another voter first, if there is one.</summary>
     private static void GiveUpLeadership(IHost host)
     {
-        var node = host.Services.GetRequiredService<RaftGroup>().NodeServices?.GetRequiredService<RaftNode>();
+        var node = host.Services.GetService<RaftNode>();
         while (node?.Status is { Role: NodeRole.Leader, Configuration.Voters.Count: > 1 }) node.TransferLeadershipAsync(new(2)).Wait();
     }
 
@@ -58,6 +57,6 @@ internal static class StarvedHolder
         blocked.Wait();
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "lease")]
-    private static extern ref Lease GetLease(RaftLockHandle handle);
+    private static TimeSpan? GetValidity(IHost host) =>
+        host.Services.GetRequiredKeyedService<LeaseKeeper>("locks").Schedule.Leases.Values.SingleOrDefault()?.ValidUntil;
 }

@@ -313,7 +313,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         public IObservable<Unit> StatusChanges => Observable.Never<Unit>();
 
-        public IObservable<Unit> NextState => Observable.Never<Unit>();
+        public IObservable<Unit> ObserveNextChange(string query) => Observable.Never<Unit>();
 
         /// <summary>Later requests wait again.</summary>
         public void AnswerPendingRequests()

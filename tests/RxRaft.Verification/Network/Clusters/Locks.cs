@@ -1,11 +1,11 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
 using RxRaft.Client;
 using RxRaft.DistributedLock;
+using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Network;
 
@@ -38,13 +38,15 @@ internal static class Locks
     private static RaftNode StartNode(TcpTransport transport, RaftNodeOptions options)
     {
         var node = RaftNode.Run(options, LockStateMachine.Instance);
-        node.ServeClients(transport, LockStateMachine.Grants);
+        var monitor = new LeaseMonitor<LockTable, LockCommand, LockResult>(LockStateMachine.Instance, node.Runtime.Threads.Timers);
+        monitor.Start(node);
+        node.ServeClients(transport, LockStateMachine.Grants, monitor.Query);
         return node;
     }
 
     private sealed class Holder : ClientHost
     {
-        private static readonly LockMetrics Metrics = new(World.ClusterName, meterFactory: null, NullLoggerFactory.Instance);
+        private static readonly LockMetrics Metrics = new(meterFactory: null, NullLoggerFactory.Instance);
 
         private readonly Action<Holder> onAcquired;
         private readonly Func<ValueTask> dispose;
@@ -57,10 +59,10 @@ internal static class Locks
         {
             var remote = RemoteClient.Connect(CreateOptions(cluster.Founders, timeout: 2_000), LockStateMachine.Instance);
             var id = new Guid(number, 0, 0, new byte[8]);
-            var grants = Observable.Select(remote.Observe(LockStateMachine.Grants, id), value => value.Result);
-            var client = new LockClient(new(id, remote.ProposeAsync, grants), TimeSpan.FromMilliseconds(Expiry), 0.05, Clock, Metrics);
-            remote.CheckClusterIdentity = client.CheckIdentity;
-            var provider = new RaftLockProvider(client, remote.DisposeAsync);
+            var renewals = LeaseConnection.ForRemote(remote, LockStateMachine.Instance, Clock);
+            var options = new LeaseOptions { Lifetime = TimeSpan.FromMilliseconds(Expiry) };
+            var keeper = new LeaseKeeper(renewals, id, options, LockStateMachine.Instance.RenewalsPerLifetime, Clock);
+            var provider = RaftLockProvider.Create(remote, keeper, Metrics, Clock, remote.DisposeAsync);
             (this.onAcquired, dispose, shared) = (onAcquired, provider.DisposeAsync, provider.CreateLock("shared"));
         }
 

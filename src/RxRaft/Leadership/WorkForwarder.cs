@@ -6,17 +6,15 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Turns leader work that is an observable into the runs of a <see cref="LeaderWorkItem"/>, and forwards its values.</summary>
+/// <summary>Turns work under a lease that is an observable into runs that are tasks, and forwards its values.</summary>
 /// <remarks>
 /// A step must not wait for the code of a user, and unsubscribing is such code. So the step only ends the lease, and each value is checked
 /// against the lease on its own thread, just before the observer gets it.
 /// </remarks>
-/// <param name="work">Returns the work of a term.</param>
+/// <param name="name">Names the work in errors.</param>
 /// <param name="observer">Gets the values of all runs, one at a time. Must not throw.</param>
-/// <param name="leases">The node's lease.</param>
 /// <param name="observers">Unsubscribes from the work, and ends the observer.</param>
-internal sealed class LeaderWorkForwarder<T>(
-    Func<Term, IObservable<T>> work, IObserver<T> observer, LeaseTracker leases, ObserverScheduler observers)
+internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, ObserverScheduler observers)
 {
     private readonly Lock gate = new();         // held while the observer runs, so the node never takes it
     private volatile TaskCompletionSource<Exception?>? runEnded;
@@ -25,7 +23,7 @@ internal sealed class LeaderWorkForwarder<T>(
     private Action? deferredEnd;
 
     /// <summary>Subscribes to the work. Completes when it has ended or the token is cancelled, and the subscription is disposed.</summary>
-    public Task Run(Lease lease, CancellationToken leaseLost)
+    public Task Run(Func<IObservable<T>> work, Func<bool> isHeld, CancellationToken leaseLost)
     {
         var (subscribed, ended) = (new TaskCompletionSource<IDisposable>(), new TaskCompletionSource<Exception?>());
         runEnded = ended;
@@ -33,7 +31,7 @@ internal sealed class LeaderWorkForwarder<T>(
         var run = UnsubscribeAtEnd(subscribed.Task, ended.Task);
 
         // Within Rx's trampoline, endless work such as Repeat() returns its subscription before it starts, and so can be stopped.
-        Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(lease, ended, leaseLost)));
+        Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(work, isHeld, ended, leaseLost)));
         return run;
     }
 
@@ -43,12 +41,15 @@ internal sealed class LeaderWorkForwarder<T>(
         if (!isClosed) observers.Run(() => DeliverEnd(error is null ? observer.OnCompleted : () => observer.OnError(error)));
     }
 
-    /// <summary>Forwards nothing more, and unsubscribes from the current run, because the observer has unsubscribed.</summary>
+    /// <summary>Forwards nothing more, and unsubscribes from the latest run, because the observer has unsubscribed.</summary>
     public void Close()
     {
         isClosed = true;
         runEnded?.TrySetResult(null);
     }
+
+    /// <summary>Blocks until a call of the observer on another thread has returned.</summary>
+    public void WaitForObserver() => gate.EnterScope().Dispose();
 
     private static async Task UnsubscribeAtEnd(Task<IDisposable> subscribed, Task<Exception?> ended)
     {
@@ -58,14 +59,15 @@ internal sealed class LeaderWorkForwarder<T>(
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
     }
 
-    private IDisposable Subscribe(Lease lease, TaskCompletionSource<Exception?> ended, CancellationToken leaseLost)
+    private IDisposable Subscribe(
+        Func<IObservable<T>> work, Func<bool> isHeld, TaskCompletionSource<Exception?> ended, CancellationToken leaseLost)
     {
         try
         {
-            var values = work(lease.Term) ?? throw new InvalidOperationException(
-                "The work of WhileLeader returned null: return Observable.Empty if there is nothing to do");
+            var values = work() ?? throw new InvalidOperationException(
+                $"The work of {name} returned null: return Observable.Empty if there is nothing to do");
             return values.Subscribe(
-                value => Forward(value, lease, leaseLost), error => ended.TrySetResult(error), () => ended.TrySetResult(null));
+                value => Forward(value, isHeld, leaseLost), error => ended.TrySetResult(error), () => ended.TrySetResult(null));
         }
         catch (Exception failure)
         {
@@ -74,12 +76,12 @@ internal sealed class LeaderWorkForwarder<T>(
         }
     }
 
-    private void Forward(T value, Lease lease, CancellationToken leaseLost)
+    private void Forward(T value, Func<bool> isHeld, CancellationToken leaseLost)
     {
         lock (gate)
         {
             // After the lock, because the value may have waited there for the observer.
-            if (!leases.IsHeld(lease) || leaseLost.IsCancellationRequested || isClosed) return;
+            if (!isHeld() || leaseLost.IsCancellationRequested || isClosed) return;
 
             var wasForwarding = isForwarding;
             isForwarding = true;

@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
+using RxRaft.Hosting;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Passes the grants of the cluster to the waiters of one provider. Thread-safe.</summary>
+internal sealed class GrantObserver
+{
+    /// <summary>The time until an observation is repeated after a failure, and until it ends without waiters.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<long, LeaseHandle> expected = [];
+    private readonly IObservable<Grant[]> observation;
+
+    public GrantObserver(IObservable<Grant[]> grants, IScheduler scheduler) => observation = grants
+        .RetryWhen(failures => failures.SelectMany(_ => Observable.Timer(Pause, scheduler)))
+        .Do(OnGrants)
+        .IgnoreElements()
+        .Publish()
+        .RefCount(Pause, scheduler);
+
+    /// <summary>Adds a request before its command is sent, since the grant may be observed before the result arrives.</summary>
+    public IDisposable Expect(LeaseHandle lease)
+    {
+        expected[lease.Id.Number] = lease;
+        return Disposable.Create(() => expected.TryRemove(lease.Id.Number, out _));
+    }
+
+    /// <summary>Keeps the observation running. It costs the node a query for each change, so only waiters call this.</summary>
+    public IDisposable Observe() => observation.Subscribe();
+
+    /// <summary>Takes the result of a release, which names the waiters of this provider that have got the lock.</summary>
+    public void OnReleased(LockResult result)
+    {
+        if (result is LockResult.Released { Grants: [_, ..] grants }) OnGrants(grants);
+    }
+
+    private void OnGrants(IEnumerable<Grant> grants)
+    {
+        foreach (var grant in grants) expected.GetValueOrDefault(grant.Number)?.Hold(grant.Token);
+    }
+}

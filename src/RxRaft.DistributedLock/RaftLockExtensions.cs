@@ -1,0 +1,46 @@
+using System.Diagnostics.Metrics;
+using Medallion.Threading;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RxRaft.Hosting;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>Adds distributed locks to a cluster.</summary>
+public static class RaftLockExtensions
+{
+    /// <summary>Adds the part <c>locks</c>, and a <see cref="RaftLockProvider"/>, also as its three interfaces.</summary>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the locks.</param>
+    /// <param name="options">For the locks of this process; null for the defaults.</param>
+    /// <exception cref="InvalidOperationException">The locks were already added.</exception>
+    public static TBuilder AddLocks<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
+    {
+        var services = builder.AddLeasePart(LockStateMachine.Part, options).Services
+            .AddSingleton(provider => new LockMetrics(provider.GetService<IMeterFactory>(), provider.GetRequiredService<ILoggerFactory>()))
+            .AddSingleton(CreateProvider)
+            .AddSingleton<IDistributedLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
+            .AddSingleton<IDistributedReaderWriterLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
+            .AddSingleton<IDistributedSemaphoreProvider>(provider => provider.GetRequiredService<RaftLockProvider>());
+        if (builder is RaftBuilder) services.AddHostedService<MetricsService>();
+        return builder;
+    }
+
+    private static RaftLockProvider CreateProvider(IServiceProvider provider) => RaftLockProvider.Create(
+        provider.GetRequiredService<IRaftClient<LockTable, LockCommand, LockResult>>(),
+        provider.GetRequiredKeyedService<LeaseKeeper>(LockStateMachine.Part.Name), provider.GetRequiredService<LockMetrics>(),
+        provider.GetRequiredService<RaftProcess>().LeaseScheduler, disposeResources: () => default);
+
+    private sealed class MetricsService(IObservable<RaftNode<LockTable, LockCommand, LockResult>> started, LockMetrics metrics)
+        : IHostedService
+    {
+        /// <remarks>The subscription ends with the node.</remarks>
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            started.Subscribe(metrics.Watch, _ => { });
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,20 @@
+namespace RxRaft.Hosting;
+
+/// <summary>The state machine of a part in which something lasts only while a process lives. Add it with <c>AddLeasePart</c>.</summary>
+/// <typeparam name="TState">Contains a <see cref="LeaseTable"/>.</typeparam>
+/// <typeparam name="TCommand">One of them carries a <see cref="LeaseCommand"/> to <see cref="LeaseTable.Apply"/>.</typeparam>
+/// <typeparam name="TResult">The result of that command carries the ids that the table has returned.</typeparam>
+public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>
+{
+    /// <summary>How often holders renew, from 3 to 100. With more, they outlast longer outages. By default 3.</summary>
+    int RenewalsPerLifetime => 3;
+
+    /// <summary>Returns the leases of a state.</summary>
+    LeaseTable GetLeases(TState state);
+
+    /// <summary>Returns the command that carries one for the leases.</summary>
+    TCommand Wrap(LeaseCommand command);
+
+    /// <summary>Returns the ids in the result of such a command.</summary>
+    Arr<LeaseId> Unwrap(TResult result);
+}

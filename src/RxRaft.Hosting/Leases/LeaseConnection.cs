@@ -1,0 +1,33 @@
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Client;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The two ways in which a <see cref="LeaseKeeper"/> renews. Their tasks complete without the thread pool.</summary>
+/// <param name="RenewInMemory">Asks one node, once. Returns the numbers of the leases that were renewed.</param>
+/// <param name="RenewInLog">Returns the leases that were not renewed, and are lost.</param>
+internal sealed record LeaseConnection(
+    Func<LeaseCommand.Renew, CancellationToken, Task<long[]>> RenewInMemory,
+    Func<LeaseCommand.Renew, CancellationToken, Task<Arr<LeaseId>>> RenewInLog)
+{
+    public static LeaseConnection ForRemote<TState, TCommand, TResult>(
+        RemoteClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
+    {
+        return Create(RenewInMemoryAsync, client.ProposeAsync, machine, scheduler);
+
+        async Task<long[]> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
+        {
+            var query = LeaseMonitor<TState, TCommand, TResult>.Renewal;
+            var outcome = await client.TryReadStaleAsync(query, renew, cancellationToken).ContinueInline();
+            return outcome.HasResult ? outcome.GetResult() : [];
+        }
+    }
+
+    public static LeaseConnection Create<TState, TCommand, TResult>(
+        Func<LeaseCommand.Renew, CancellationToken, Task<long[]>> renewInMemory, Func<TCommand, CancellationToken, Task<TResult>> propose,
+        ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler) =>
+        new(renewInMemory, async (renew, cancellationToken) =>
+            machine.Unwrap(await propose(machine.Wrap(renew), cancellationToken).CompleteOn(scheduler).ContinueInline()));
+}

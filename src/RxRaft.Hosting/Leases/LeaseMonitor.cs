@@ -1,0 +1,73 @@
+using System.Linq;
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Runs the <see cref="LeaseWatch"/> of a part while its node leads. Thread-safe. It does not need the thread pool.</summary>
+internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
+{
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PausePerLease = TimeSpan.FromMicroseconds(20);
+
+    private readonly Lock gate = new();
+    private readonly IStopwatch clock = scheduler.StartStopwatch();
+    private volatile RaftNode<TState, TCommand, TResult>? node;
+    private LeaseWatch watch = new(default, machine.RenewalsPerLifetime);
+    private Task[] proposals = [];
+
+    /// <summary>The query as holders send it. Nodes answer with their <see cref="Query"/>.</summary>
+    public static RaftQuery<TState, LeaseCommand.Renew, long[]> Renewal { get; } = new("renew-leases", (_, _) => []);
+
+    public RaftQuery Query => new RaftQuery<TState, LeaseCommand.Renew, long[]>(Renewal.Name, (_, renew) => Renew(renew));
+
+    /// <remarks>Read it within the lock, so that the watch never gets an older table than before.</remarks>
+    private LeaseTable Table => machine.GetLeases(node!.LatestState.State);
+
+    /// <summary>Begins the work, which ends with the node.</summary>
+    public void Start(RaftNode<TState, TCommand, TResult> started)
+    {
+        node = started;
+        var ticks = Observable.Generate(0L, _ => true, tick => tick + 1, tick => tick, GetPause, scheduler);
+        started.Role
+            .Select(role => role == NodeRole.Leader ? ticks : Observable.Empty<long>())
+            .Switch()
+            .Subscribe(_ => SetDeadlines(started), onError: _ => { });
+    }
+
+    /// <returns>The numbers of the leases that were renewed.</returns>
+    public long[] Renew(LeaseCommand.Renew renew)
+    {
+        if (node is not { State.CurrentTerm: var term } current || !current.Runtime.Observers.Leases.IsHeld(term)) return [];
+
+        lock (gate)
+        {
+            if (term != watch.Term) return [];
+
+            (watch, var renewed) = watch.Renew(Table, renew, clock.Elapsed);
+            return renewed;
+        }
+    }
+
+    private TimeSpan GetPause(long tick) => tick == 0 ? TimeSpan.Zero : MinPause + Table.Entries.Count * PausePerLease;
+
+    private void SetDeadlines(RaftNode<TState, TCommand, TResult> leader)
+    {
+        if (leader.State is not { LeaseEnd.IsSome: true, CurrentTerm: var term }) return;
+
+        SilentLease[] silent;
+        lock (gate)
+        {
+            if (term != watch.Term) watch = new(term, machine.RenewalsPerLifetime);
+            (watch, silent) = watch.FindSilent(Table, clock.Elapsed);
+        }
+
+        // After a failure, the watch returns the same leases again.
+        if (proposals.All(proposal => proposal.Exception is not null || proposal.IsCompleted))
+            proposals = [.. silent.Chunk(LeaseTable.LeasesPerCommand).Select(Propose)];
+
+        Task Propose(SilentLease[] leases) =>
+            leader.ProposeUnmeasuredAsync(machine.Wrap(new LeaseCommand.SetDeadlines(new(leases))), CancellationToken.None);
+    }
+}

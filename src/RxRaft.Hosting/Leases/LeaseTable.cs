@@ -1,0 +1,171 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The leases of a part and the counter of its fencing tokens, within its state. Immutable. Serialize it as JSON.</summary>
+/// <remarks>
+/// Begin each command with <see cref="Advance"/> or <see cref="Apply"/>, and call <see cref="GetNextTimer"/> and <see cref="ApplyRestore"/>
+/// from the methods with these names. Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
+/// </remarks>
+public sealed record LeaseTable
+{
+    /// <summary>
+    /// A loss of data takes the counter back, but the next term is the Unix time in milliseconds. The counter is at least the term times
+    /// this factor, so it passes all earlier values unless a million were used per second. It is below 2^53 until the year 2255, so
+    /// stores that keep numbers as doubles compare tokens correctly.
+    /// </summary>
+    internal const long TokensPerTerm = 1_000;
+
+    /// <summary>Keeps the commands for leases small.</summary>
+    internal const int LeasesPerCommand = 1_000;
+
+    /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
+    private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);
+
+    /// <summary>The highest fencing token so far. It may be raised, but never lowered.</summary>
+    public long LastToken { get; init; }
+
+    /// <summary>Says what to do if a new token could be below one from before a loss of data. Grant nothing while there is one.</summary>
+    [JsonIgnore]
+    public Option<string> TokenProblem => LastToken >= ForgottenToken
+        ? None
+        : TextFormat.Invariant($"The cluster has lost data, and its fencing tokens have gone back: a process has seen {ForgottenToken}, ")
+            + TextFormat.Invariant($"but the next would be {LastToken + 1}. Stop all voters, and start them with a MinTerm above a ")
+            + TextFormat.Invariant($"thousandth of the highest token in your stores: at least {ForgottenToken / TokensPerTerm + 1}");
+
+    /// <summary>The highest token that a holder has reported while the counter was below it; 0 if that has never happened.</summary>
+    /// <remarks>It would not help to continue above this token: other processes may have got higher ones.</remarks>
+    [JsonInclude]
+    internal long ForgottenToken { get; init; }
+
+    /// <summary>When to look for expired leases, on the replicated clock; the maximum for never.</summary>
+    /// <remarks>Renewals do not move it, so a check may find nothing. Sorting the deadlines would slow every command.</remarks>
+    [JsonInclude]
+    internal TimeSpan NextCheck { get; init; } = TimeSpan.MaxValue;
+
+    [JsonInclude]
+    internal ImmutableSortedDictionary<LeaseId, LeaseEntry> Entries { get; init; } = ImmutableSortedDictionary<LeaseId, LeaseEntry>.Empty;
+
+    /// <summary>Returns whether a lifetime is from 1 s to 1 h.</summary>
+    public static bool IsValidLifetime(TimeSpan lifetime) => lifetime >= TimeSpan.FromSeconds(1) && lifetime <= TimeSpan.FromHours(1);
+
+    /// <summary>Returns whether a lease was granted, and has not ended.</summary>
+    public bool Contains(LeaseId id) => Entries.ContainsKey(id);
+
+    /// <summary>Raises the tokens with the term, so that they grow also after a loss of data.</summary>
+    /// <param name="context">That of the command.</param>
+    /// <param name="seenToken">The <see cref="LeaseKeeper.SeenToken"/> of its sender, or 0.</param>
+    public LeaseTable Advance(ApplyContext context, long seenToken)
+    {
+        var minToken = checked((long)context.Term.Value * TokensPerTerm);
+        var table = LastToken < minToken ? this with { LastToken = minToken } : this;
+        return seenToken > Math.Max(table.LastToken, ForgottenToken) ? table with { ForgottenToken = seenToken } : table;
+    }
+
+    /// <summary>Adds a lease, which expires unless its holder renews it.</summary>
+    /// <param name="id">From <see cref="LeaseKeeper.Add"/>.</param>
+    /// <param name="lifetime">The <see cref="LeaseKeeper.Lifetime"/> of the holder.</param>
+    /// <param name="context">That of the command.</param>
+    /// <exception cref="ArgumentException">The lease exists, or the lifetime is invalid.</exception>
+    public LeaseTable Grant(LeaseId id, TimeSpan lifetime, ApplyContext context) => IsValidLifetime(lifetime) && !Contains(id)
+        ? Set(id, new(lifetime, context.ElapsedTime + lifetime))
+        : throw new ArgumentException($"The lease {id} cannot be granted: use a new id, and a lifetime from 1 s to 1 h");
+
+    /// <summary>Gives the next fencing token to a lease. It is the <see cref="LastToken"/> of the result.</summary>
+    /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
+    public LeaseTable IssueToken(LeaseId id)
+    {
+        var (entry, token) = (Entries[id], LastToken + 1);
+        var issued = entry with { FirstToken = entry.FirstToken == 0 ? token : entry.FirstToken, LastToken = token };
+        return this with { LastToken = token, Entries = Entries.SetItem(id, issued) };
+    }
+
+    /// <summary>Ends a lease, if it exists. Do that only when its holder asks for it: the holder may rely on it until it expires.</summary>
+    public LeaseTable Remove(LeaseId id)
+    {
+        var rest = Entries.Remove(id);
+        return this with { Entries = rest, NextCheck = rest.IsEmpty ? TimeSpan.MaxValue : NextCheck };
+    }
+
+    /// <summary>Applies a command for the leases.</summary>
+    /// <returns>The new table; the leases that have expired, oldest first; and the ids that the result of the command must carry.</returns>
+    public (LeaseTable Table, Arr<LeaseId> Expired, Arr<LeaseId> Result) Apply(LeaseCommand command, ApplyContext context)
+    {
+        var table = Advance(context, (command as LeaseCommand.Renew)?.SeenToken ?? 0);
+        return command switch
+        {
+            LeaseCommand.Renew renew => table.Renew(renew, context),
+            LeaseCommand.SetDeadlines(var silent) => (silent.Fold(table, (current, lease) => current.SetDeadline(lease, context)), [], []),
+            LeaseCommand.Expire => table.Expire(context.ElapsedTime),
+            _ => throw Unreachable.Case(command),
+        };
+    }
+
+    /// <summary>Returns the timer that lets leases expire. There is none while all holders renew.</summary>
+    /// <param name="wrap">The state machine's <see cref="ILeaseStateMachine{TState, TCommand, TResult}.Wrap"/>.</param>
+    public Option<Timer<TCommand>> GetNextTimer<TCommand>(Func<LeaseCommand, TCommand> wrap)
+    {
+        ArgumentNullException.ThrowIfNull(wrap);
+        return NextCheck == TimeSpan.MaxValue ? None : new Timer<TCommand>(NextCheck, wrap(new LeaseCommand.Expire()));
+    }
+
+    /// <summary>Refuses all further renewals of the leases. They stay for one lifetime, since their holders may still be at work.</summary>
+    public LeaseTable ApplyRestore(ApplyContext context) => Entries.Aggregate(this, (table, lease) =>
+        table.Set(lease.Key, lease.Value with { IsRevoked = true, Deadline = context.ElapsedTime + lease.Value.Lifetime }));
+
+    internal bool CanRenew(LeaseId id, long token) => TokenProblem.IsNone
+        && Entries.GetValueOrDefault(id) is { IsRevoked: false } entry
+        && (token == 0 || (token >= entry.FirstToken && token <= entry.LastToken));
+
+    private LeaseTable Set(LeaseId id, LeaseEntry entry) =>
+        this with { Entries = Entries.SetItem(id, entry), NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck };
+
+    /// <returns>As the result, the leases that were not renewed.</returns>
+    private (LeaseTable, Arr<LeaseId>, Arr<LeaseId>) Renew(LeaseCommand.Renew renew, ApplyContext context)
+    {
+        var (table, refused) = (this, new List<LeaseId>());
+        foreach (var (number, token) in renew.Claims)
+        {
+            var id = new LeaseId(renew.Holder, number);
+            if (CanRenew(id, token)) table = table.Set(id, Entries[id].Renew(context));
+            else refused.Add(id);
+        }
+
+        return (table, [], new(refused));
+    }
+
+    private LeaseTable SetDeadline(SilentLease silent, ApplyContext context) =>
+        Entries.GetValueOrDefault(silent.Id) is { HasDeadline: false } entry && entry.Version == silent.Version
+            ? Set(silent.Id, entry with { Deadline = context.ElapsedTime + silent.Remaining })
+            : this;
+
+    private (LeaseTable, Arr<LeaseId>, Arr<LeaseId>) Expire(TimeSpan now)
+    {
+        var due = Entries.Where(lease => lease.Value.Deadline <= now).OrderBy(lease => lease.Value.Deadline);
+        var expired = new Arr<LeaseId>(due.Select(lease => lease.Key));
+        var rest = Entries.RemoveRange(expired);
+        var pauseEnd = now + rest.Count * CheckPausePerLease;
+        var firstDeadline = rest.Values.Select(entry => entry.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        return (this with { Entries = rest, NextCheck = firstDeadline > pauseEnd ? firstDeadline : pauseEnd }, expired, []);
+    }
+}
+
+/// <summary>A lease as the cluster knows it.</summary>
+/// <param name="Deadline">On the replicated clock. The maximum while a leader's <see cref="LeaseWatch"/> keeps the time instead.</param>
+/// <param name="Term">That of the latest renewal in the log.</param>
+/// <param name="Version">The index of that renewal.</param>
+/// <param name="FirstToken">The first fencing token that was issued to it, or 0.</param>
+/// <param name="IsRevoked">Whether it comes from before a restore.</param>
+internal sealed record LeaseEntry(
+    TimeSpan Lifetime, TimeSpan Deadline, ulong Term = 0, ulong Version = 0, long FirstToken = 0, long LastToken = 0,
+    bool IsRevoked = false)
+{
+    [JsonIgnore]
+    public bool HasDeadline => Deadline != TimeSpan.MaxValue;
+
+    public LeaseEntry Renew(ApplyContext context) =>
+        this with { Deadline = TimeSpan.MaxValue, Term = context.Term.Value, Version = context.Index.Value };
+}

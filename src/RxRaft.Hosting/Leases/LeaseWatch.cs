@@ -1,0 +1,73 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>When the leader of one term has last heard of each lease. It renews leases without the log, and finds silent ones.</summary>
+/// <remarks>
+/// <para>
+/// A lease ends only by a deadline, and only a leader gives one: after it has stopped renewing that version of the lease, and for the
+/// time that it has promised. It renews only while it holds its leader lease (§6.4.1), and a later leader waits for the end of that.
+/// </para>
+/// <para>
+/// A new leader gives all leases a deadline at once, and each holder removes its own with one renewal in the log. So further elections
+/// do not start the time of a dead holder again, as they did in etcd (#9395). Nor can an old leader end a lease that the new one has
+/// renewed (etcd #15247): it knows only an older version.
+/// </para>
+/// </remarks>
+internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
+{
+    private ImmutableDictionary<LeaseId, Contact> Contacts { get; init; } = ImmutableDictionary<LeaseId, Contact>.Empty;
+
+    /// <summary>Renews leases in memory. Only while the node holds its leader lease.</summary>
+    /// <returns>Also the numbers of those that were renewed. The others need the log.</returns>
+    public (LeaseWatch Watch, long[] Renewed) Renew(LeaseTable table, LeaseCommand.Renew renew, TimeSpan now)
+    {
+        if (renew.SeenToken > table.LastToken) return (this, []);
+
+        var (contacts, renewed) = (Contacts, new List<long>());
+        foreach (var (number, token) in renew.Claims)
+        {
+            var id = new LeaseId(renew.Holder, number);
+            if (!table.CanRenew(id, token) || table.Entries[id] is not { HasDeadline: false } entry) continue;
+            if (GetContact(id, entry, now).IsSilent) continue;
+
+            contacts = contacts.SetItem(id, new(entry.Version, now, IsSilent: false));
+            renewed.Add(number);
+        }
+
+        return (this with { Contacts = contacts }, [.. renewed]);
+    }
+
+    /// <summary>Returns the leases that need a deadline. Only after the leader leases of all earlier terms have ended.</summary>
+    public (LeaseWatch Watch, SilentLease[] Silent) FindSilent(LeaseTable table, TimeSpan now)
+    {
+        var (contacts, silent) = (Contacts.ToBuilder(), new List<SilentLease>());
+        foreach (var (id, entry) in table.Entries)
+        {
+            if (entry.HasDeadline || entry.Term > Term.Value) continue;
+
+            var contact = GetContact(id, entry, now);
+            var silence = now - contact.Time;
+            if (silence > GetMaxSilence(entry.Lifetime)) contact = contact with { IsSilent = true };
+            if (contact.IsSilent) silent.Add(new(id, entry.Version, entry.Lifetime - silence));
+            contacts[id] = contact;
+        }
+
+        if (contacts.Count > table.Entries.Count) contacts.RemoveRange(Contacts.Keys.Where(id => !table.Contains(id)));
+        return (this with { Contacts = contacts.ToImmutable() }, [.. silent]);
+    }
+
+    /// <summary>A little more than the time between renewals. If the holder is only late, that costs two commands.</summary>
+    private TimeSpan GetMaxSilence(TimeSpan lifetime) => lifetime / RenewalsPerLifetime + lifetime / 16;
+
+    /// <remarks>A version that is seen for the first time counts from now: all promises for it were made earlier.</remarks>
+    private Contact GetContact(LeaseId id, LeaseEntry entry, TimeSpan now) =>
+        Contacts.TryGetValue(id, out var contact) && contact.Version == entry.Version
+            ? contact
+            : new(entry.Version, now, IsSilent: entry.Term != Term.Value);
+
+    /// <param name="IsSilent">Whether a deadline for this version may be on its way through the log.</param>
+    private readonly record struct Contact(ulong Version, TimeSpan Time, bool IsSilent);
+}

@@ -1,0 +1,54 @@
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Adds groups of workers to a cluster.</summary>
+public static class RaftWorkersExtensions
+{
+    /// <summary>Adds the part <c>workers</c>. Services can then inject <see cref="RaftWorkers"/>. Every node must call this.</summary>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="options">For the members in this process; null for the defaults.</param>
+    /// <exception cref="InvalidOperationException">The workers were already added.</exception>
+    /// <remarks>The members of the process leave their groups as soon as the host begins to stop.</remarks>
+    public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
+    {
+        builder.AddLeasePart(WorkersPart.Instance, options).Services.AddSingleton(CreateWorkers).AddHostedService<Shutdown>();
+        return builder;
+    }
+
+    private static RaftWorkers CreateWorkers(IServiceProvider provider)
+    {
+        var process = provider.GetRequiredService<RaftProcess>();
+        var services = new WorkerServices(
+            provider.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>(),
+            provider.GetRequiredKeyedService<LeaseKeeper>(WorkersPart.Instance.Name), process.LeaseScheduler,
+            provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
+            provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory));
+        return new(services, process);
+    }
+
+    /// <summary>Begins the hand-over early, because other services may use up the time for the shutdown.</summary>
+    private sealed class Shutdown(RaftWorkers workers) : IHostedLifecycleService
+    {
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppingAsync(CancellationToken cancellationToken)
+        {
+            _ = workers.LeaveAllAsync();
+            return Task.CompletedTask;
+        }
+
+        public async Task StopAsync(CancellationToken cancellationToken) =>
+            await workers.LeaveAllAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,124 @@
+using System.Collections.Generic;
+using System.Reactive.Linq;
+using System.Runtime.CompilerServices;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The membership of this process in a group of workers, until it is disposed or the host stops. Thread-safe.</summary>
+/// <remarks>
+/// The member gets partitions only while it has work for them. After an outage it joins again by itself. If the cluster refuses it, as for
+/// another number of partitions, its observables and its work fail with an <see cref="InvalidOperationException"/> that says what to do.
+/// </remarks>
+public sealed class WorkerGroup : IAsyncDisposable, IDisposable
+{
+    private readonly RaftWorkers workers;
+    private readonly WorkerServices services;
+
+    internal WorkerGroup(RaftWorkers workers, WorkerServices services, string name, int partitions, GroupMember self)
+    {
+        (this.workers, this.services, Name, Partitions, Self) = (workers, services, name, partitions, self);
+        Runner = new(services, name, partitions, self);
+    }
+
+    /// <summary>The name of the group.</summary>
+    public string Name { get; }
+
+    /// <summary>The number of its partitions.</summary>
+    public int Partitions { get; }
+
+    /// <summary>This member, as the others see it.</summary>
+    public GroupMember Self { get; }
+
+    /// <summary>The values of <see cref="RaftWorkers.ObserveMembers"/>, until this member has left.</summary>
+    public IObservable<IReadOnlyList<GroupMember>> Members => Guard(workers.ObserveMembers(Name).TakeUntil(Runner.Left));
+
+    /// <summary>The values of <see cref="RaftWorkers.ObserveOwners"/>, until this member has left.</summary>
+    public IObservable<IReadOnlyList<OwnedPartition>> Owners => Guard(workers.ObserveOwners(Name).TakeUntil(Runner.Left));
+
+    internal WorkerRunner Runner { get; }
+
+    /// <summary>Runs work on each partition while this member owns it. A partition moves only when its work has returned.</summary>
+    /// <param name="work">
+    /// Starts on a thread of RxRaft, for all partitions concurrently. Its token is cancelled when the partition has to move, and when the
+    /// lease is lost. In that case the cluster cannot wait: the work has 5 % of the lifetime to return, and after that or after a pause of
+    /// the process, only the fencing token protects. Work that returns by itself keeps its partition, and is not started again for it.
+    /// </param>
+    /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
+    /// <returns>
+    /// Completes when the token is cancelled or the member leaves, and all runs have returned. If a run fails, the others are cancelled,
+    /// and the task fails, so await it. The partitions then go to other members, unless this one has further work.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
+    public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        RequireWork(work);
+        return cancellationToken.IsCancellationRequested ? Task.CompletedTask : RunAsync();
+
+        async Task RunAsync()
+        {
+            var ended = new TaskCompletionSource();
+            var added = Runner.Add(new(
+                (partition, _, stop) => work(partition, stop),
+                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))));
+            using var cancellation = cancellationToken.Register(added.Dispose);
+            await ended.Task.ContinueInline();
+        }
+    }
+
+    /// <summary>Subscribes to work on each partition while this member owns it, and forwards its values.</summary>
+    /// <typeparam name="T">The values of the work.</typeparam>
+    /// <param name="work">Returns the work for a partition. Called on a thread of RxRaft, for all partitions concurrently.</param>
+    /// <returns>
+    /// A cold observable: each subscription runs the work by itself. Values arrive one at a time, on the thread on which the work emits
+    /// them. It ends as the task of <see cref="RunWhileOwnerAsync"/> does.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
+    /// <remarks>
+    /// Each value is checked against the lease and the clock. A partition moves when the subscription to its work is disposed, and the
+    /// observer has returned. Rx does not wait for a task that it has cancelled, so use <see cref="RunWhileOwnerAsync"/> for tasks.
+    /// </remarks>
+    public IObservable<T> WhileOwner<T>(Func<OwnedPartition, IObservable<T>> work)
+    {
+        RequireWork(work);
+        return Guard(Observable.Create<T>(observer =>
+        {
+            var forwarder = new WorkForwarder<T>(nameof(WhileOwner), observer, services.Threads);
+            var added = Runner.Add(new(RunAsync, forwarder.End));
+            return () =>
+            {
+                forwarder.Close();
+                added.Dispose();
+            };
+
+            async Task RunAsync(OwnedPartition partition, Func<bool> isHeld, CancellationToken stop)
+            {
+                await forwarder.Run(() => work(partition), isHeld, stop).ContinueInline();
+                forwarder.WaitForObserver();
+            }
+        }));
+    }
+
+    /// <summary>Leaves the group: cancels all work, and hands over each partition as soon as its work has returned.</summary>
+    /// <returns>Never fails. Waits for the work, so the work must not await it; and then at most 3 s for the cluster.</returns>
+    public ValueTask DisposeAsync()
+    {
+        var left = new TaskCompletionSource();
+        Runner.Left.Subscribe(_ => left.SetResult(), onError: _ => left.SetResult());
+        Runner.Leave();
+        return new(left.Task);
+    }
+
+    /// <summary>Begins to leave the group, as <see cref="DisposeAsync"/> does, but does not wait.</summary>
+    public void Dispose() => Runner.Leave();
+
+    private void RequireWork(Delegate work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        if (Partitions == 0) throw new InvalidOperationException($"The group '{Name}' has no partitions: pass their number to Join");
+    }
+
+    private IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
+        source.Guard(failure => services.Logger.ObserverFailed(failure, name));
+}

@@ -1,0 +1,25 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What all members in one process share.</summary>
+/// <param name="Scheduler">Runs timers and replies. Neither code of the application nor a logger may run there.</param>
+/// <param name="Threads">Runs those. They may block.</param>
+internal sealed record WorkerServices(
+    IRaftClient<WorkerTable, WorkerCommand, WorkerResult> Client, LeaseKeeper Leases, IScheduler Scheduler, ObserverScheduler Threads,
+    ILogger Logger)
+{
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Observes a query, and begins again after the rejections that a condition accepts.</summary>
+    public IObservable<T> Observe<TArgument, T>(
+        RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Func<RejectionCause, bool> isTemporary) =>
+        Client.Observe(query, argument).Select(value => value.Result).RetryWhen(failures => failures.SelectMany(failure =>
+            failure is RaftRequestException { Outcome: RequestOutcome.Rejected(var cause, _) } && isTemporary(cause)
+                ? Observable.Timer(RetryPause, Scheduler)
+                : Observable.Throw<long>(failure)));
+
+    public void Log(Action<ILogger> write) => Threads.Run(() => write(Logger));
+}

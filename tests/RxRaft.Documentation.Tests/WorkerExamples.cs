@@ -1,0 +1,68 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Reactive.Testing;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+
+namespace Examples;
+
+public sealed class WorkerExamples
+{
+    private readonly IConfiguration section = new ConfigurationBuilder().Build();
+
+    [Fact]
+    public void Workers_of_both_kinds_divide_the_partitions()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, node) => node.AddRaft(section).AddWorkers());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        var (index, due, addresses) = (new SearchIndex(), new List<int>(), Array.Empty<string>());
+        cluster.AddClient("w1", services =>
+        {
+            services.AddSingleton(index);
+
+            // example
+            services.AddRaftClient(section).AddWorkers();       // each node: services.AddRaft(section).AddWorkers()
+            services.AddHostedService<Indexer>();
+            // end
+        });
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+        cluster.Invoke(cluster.Nodes[0], services =>
+        {
+            var (workers, scheduler) = (services.GetRequiredService<RaftWorkers>(), services.GetRequiredService<IScheduler>());
+
+            // example
+            var group = workers.Join("indexers", partitions: 16, value: "http://web-1:8080");
+            group.Members.Subscribe(members => addresses = [.. members.Select(member => member.Value)]);
+            group.WhileOwner(partition => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => partition.Number))
+                .Subscribe(due.Add);
+            // end
+        });
+
+        cluster.RunFor(TimeSpan.FromSeconds(1.5));
+
+        Assert.Equal((16, 8, 2), (index.Tokens.Count, due.Count, addresses.Length));
+    }
+
+    // example
+    private sealed class Indexer(RaftWorkers workers, SearchIndex index) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => workers
+            .Join("indexers", partitions: 16)
+            .RunWhileOwnerAsync((partition, stop) => index.FollowAsync(partition.Number, partition.FencingToken, stop), stoppingToken);
+    }
+    // end
+
+    private sealed class SearchIndex
+    {
+        public Dictionary<int, long> Tokens { get; } = [];
+
+        public Task FollowAsync(int partition, long fencingToken, CancellationToken stop)
+        {
+            Tokens.Add(partition, fencingToken);
+            return Task.Delay(Timeout.Infinite, stop);
+        }
+    }
+}

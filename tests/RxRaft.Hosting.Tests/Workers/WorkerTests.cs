@@ -1,0 +1,241 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Reactive.Subjects;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting.Parts;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting;
+
+public sealed class WorkerAtNodeTests() : WorkerTests(isRemote: false);
+
+public sealed class WorkerAtClientTests() : WorkerTests(isRemote: true);
+
+/// <summary>A worker at a follower or at a client, beside another one at a client. Leases last for 4 s.</summary>
+public abstract class WorkerTests : IDisposable
+{
+    private static readonly LeaseOptions Leases = new() { Lifetime = TimeSpan.FromSeconds(4) };
+
+    private readonly PartCluster test = new(AddNode);
+    private readonly List<OwnedPartition> started = [], running = [], overlaps = [];
+    private readonly object process;
+    private readonly SimulatedClient other;
+
+    protected WorkerTests(bool isRemote)
+    {
+        process = isRemote ? test.Cluster.AddClient("a", AddClient) : test.Follower;
+        other = test.Cluster.AddClient("b", AddClient);
+    }
+
+    private SimulatedCluster Cluster => test.Cluster;
+
+    private string Owners => string.Concat(running.Select(partition => partition.Owner.Value).Order());
+
+    public void Dispose()
+    {
+        test.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    [Fact]
+    public void Join_moves_only_its_share_and_all_see_the_members_and_owners()
+    {
+        var group = StartBoth();
+
+        Assert.Equal(6, started.Count);
+        Assert.Equal(["a", "b"], GetFirst(group.Members).Select(member => member.Value).Order());
+        Assert.Equal(running.OrderBy(partition => partition.Number), GetFirst(group.Owners));
+    }
+
+    [Fact]
+    public void Graceful_stop_hands_over_at_once()
+    {
+        StartBoth();
+
+        Apply(Cluster.Stop, Cluster.Stop);
+
+        Expect("bbbb", after: 0.2);
+    }
+
+    [Fact]
+    public void Worker_that_is_cut_off_stops_before_the_next_starts_and_joins_again_later()
+    {
+        StartBoth();
+
+        Apply(Cluster.Network.IsolateNode, Cluster.Isolate);
+
+        Expect("bbbb", after: 4.4);
+        Cluster.Network.HealAll();
+        Expect("aabb", after: 4);
+    }
+
+    [Fact]
+    public void Paused_worker_has_lower_tokens_and_stops_when_it_continues()
+    {
+        StartBoth();
+        var (pause, old) = (TimeSpan.FromSeconds(5), running.FindAll(partition => partition.Owner.Value == "a"));
+
+        Apply(node => Cluster.Pause(node, pause), client => Cluster.Pause(client, pause));
+        test.Advance(5.001);
+
+        Assert.Equal("bbbb", Owners);
+        Assert.True(overlaps.Min(partition => partition.FencingToken) > old.Max(partition => partition.FencingToken));
+    }
+
+    [Fact]
+    public void Change_of_the_leader_moves_nothing()
+    {
+        StartBoth();
+        test.Advance(2);
+
+        Cluster.Crash(test.Leader);
+
+        Expect("aabb", after: 6);
+        Assert.Equal(6, started.Count);
+    }
+
+    [Fact]
+    public void Work_that_is_slow_to_stop_keeps_its_partition_and_is_reported()
+    {
+        Run(process, Join(process), stopSeconds: 6);
+        Run(other, Join(other));
+
+        Expect("aaaa", after: 5);
+        Assert.Contains(test.Lines, line => line.Contains("does not end", StringComparison.Ordinal));
+        Expect("aabb", after: 1);
+    }
+
+    [Fact]
+    public void Member_gets_partitions_only_while_it_has_work()
+    {
+        using var cancellation = new CancellationTokenSource();
+        var group = Join(process);
+        Run(other, Join(other));
+        Expect("bbbb");
+
+        var work = Run(process, group, cancellationToken: cancellation.Token);
+        Expect("aabb");
+        Invoke(cancellation.CancelAsync);
+
+        Expect("bbbb");
+        Assert.True(work.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public void Work_that_fails_reports_it_and_gives_up_its_partitions()
+    {
+        Run(other, Join(other));
+        var group = Join(process);
+
+        var work = Invoke(() => group.RunWhileOwnerAsync((_, _) => throw new FormatException()));
+
+        Expect("bbbb");
+        Assert.IsType<FormatException>(work.Exception?.InnerException);
+    }
+
+    [Fact]
+    public void Work_that_completes_is_not_started_again()
+    {
+        var (group, numbers) = (Join(process), new List<int>());
+
+        Invoke(() => group.WhileOwner(partition => Observable.Return(partition.Number)).Subscribe(numbers.Add));
+        test.Advance(1);
+        Run(other, Join(other));
+
+        Expect("bb");
+        Assert.Equal([0, 1, 2, 3], numbers);
+    }
+
+    [Fact]
+    public void Observable_work_is_forwarded_until_the_member_leaves()
+    {
+        using var source = new Subject<int>();
+        var (group, values) = (Join(process, partitions: 1), new List<int>());
+        Invoke(() => group.WhileOwner(_ => source.StartWith(7)).Subscribe(values.Add, () => values.Add(-1)));
+        test.Advance(1);
+
+        var left = Invoke(() => group.DisposeAsync().AsTask());
+        test.Advance(0.2);
+
+        Assert.Equal([7, -1], values);
+        Assert.Equal((true, false), (left.IsCompletedSuccessfully, source.HasObservers));
+        Assert.Empty(GetFirst(test.Use(process, (RaftWorkers workers) => workers.ObserveMembers("g"))));
+    }
+
+    [Fact]
+    public void Other_number_of_partitions_is_refused_and_changes_nothing()
+    {
+        Run(other, Join(other));
+        var group = Join(process, partitions: 5);
+
+        var failure = Run(process, group).Exception?.InnerException;
+
+        Assert.StartsWith("The group 'g' has 4 partitions, not 5", Assert.IsType<InvalidOperationException>(failure).Message);
+        Assert.Same(failure, GetFirst(group.Members.Materialize()).Exception);
+        Assert.Equal(("bbbb", 4), (Owners, started.Count));
+    }
+
+    [Fact]
+    public void Invalid_arguments_are_refused_at_once()
+    {
+        var (workers, tooLong) = (test.Use(process, (RaftWorkers own) => own), new string('é', 129));
+
+        Assert.All(["", tooLong, "\uD800"], name => Assert.Contains("1 to 256 bytes", GetError(() => workers.Join(name))));
+        Assert.All([-1, 4_097], count => Assert.Contains("use 0 to 4096", GetError(() => workers.Join("g", count))));
+        Assert.Contains("at most 256 bytes", GetError(() => workers.Join("g", 1, tooLong)));
+        Assert.Throws<InvalidOperationException>(() => Join(process, partitions: 0).WhileOwner(Observable.Return));
+
+        static string GetError(Action call) => Assert.Throws<ArgumentException>(call).Message;
+    }
+
+    internal static void AddNode(IServiceCollection services) => services.AddRaft(_ => { }).AddWorkers(Leases);
+
+    internal static void AddClient(IServiceCollection services) => services.AddRaftClient(_ => { }).AddWorkers(Leases);
+
+    private WorkerGroup StartBoth()
+    {
+        var group = Join(process);
+        Run(process, group);
+        Run(other, Join(other));
+        Expect("aabb");
+        return group;
+    }
+
+    private WorkerGroup Join(object at, int partitions = 4) =>
+        test.Use(at, (RaftWorkers workers) => workers.Join("g", partitions, at == other ? "b" : "a"));
+
+    private Task Run(object at, WorkerGroup group, double stopSeconds = 0.05, CancellationToken cancellationToken = default)
+    {
+        var work = test.Use(at, (TimeProvider time) => group.RunWhileOwnerAsync(async (partition, stop) =>
+        {
+            if (running.Exists(earlier => earlier.Number == partition.Number)) overlaps.Add(partition);
+            started.Add(partition);
+            running.Add(partition);
+            await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(TimeSpan.FromSeconds(overlaps is [] ? stopSeconds : 0), time, CancellationToken.None);
+            running.Remove(partition);
+        }, cancellationToken));
+        test.Advance(0.5);
+        return work;
+    }
+
+    private void Expect(string owners, double after = 0.5)
+    {
+        test.Advance(after);
+        Assert.Equal(owners, Owners);
+        Assert.Empty(overlaps);
+    }
+
+    private void Apply(Action<NodeId> toNode, Action<SimulatedClient> toClient)
+    {
+        if (process is NodeId node) toNode(node);
+        else toClient((SimulatedClient)process);
+    }
+
+    private T Invoke<T>(Func<T> call) => test.Use(process, (RaftWorkers _) => call());
+
+    private T GetFirst<T>(IObservable<T> values) => test.Call(process, async (RaftWorkers _) => await values.FirstAsync());
+}
