@@ -22,6 +22,7 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         new Detector("runtime", "RxRaft.Tests", TimeSpan.FromMinutes(20)),
         new Detector("swarm", Program, TimeSpan.FromMinutes(10), Seq1("swarm --first --seeds 1..300")),
         new Detector("network", Program, TimeSpan.FromMinutes(10), Seq1("network --first --seeds 1..500")),
+        new Detector("workers", Program, TimeSpan.FromMinutes(10), Seq1("workers --first --seeds 1..1000")),
         new Detector("checker", Program, TimeSpan.FromMinutes(10), Seq(
             "check --terms 2 --entries 2 --crashes 1 --in-flight 2 --heal 50",
             "check --terms 2 --entries 2 --proposals 0 --in-flight 2 --idle on --pre-votes off",
@@ -38,7 +39,9 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
     public bool IsTestProject => Searches.IsEmpty;
 
     /// <summary>Orders the detectors for a defect: the lower, the likelier this one detects it.</summary>
-    public int GetRank(Defect defect) => Name == "network" && defect.IsInNetwork ? 0 : RunsRuntime == defect.IsInRuntime ? 1 : 2;
+    public int GetRank(Defect defect) =>
+        (Name == "network" && defect.IsInNetwork) || (Name == "workers" && defect.IsInParts) ? 0
+        : RunsRuntime == defect.IsInRuntime ? 1 : 2;
 
     /// <summary>Returns the letter of a search, for detectors with several searches.</summary>
     public static char GetLetter(int searchIndex) => (char)('a' + searchIndex);

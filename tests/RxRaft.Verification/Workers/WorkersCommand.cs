@@ -1,0 +1,35 @@
+namespace RxRaft.Verification.Workers;
+
+/// <summary>The subcommand that verifies workers, locks and settings.</summary>
+internal static class WorkersCommand
+{
+    private const string Description = """
+        Kills, pauses, stops and cuts off workers and nodes. A store outside the cluster checks their fencing tokens.
+        Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
+        """;
+
+    private static readonly Cli.Option<SeedRange> Seeds = CommandOptions.Create(
+        "--seeds A..B", "Seeds to run in virtual time, both inclusive, or one seed.", SeedRange.Parse, "a number, or a range like 1..200");
+
+    private static readonly Cli.Option<int> Threads =
+        CommandOptions.CreateNumber("--threads N", "Seeds that run at once (default: one for each core).", 1, 1_024);
+
+    private static readonly Cli.Option<bool> StopsEarly = CommandOptions.CreateFlag("--first", "Stop at the first seed that fails.");
+    private static readonly Cli.Option<bool> Traces = CommandOptions.CreateFlag("--trace", "Print all events of one seed.");
+
+    public static Cli.Command Create()
+    {
+        var command = new Cli.Command("workers", Description) { Seeds, Threads, StopsEarly, Traces };
+        command.SetAction(input => RunSwarm(input, input.Find(Seeds).IfNone(new SeedRange(1, 200))));
+        return command;
+    }
+
+    private static int RunSwarm(Cli.ParseResult input, SeedRange seeds)
+    {
+        if (input.GetValue(Traces) && seeds.Count > 1)
+            return CommandLine.Reject("--trace needs a single seed, such as --seeds 42", input.InvocationConfiguration.Error);
+
+        var swarm = new WorkerSwarm(input.InvocationConfiguration.Output, input.GetValue(StopsEarly), input.GetValue(Traces));
+        return swarm.Run(seeds, input.Find(Threads).IfNone(Environment.ProcessorCount)) ? ExitCode.Success : ExitCode.Failure;
+    }
+}
