@@ -4,7 +4,7 @@ using System.Linq;
 
 namespace RxRaft.Verification.Workers;
 
-/// <summary>The store outside the cluster, with the true time. It knows only what the workers write, and which are dead or paused.</summary>
+/// <summary>The store outside the cluster, with the true time. It knows only what workers write, and which are dead or paused.</summary>
 internal sealed class Judge(Func<TimeSpan> now, TextWriter trace)
 {
     public const string NoOverlap = "Work ends before it starts elsewhere", CurrentSettings = "Settings are current";
