@@ -62,7 +62,7 @@ public sealed class WorkerExamples
         public Task FollowAsync(int partition, long fencingToken, CancellationToken stop)
         {
             Tokens.Add(partition, fencingToken);
-            return Task.Delay(Timeout.Infinite, stop);
+            return new TaskCompletionSource().Task.WaitAsync(stop);
         }
     }
 }

@@ -35,7 +35,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     public LockCommand Wrap(LeaseCommand command) => new LockCommand.ForLeases(command);
 
-    public Arr<LeaseId> Unwrap(LockResult result) => ((LockResult.OfLeases)result).Ids;
+    public IReadOnlyList<LeaseId> Unwrap(LockResult result) => ((LockResult.OfLeases)result).Ids;
 
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
 
@@ -78,13 +78,13 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
     private static (LockTable, LockResult) ApplyToLeases(LockTable table, LeaseCommand command, ApplyContext context)
     {
         var (leases, expiredIds, result) = table.Leases.Apply(command, context);
-        var expired = expiredIds.Map(id => table.Requests[id]).ToList();
+        var expired = expiredIds.Select(id => table.Requests[id]).ToList();
         var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
 
         // All are removed first, so that no lock goes to a waiter that has expired as well.
         var rest = expired.Aggregate(SetLeases(table, leases), (current, request) => current.Remove(request));
         var granted = targets.Aggregate(rest, GrantToWaiters);
-        return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(result));
+        return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(new(result)));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target)

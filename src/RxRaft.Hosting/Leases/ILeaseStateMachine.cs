@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Hosting;
 
 /// <summary>The state machine of a part in which something lasts only while a process lives. Add it with <c>AddLeasePart</c>.</summary>
@@ -16,5 +18,5 @@ public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<T
     TCommand Wrap(LeaseCommand command);
 
     /// <summary>Returns the ids in the result of such a command.</summary>
-    Arr<LeaseId> Unwrap(TResult result);
+    IReadOnlyList<LeaseId> Unwrap(TResult result);
 }

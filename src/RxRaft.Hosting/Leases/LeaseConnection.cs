@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
@@ -10,7 +11,7 @@ namespace RxRaft.Hosting;
 /// <param name="RenewInLog">Returns the leases that were not renewed, and are lost.</param>
 internal sealed record LeaseConnection(
     Func<LeaseCommand.Renew, CancellationToken, Task<long[]>> RenewInMemory,
-    Func<LeaseCommand.Renew, CancellationToken, Task<Arr<LeaseId>>> RenewInLog)
+    Func<LeaseCommand.Renew, CancellationToken, Task<IReadOnlyList<LeaseId>>> RenewInLog)
 {
     public static LeaseConnection ForRemote<TState, TCommand, TResult>(
         RemoteClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)

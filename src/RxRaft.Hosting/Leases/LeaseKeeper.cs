@@ -187,7 +187,7 @@ public sealed class LeaseKeeper : IDisposable
     {
         var proposed = clock.Elapsed;
         var refused = await connection.RenewInLog(new(Holder, new(claims), SeenToken), cancellationToken).ContinueInline();
-        Step(new LeaseInput.Ended([.. refused.Map(id => id.Number)], "the cluster has ended it, or was restored"));
+        Step(new LeaseInput.Ended([.. refused.Select(id => id.Number)], "the cluster has ended it, or was restored"));
         Step(new LeaseInput.Renewed([.. claims.Select(claim => claim.Number)], proposed));
     }
 }

@@ -92,7 +92,8 @@ public sealed record LeaseTable
 
     /// <summary>Applies a command for the leases.</summary>
     /// <returns>The new table; the leases that have expired, oldest first; and the ids that the result of the command must carry.</returns>
-    public (LeaseTable Table, Arr<LeaseId> Expired, Arr<LeaseId> Result) Apply(LeaseCommand command, ApplyContext context)
+    public (LeaseTable Table, IReadOnlyList<LeaseId> Expired, IReadOnlyList<LeaseId> Result) Apply(
+        LeaseCommand command, ApplyContext context)
     {
         var table = Advance(context, (command as LeaseCommand.Renew)?.SeenToken ?? 0);
         return command switch
@@ -124,7 +125,7 @@ public sealed record LeaseTable
         this with { Entries = Entries.SetItem(id, entry), NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck };
 
     /// <returns>As the result, the leases that were not renewed.</returns>
-    private (LeaseTable, Arr<LeaseId>, Arr<LeaseId>) Renew(LeaseCommand.Renew renew, ApplyContext context)
+    private (LeaseTable, IReadOnlyList<LeaseId>, IReadOnlyList<LeaseId>) Renew(LeaseCommand.Renew renew, ApplyContext context)
     {
         var (table, refused) = (this, new List<LeaseId>());
         foreach (var (number, token) in renew.Claims)
@@ -134,7 +135,7 @@ public sealed record LeaseTable
             else refused.Add(id);
         }
 
-        return (table, [], new(refused));
+        return (table, [], refused);
     }
 
     private LeaseTable SetDeadline(SilentLease silent, ApplyContext context) =>
@@ -142,10 +143,10 @@ public sealed record LeaseTable
             ? Set(silent.Id, entry with { Deadline = context.ElapsedTime + silent.Remaining })
             : this;
 
-    private (LeaseTable, Arr<LeaseId>, Arr<LeaseId>) Expire(TimeSpan now)
+    private (LeaseTable, IReadOnlyList<LeaseId>, IReadOnlyList<LeaseId>) Expire(TimeSpan now)
     {
         var due = Entries.Where(lease => lease.Value.Deadline <= now).OrderBy(lease => lease.Value.Deadline);
-        var expired = new Arr<LeaseId>(due.Select(lease => lease.Key));
+        var expired = due.Select(lease => lease.Key).ToList();
         var rest = Entries.RemoveRange(expired);
         var pauseEnd = now + rest.Count * CheckPausePerLease;
         var firstDeadline = rest.Values.Select(entry => entry.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();

@@ -34,7 +34,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
 
     public WorkerCommand Wrap(LeaseCommand command) => new WorkerCommand.ForLeases(command);
 
-    public Arr<LeaseId> Unwrap(WorkerResult result) => result.Leases;
+    public IReadOnlyList<LeaseId> Unwrap(WorkerResult result) => result.Leases;
 
     public override Option<Timer<WorkerCommand>> GetNextTimer(WorkerTable state) => state.Leases.GetNextTimer(Wrap);
 
@@ -91,7 +91,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     {
         var (leases, expired, result) = table.Leases.Apply(command, context);
         var updated = table with { Leases = leases };
-        return (expired.IsEmpty ? updated : table.Groups.Keys.Aggregate(updated, RemoveEnded), new(None, result));
+        return (expired is [] ? updated : table.Groups.Keys.Aggregate(updated, RemoveEnded), new(None, new(result)));
     }
 
     /// <summary>Removes all members without a lease at once, so that no partition goes to one of them.</summary>

@@ -99,7 +99,8 @@ public sealed class WorkerStateMachineTests
         Start(1);
         Start(2);
 
-        var rows = WorkersPart.Instance.Describe(table).SelectMany(part => part.Rows, (part, row) => string.Join(' ', [part.Title, .. row]));
+        var rows = WorkersPart.Instance.Describe(table)
+            .SelectMany(part => part.Rows, (part, row) => string.Join(' ', [part.Title, .. row]));
 
         var (one, two) = ($"{GetKey(1).Id} w1", $"{GetKey(2).Id} w2");
         Assert.Equal([$"members g {one} 2", $"members g {two} 0", $"owners g 0 {one} 1 owned", $"owners g 1 {one} 2 stopping"], rows);

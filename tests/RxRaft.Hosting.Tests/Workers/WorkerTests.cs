@@ -214,7 +214,7 @@ public abstract class WorkerTests : IDisposable
             if (running.Exists(earlier => earlier.Number == partition.Number)) overlaps.Add(partition);
             started.Add(partition);
             running.Add(partition);
-            await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.Delay(TimeSpan.FromSeconds(overlaps is [] ? stopSeconds : 0), time, CancellationToken.None);
             running.Remove(partition);
         }, cancellationToken));
