@@ -373,10 +373,18 @@ public sealed class ServiceLifetimeTests
         throw new FormatException("out of paper");
     }
 
-    private sealed class SlowStart(TimeProvider time) : IHostedService
+    private sealed class SlowStart(TimeProvider time) : IHostedLifecycleService
     {
-        public Task StartAsync(CancellationToken cancellationToken) => Task.Delay(Second, time, cancellationToken);
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.Delay(Second, time, cancellationToken);
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }
