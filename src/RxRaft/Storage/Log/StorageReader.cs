@@ -27,11 +27,13 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
             throw new StorageUnusableException(files.Directory, "it contains an unfinished restore; restore the backup again");
 
         var others = names.Filter(name => !IsIgnorableBeforeCreation(name)).Strict();
-        return others.IsEmpty
-            ? true
-            : throw new StorageUnusableException(
-                files.Directory,
-                $"it has files ({string.Join(", ", others.Take(3))}), but none named {StorageFileNames.Identity}: "
+        if (others.IsEmpty) return true;
+
+        var data = others.Filter(StorageFileNames.IsData).Strict();
+        throw new StorageUnusableException(files.Directory, data.IsEmpty
+            ? $"it has files or directories that are not those of a node ({string.Join(", ", others.Take(3))}): "
+                + "move them elsewhere, or give the node an empty directory of its own"
+            : $"it has files ({string.Join(", ", data.Take(3))}), but none named {StorageFileNames.Identity}: "
                 + "a node that started here could have forgotten its vote");
     }
 
