@@ -38,7 +38,10 @@ internal sealed class LocalSilos : IAsyncDisposable
         {
             var process = Cli.Wrap("dotnet")
                 .WithArguments(
-                    [typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--RxRaft:DataDirectory={Path.Combine(directory, name)}"])
+                [
+                    typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--Raft:Id={number}",
+                    $"--Raft:Listen=127.0.0.1:{7400 + number}", $"--Raft:DataDirectory={Path.Combine(directory, name)}",
+                ])
                 .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
                 .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
                 .WithValidation(CommandResultValidation.None)

@@ -15,8 +15,8 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>Adds the endpoints for operators, the feed for browsers, and the answers to requests that the cluster cannot serve.</summary>
 public static class RaftEndpointRouteBuilderExtensions
 {
-    /// <summary>The key of the group of RxRaft.Orleans.</summary>
-    private const string SiloGroup = "orleans";
+    /// <summary>The key under which RxRaft.Orleans registers its part in a silo.</summary>
+    private const string SiloKey = "orleans-silo";
 
     /// <summary>What protects the status of each node. Its dashboard shows the same, and must not be open by mistake.</summary>
     private static readonly ConditionalWeakTable<RaftOperations, IEndpointFilter> StatusFilters = [];
@@ -60,7 +60,7 @@ public static class RaftEndpointRouteBuilderExtensions
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
         if (app.ServiceProvider.GetService<EarlyStart>() is { } earlyStart) earlyStart.Allow(options.Path, all);
-        else if (node == app.ServiceProvider.GetKeyedService<RaftGroup>(SiloGroup)?.NodeServices)
+        else if (app.ServiceProvider.GetKeyedService<RaftPart>(SiloKey) is not null)
             throw new InvalidOperationException(
                 $"A silo starts only with a quorum, and the tool must reach it before that: call builder.{nameof(UseRaftEarlyStart)}()");
 

@@ -74,6 +74,9 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
     public NodeId? CurrentNode => sender.Route.Connection?.Node;
 
+    /// <summary>The options with which the client was created, also by <c>AddRaftClient</c>.</summary>
+    public RemoteClientOptions Options => sender.Options;
+
     /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null: no check.</summary>
     /// <remarks>
     /// The identity is a number other than 0. It changes only if the cluster is founded anew, recovered or restored, and may then have

@@ -18,6 +18,8 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     /// <summary>The part that all requests are for; null for the main state machine.</summary>
     public Part? Part { get; init; }
 
+    public RemoteClientOptions Options => options;
+
     public Route Route => pool.Route;
 
     public ConnectionPool Pool => pool;

@@ -6,10 +6,11 @@ namespace RxRaft.Hosting;
 
 /// <summary>Checks liveness: fails only if the node has ended, so that nothing but a restart brings it back.</summary>
 /// <remarks>A lost quorum or a command that hangs affects all nodes at once. Restarting all of them would only make that worse.</remarks>
-internal sealed class RaftLivenessCheck(RaftHost raft) : IHealthCheck
+internal sealed class RaftLivenessCheck(RaftHost? raft = null) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(raft.Running is not { Node: var node } ? HealthCheckResult.Healthy("The node is starting")
+        Task.FromResult(raft is null ? HealthCheckResult.Healthy("The process has no node")
+            : raft.Running is not { Node: var node } ? HealthCheckResult.Healthy("The node is starting")
             : DescribeEnd(node) is { } end ? new(context.Registration.FailureStatus, end, node.Completion.Exception?.InnerException)
             : HealthCheckResult.Healthy($"{node.Id} is running"));
 

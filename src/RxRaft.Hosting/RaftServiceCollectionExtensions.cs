@@ -155,6 +155,7 @@ public static class RaftServiceCollectionExtensions
     /// <summary>
     /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
     /// is not stopping. Such a node is degraded if it is a learner, has an alarm, or exceeds a limit in <see cref="RaftHealthOptions"/>.
+    /// In a process without a node, it fails unless each client of <c>AddRaftClient</c> knows a leader.
     /// Do not restart a process because of this check: see <see cref="AddRaftLiveness"/>.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
@@ -166,8 +167,11 @@ public static class RaftServiceCollectionExtensions
         params string[] tags)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new HealthCheckRegistration(
-            name, provider => ActivatorUtilities.CreateInstance<RaftHealthCheck>(provider), failureStatus, tags));
+        return builder.Add(new HealthCheckRegistration(name, Create, failureStatus, tags));
+
+        static IHealthCheck Create(IServiceProvider provider) => provider.GetService<RaftHost>() is null
+            ? ActivatorUtilities.CreateInstance<ClientHealthCheck>(provider)
+            : ActivatorUtilities.CreateInstance<RaftHealthCheck>(provider);
     }
 
     /// <summary>
@@ -180,7 +184,7 @@ public static class RaftServiceCollectionExtensions
 
     /// <summary>
     /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is
-    /// unhealthy only after the node has halted or stopped, and never depends on other nodes.
+    /// unhealthy only after the node has halted or stopped, and never depends on other nodes. Without a node it is healthy.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder) =>

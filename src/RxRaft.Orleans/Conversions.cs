@@ -4,7 +4,7 @@ using Orleans.Runtime;
 
 namespace RxRaft.Orleans;
 
-/// <summary>Converts between the classes of Orleans and the rows that the group stores.</summary>
+/// <summary>Converts between the classes of Orleans and the rows that the cluster stores.</summary>
 internal static class Conversions
 {
     /// <summary>A time without a kind counts as UTC, as it does in Orleans.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Microsoft.Extensions.Options;
 
 namespace RxRaft.Orleans;
 
@@ -10,11 +9,11 @@ internal sealed class OrleansMetrics
     private readonly Histogram<double> duration;
     private readonly Histogram<int> grainStateSize;
 
-    public OrleansMetrics(IMeterFactory meterFactory, IOptions<RxRaftClusteringOptions> options)
+    public OrleansMetrics(IMeterFactory meterFactory, ClusterAccess access)
     {
-        var meter = meterFactory.Create(new MeterOptions("RxRaft") { Tags = [new("rxraft.cluster.name", options.Value.Cluster)] });
+        var meter = meterFactory.Create(new MeterOptions("RxRaft") { Tags = [new("rxraft.cluster.name", access.Cluster)] });
         duration = meter.CreateHistogram<double>(
-            "rxraft.orleans.request.duration", "s", "Time of a request to the group, by operation and outcome", tags: null,
+            "rxraft.orleans.request.duration", "s", "Time of a request to the cluster, by operation and outcome", tags: null,
             new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] });
         grainStateSize = meter.CreateHistogram<int>(
             "rxraft.orleans.grain_state.size", "By", "Size of the states that grains write, also of those above the limit", tags: null,

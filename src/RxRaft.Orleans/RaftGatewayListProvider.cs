@@ -6,7 +6,7 @@ using Orleans.Runtime;
 namespace RxRaft.Orleans;
 
 /// <summary>Lists the active silos that accept clients.</summary>
-internal sealed class RaftGatewayListProvider(OrleansGroup group, IOptions<ClusterOptions> cluster, IOptions<GatewayOptions> options)
+internal sealed class RaftGatewayListProvider(TableClient tables, IOptions<ClusterOptions> cluster, IOptions<GatewayOptions> options)
     : IGatewayListProvider
 {
     private volatile bool hasStarted;
@@ -23,7 +23,7 @@ internal sealed class RaftGatewayListProvider(OrleansGroup group, IOptions<Clust
         if (hasStarted) return await ReadAsync(cancellationToken).ConfigureAwait(false);
 
         List<Uri> gateways = [];
-        await group.WaitAtStartAsync(
+        await tables.WaitAtStartAsync(
             $"a silo with the ClusterId '{cluster.Value.ClusterId}'",
             async token => (gateways = await ReadAsync(token).ConfigureAwait(false)).Count > 0 ? null : "none is active and has a gateway",
             cancellationToken).ConfigureAwait(false);
@@ -40,5 +40,5 @@ internal sealed class RaftGatewayListProvider(OrleansGroup group, IOptions<Clust
     }
 
     private async Task<List<Uri>> ReadAsync(CancellationToken token) =>
-        [.. (await group.ReadAsync(OrleansQueries.Gateways, cluster.Value.ClusterId, token).ConfigureAwait(false)).Select(ToGateway)];
+        [.. (await tables.ReadAsync(OrleansQueries.Gateways, cluster.Value.ClusterId, token).ConfigureAwait(false)).Select(ToGateway)];
 }

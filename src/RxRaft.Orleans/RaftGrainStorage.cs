@@ -14,13 +14,13 @@ namespace RxRaft.Orleans;
 /// Orleans activates the grain again with the stored state.
 /// </remarks>
 internal sealed class RaftGrainStorage(
-    string name, OrleansGroup group, IOptions<ClusterOptions> cluster, IOptions<RxRaftClusteringOptions> options,
+    string name, TableClient tables, IOptions<ClusterOptions> cluster, IOptions<RxRaftClusteringOptions> options,
     IGrainStorageSerializer serializer, IActivatorProvider activators, OrleansMetrics metrics) : IGrainStorage
 {
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         // No ConfigureAwait in this class: the state may be changed only on the grain's scheduler.
-        var row = await group.ReadAsync(OrleansQueries.Grain, GetKey(stateName, grainId), cancellationToken);
+        var row = await tables.ReadAsync(OrleansQueries.Grain, GetKey(stateName, grainId), cancellationToken);
         grainState.State = row is null ? activators.GetActivator<T>().Create()
             : serializer.Deserialize<T>(new BinaryData(row.Data.Memory))!;
         (grainState.ETag, grainState.RecordExists) = (row?.ETag, row is not null);
@@ -56,7 +56,7 @@ internal sealed class RaftGrainStorage(
         grainId.ToKey(cluster.Value.ServiceId, $"{Uri.EscapeDataString(name)}/{stateName}");
 
     private async Task<string> WriteAsync(string stateName, GrainId grainId, ByteString? data, string? eTag, CancellationToken token) =>
-        await group.WriteAsync(new OrleansCommand.WriteGrain(GetKey(stateName, grainId), data, eTag is "" ? null : eTag), token)
+        await tables.WriteAsync(new OrleansCommand.WriteGrain(GetKey(stateName, grainId), data, eTag is "" ? null : eTag), token)
         ?? throw new InconsistentStateException(
             $"The state '{stateName}' of {grainId} has changed since it was read with the ETag '{eTag}': read it again");
 }

@@ -10,13 +10,13 @@ namespace RxRaft.Orleans;
 /// <summary>The membership table of the silo's <see cref="ClusterOptions.ClusterId"/>.</summary>
 /// <remarks>A write whose outcome is unknown throws. Orleans then reads the table again, and the ETags prevent a second effect.</remarks>
 internal sealed class RaftMembershipTable(
-    OrleansGroup group, IOptions<ClusterOptions> cluster, SiloGuard guard, ILocalSiloDetails silo, ILogger<RaftMembershipTable> logger)
+    TableClient tables, IOptions<ClusterOptions> cluster, SiloGuard guard, ILocalSiloDetails silo, ILogger<RaftMembershipTable> logger)
     : IMembershipTable
 {
     private string ClusterId => cluster.Value.ClusterId;
 
     public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
-        group.WaitAtStartAsync("a quorum of the voters", DeclarePredecessorsDeadAsync, cancellationToken);
+        tables.WaitAtStartAsync("a quorum of the voters", DeclarePredecessorsDeadAsync, cancellationToken);
 
     public async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken = default) =>
         ToData(await ReadTableAsync(cancellationToken).ConfigureAwait(false), _ => true);
@@ -25,20 +25,23 @@ internal sealed class RaftMembershipTable(
         ToData(await ReadTableAsync(cancellationToken).ConfigureAwait(false), row => row.Address == key.ToParsableString());
 
     public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken = default) =>
-        WriteAsync(entry.ToRow(), eTag: null, tableVersion, cancellationToken);
+        WriteAsync(
+            entry.ToRow() with { Node = entry.SiloAddress.Equals(silo.SiloAddress) ? guard.Node?.Value : null }, eTag: null, tableVersion,
+            cancellationToken);
 
     public Task<bool> UpdateRowAsync(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken = default) =>
         WriteAsync(entry.ToRow(), etag ?? "", tableVersion, cancellationToken);
 
     public Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken = default) =>
-        group.WriteAsync(new ReportAlive(ClusterId, entry.SiloAddress.ToParsableString(), entry.IAmAliveTime.ToTicks()), cancellationToken);
+        tables.WriteAsync(
+            new ReportAlive(ClusterId, entry.SiloAddress.ToParsableString(), entry.IAmAliveTime.ToTicks()), cancellationToken);
 
     public Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken = default) =>
-        group.WriteAsync(new RemoveDeadSilos(ClusterId, beforeDate.UtcTicks), cancellationToken);
+        tables.WriteAsync(new RemoveDeadSilos(ClusterId, beforeDate.UtcTicks), cancellationToken);
 
     public Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default) =>
-        group.WriteAsync(new RemoveAllSilos(clusterId), cancellationToken);
+        tables.WriteAsync(new RemoveAllSilos(clusterId), cancellationToken);
 
     public Task InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion);
 
@@ -59,31 +62,33 @@ internal sealed class RaftMembershipTable(
     private static MembershipTableData ToData(SiloTable table, Func<SiloRow, bool> includes) =>
         new([.. table.Rows.Filter(includes).Select(row => Tuple.Create(row.ToEntry(), row.ETag))], new(table.Version, table.ETag));
 
-    private Task<SiloTable> ReadTableAsync(CancellationToken token) => group.ReadAsync(OrleansQueries.Silos, ClusterId, token);
+    private Task<SiloTable> ReadTableAsync(CancellationToken token) => tables.ReadAsync(OrleansQueries.Silos, ClusterId, token);
 
     private async Task<bool> WriteAsync(SiloRow row, string? eTag, TableVersion version, CancellationToken token) =>
-        await group.WriteAsync(new WriteSilo(ClusterId, row, eTag, version.Version, version.VersionEtag), token).ConfigureAwait(false)
+        await tables.WriteAsync(new WriteSilo(ClusterId, row, eTag, version.Version, version.VersionEtag), token).ConfigureAwait(false)
             is not null;
 
     /// <summary>
-    /// Declares the earlier processes of this voter dead. Orleans does that only if the address is the same. Otherwise no silo could join
+    /// Declares the earlier processes of this node dead. Orleans does that only if the address is the same. Otherwise no silo could join
     /// until their heartbeats are overdue, for example after a restart of all pods.
     /// </summary>
-    /// <remarks>Only one process can have the voter's disk. The name alone proves nothing: the voter may just be slow to answer.</remarks>
+    /// <remarks>Only one process can have the node's disk. With the same id and another disk, no request succeeds.</remarks>
     private async Task<string?> DeclarePredecessorsDeadAsync(CancellationToken token)
     {
+        // This removes nothing. It fails until all nodes have the part, whereas a read would return an empty table.
+        await tables.WriteAsync(new RemoveDeadSilos(ClusterId, Before: 0), token).ConfigureAwait(false);
+        if (guard.Node is not { } node) return null;
+
         while (true)
         {
             var table = await ReadTableAsync(token).ConfigureAwait(false);
             var own = silo.SiloAddress.ToParsableString();
-            var row = table.Rows.FirstOrDefault(row => row.Status != SiloStatus.Dead && row.Address != own && HasOwnName(row.SiloName));
-            if (row is null || !guard.HasDiskOfVoter) return null;
+            var row = table.Rows.FirstOrDefault(row => row.Status != SiloStatus.Dead && row.Address != own && row.Node == node.Value);
+            if (row is null) return null;
 
             var dead = row with { Status = SiloStatus.Dead, Suspicions = row.Suspicions.Add(new(own, DateTime.UtcNow.Ticks)) };
             if (await WriteAsync(dead, row.ETag, new(table.Version + 1, table.ETag), token).ConfigureAwait(false))
-                logger.PredecessorDeclaredDead(row.Address, silo.Name);
+                logger.PredecessorDeclaredDead(row.Address, node);
         }
     }
-
-    private bool HasOwnName(string name) => silo.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 }

@@ -8,14 +8,14 @@ namespace RxRaft.Orleans;
 
 /// <summary>The reminders of the silo's <see cref="ClusterOptions.ServiceId"/>.</summary>
 /// <remarks>Orleans stops the reminders that an answer lacks, so a read throws unless it is complete.</remarks>
-internal sealed class RaftReminderTable(OrleansGroup group, IOptions<ClusterOptions> cluster) : IReminderTable
+internal sealed class RaftReminderTable(TableClient tables, IOptions<ClusterOptions> cluster) : IReminderTable
 {
     private string ServiceId => cluster.Value.ServiceId;
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
     {
         var key = grainId.ToKey(ServiceId, reminderName);
-        return (await group.ReadAsync(OrleansQueries.Reminder, key, cancellationToken).ConfigureAwait(false))?.ToEntry(key);
+        return (await tables.ReadAsync(OrleansQueries.Reminder, key, cancellationToken).ConfigureAwait(false))?.ToEntry(key);
     }
 
     public Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken)
@@ -31,15 +31,15 @@ internal sealed class RaftReminderTable(OrleansGroup group, IOptions<ClusterOpti
             : [new(GetKeyAfter(begin), GetKeyAfter(uint.MaxValue)), new(new(ServiceId, 0, "", ""), GetKeyAfter(end))],
         cancellationToken);
 
-    public Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken) => group.WriteAsync(
+    public Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken) => tables.WriteAsync(
         new WriteReminder(entry.GrainId.ToKey(ServiceId, entry.ReminderName), entry.StartAt.ToTicks(), entry.Period), cancellationToken);
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken) =>
-        await group.WriteAsync(new RemoveReminder(grainId.ToKey(ServiceId, reminderName), eTag), cancellationToken).ConfigureAwait(false)
+        await tables.WriteAsync(new RemoveReminder(grainId.ToKey(ServiceId, reminderName), eTag), cancellationToken).ConfigureAwait(false)
             is not null;
 
     public Task TestOnlyClearTable(CancellationToken cancellationToken) =>
-        group.WriteAsync(new RemoveAllReminders(ServiceId), cancellationToken);
+        tables.WriteAsync(new RemoveAllReminders(ServiceId), cancellationToken);
 
     public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) => ReadRow(grainId, reminderName, CancellationToken.None);
 
@@ -69,7 +69,7 @@ internal sealed class RaftReminderTable(OrleansGroup group, IOptions<ClusterOpti
             for (RowKey? next = range.From; next is { } first;)
             {
                 var rest = range with { From = first };
-                (var rows, next) = await group.ReadAsync(OrleansQueries.Reminders, rest, token).ConfigureAwait(false);
+                (var rows, next) = await tables.ReadAsync(OrleansQueries.Reminders, rest, token).ConfigureAwait(false);
                 entries.AddRange(rows.Select(pair => pair.Row.ToEntry(pair.Key)));
             }
         }

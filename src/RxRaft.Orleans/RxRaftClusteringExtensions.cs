@@ -1,52 +1,38 @@
 using System.Reflection;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Messaging;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
 using Orleans.Storage;
+using RxRaft;
+using RxRaft.Hosting;
 using RxRaft.Orleans;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets Orleans keep its membership, reminders and small grain states in a Raft group inside the silos.</summary>
+/// <summary>Lets Orleans keep its membership, reminders and small grain states in the Raft cluster of the application.</summary>
 public static class RxRaftClusteringExtensions
 {
-    /// <summary>The configuration section that is used if no other options are given.</summary>
-    private const string DefaultSection = "RxRaft";
+    /// <summary>Tells <c>MapRaft</c> that the start of this process waits for a quorum. It has the same key.</summary>
+    private const string SiloKey = "orleans-silo";
 
-    /// <summary>Uses RxRaft in a silo, with the options from the configuration section <c>RxRaft</c>.</summary>
+    /// <summary>Lets a silo keep its tables in a Raft cluster, as the part <c>orleans</c>.</summary>
+    /// <param name="builder">The silo.</param>
+    /// <param name="raft">From <c>AddRaft</c> in a voter, and from <c>AddRaftClient</c> in any other silo.</param>
     /// <remarks>
     /// Provides the membership table. It also provides the reminders and the default grain storage, unless the silo has other providers for
-    /// them. If the silo's name is that of a voter, the silo runs a node, which starts before it and stops after it.
+    /// them. The silo starts when all nodes have the part: see <see cref="AddOrleansTables"/>.
     /// </remarks>
+    /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public static ISiloBuilder UseRxRaftClustering(this ISiloBuilder builder)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        return builder.UseRxRaftClustering(builder.Configuration.GetSection(DefaultSection));
-    }
-
-    /// <summary>Uses RxRaft in a silo, with the options from a configuration section.</summary>
-    /// <param name="builder">The silo.</param>
-    /// <param name="section">Contains the properties of <see cref="RxRaftClusteringOptions"/>.</param>
-    /// <inheritdoc cref="UseRxRaftClustering(ISiloBuilder)"/>
-    public static ISiloBuilder UseRxRaftClustering(this ISiloBuilder builder, IConfiguration section) =>
-        builder.UseRxRaftClustering(BindTo(section));
-
-    /// <summary>Uses RxRaft in a silo, with options that are set in code.</summary>
-    /// <param name="builder">The silo.</param>
-    /// <param name="configure">Sets the options. Called once.</param>
-    /// <inheritdoc cref="UseRxRaftClustering(ISiloBuilder)"/>
-    public static ISiloBuilder UseRxRaftClustering(this ISiloBuilder builder, Action<RxRaftClusteringOptions> configure)
+    public static ISiloBuilder UseRxRaftClustering(this ISiloBuilder builder, RaftClusterBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        AddGroup(services, configure, provider => provider.GetRequiredService<IOptions<SiloOptions>>().Value.SiloName)
-            .PostConfigure<IOptions<SiloOptions>>((options, silo) => options.Name ??= silo.Value.SiloName);
+        AddTableClient(services, raft);
+        services.AddKeyedSingleton<RaftPart>(SiloKey, OrleansPart.Definition);
         services.AddSingleton<SiloGuard>().AddSingleton<IMembershipTable, RaftMembershipTable>();
 
         // A provider that is added later replaces ours. One that was added earlier must stay, too: it has the application's data.
@@ -66,56 +52,48 @@ public static class RxRaftClusteringExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        builder.Services.AddGrainStorage(name, (provider, _) => provider.GetService<OrleansGroup>() is null
-            ? throw new InvalidOperationException($"The grain storage '{name}' has no Raft group: call UseRxRaftClustering, too")
+        builder.Services.AddGrainStorage(name, (provider, _) => provider.GetService<TableClient>() is null
+            ? throw new InvalidOperationException($"The grain storage '{name}' has no Raft cluster: call UseRxRaftClustering, too")
             : ActivatorUtilities.CreateInstance<RaftGrainStorage>(provider, name,
                 provider.GetKeyedService<IGrainStorageSerializer>(name) ?? provider.GetRequiredService<IGrainStorageSerializer>()));
         return builder;
     }
 
-    /// <summary>Lets a client find its gateways through RxRaft, with the options from the configuration section <c>RxRaft</c>.</summary>
-    /// <remarks>The client must reach the voters at their addresses. While it starts, it waits for the first active silo.</remarks>
+    /// <summary>Lets a client find its gateways in a Raft cluster. While it starts, it waits for the first active silo.</summary>
+    /// <param name="builder">The client.</param>
+    /// <param name="raft">From <c>AddRaftClient</c>, or from <c>AddRaft</c> if the process has a node.</param>
+    /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public static IClientBuilder UseRxRaftClustering(this IClientBuilder builder)
+    public static IClientBuilder UseRxRaftClustering(this IClientBuilder builder, RaftClusterBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.UseRxRaftClustering(builder.Configuration.GetSection(DefaultSection));
-    }
-
-    /// <summary>Lets a client find its gateways through RxRaft, with the options from a configuration section.</summary>
-    /// <param name="builder">The client.</param>
-    /// <param name="section">Contains the properties of <see cref="RxRaftClusteringOptions"/>. That of the silos can be used.</param>
-    /// <inheritdoc cref="UseRxRaftClustering(IClientBuilder)"/>
-    public static IClientBuilder UseRxRaftClustering(this IClientBuilder builder, IConfiguration section) =>
-        builder.UseRxRaftClustering(BindTo(section));
-
-    /// <summary>Lets a client find its gateways through RxRaft, with options that are set in code.</summary>
-    /// <param name="builder">The client.</param>
-    /// <param name="configure">Sets the options. Called once.</param>
-    /// <inheritdoc cref="UseRxRaftClustering(IClientBuilder)"/>
-    public static IClientBuilder UseRxRaftClustering(this IClientBuilder builder, Action<RxRaftClusteringOptions> configure)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        AddGroup(builder.Services, configure, _ => null).PostConfigure(options => options.Name = null);
+        AddTableClient(builder.Services, raft);
         return builder;
     }
 
-    private static Action<RxRaftClusteringOptions> BindTo(IConfiguration section)
+    /// <summary>Adds the part <c>orleans</c> to a node whose process has no silo. A second call changes nothing.</summary>
+    /// <param name="raft">From <c>AddRaft</c>.</param>
+    /// <remarks>In a running cluster, deploy this call to all nodes before the first silo, which cannot start without the part.</remarks>
+    public static TBuilder AddOrleansTables<TBuilder>(this TBuilder raft) where TBuilder : RaftClusterBuilder
     {
-        ArgumentNullException.ThrowIfNull(section);
-        return options => options.ReadFrom(section);
+        ArgumentNullException.ThrowIfNull(raft);
+        var isAdded = raft.Services.Any(service => service.ServiceType == typeof(IRaftClient<OrleansState, OrleansCommand, Answer<bool>>));
+        return isAdded ? raft : raft.AddPart(OrleansPart.Definition);
     }
 
-    private static OptionsBuilder<RxRaftClusteringOptions> AddGroup(
-        IServiceCollection services, Action<RxRaftClusteringOptions> configure, Func<IServiceProvider, string?> getSiloName)
+    private static void AddTableClient(IServiceCollection services, RaftClusterBuilder raft)
     {
-        ArgumentNullException.ThrowIfNull(configure);
-        var options = services.AddRaftGroup<RxRaftClusteringOptions, OrleansState, OrleansCommand, Answer<bool>>(
-            OrleansGroup.Key, new OrleansStateMachine(), (node, _) => node.ServeClients(OrleansQueries.All));
+        ArgumentNullException.ThrowIfNull(raft);
+        if (raft.Services != services)
+            throw new ArgumentException("The cluster was added to other services: add it to those that Orleans uses", nameof(raft));
+        if (services.Any(service => service.ServiceType == typeof(TableClient)))
+            throw new InvalidOperationException("UseRxRaftClustering was called twice: remove one of the calls");
+
+        raft.AddOrleansTables();
+        services.AddMetrics().AddSingleton(ClusterAccess.Of).AddOptions<RxRaftClusteringOptions>().ValidateOnStart();
         services.AddSingleton<IValidateOptions<RxRaftClusteringOptions>>(provider =>
-            new ClusteringOptionsValidator(getSiloName(provider), GetOrleansVersion()));
-        services.AddSingleton<OrleansMetrics>().AddSingleton<OrleansGroup>().AddSingleton<IGatewayListProvider, RaftGatewayListProvider>();
-        return options.Configure(configure);
+            new ClusteringOptionsValidator(provider.GetRequiredService<ClusterAccess>(), GetOrleansVersion()));
+        services.AddSingleton<OrleansMetrics>().AddSingleton<TableClient>().AddSingleton<IGatewayListProvider, RaftGatewayListProvider>();
     }
 
     /// <summary>The other versions of the assembly have only the major number.</summary>

@@ -5,18 +5,17 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime;
 using RxRaft.Client;
-using RxRaft.Hosting;
 
 namespace RxRaft.Orleans;
 
-/// <summary>Ends a silo's use of the group: when the group has lost data, and when the silo stops without a quorum. Thread-safe.</summary>
+/// <summary>Ends a silo's use of the tables: when they have lost data, and when the silo stops without a quorum. Thread-safe.</summary>
 /// <remarks>
-/// A group that was wiped, recovered or restored has an older membership table, or none. New silos then do not know the running ones, and
-/// activate their grains a second time. So the running ones stop, as if they had been declared dead.
+/// A cluster that was wiped, recovered or restored has an older membership table, or none. New silos then do not know the running ones,
+/// and activate their grains a second time. So the running ones stop, as if they had been declared dead.
 /// </remarks>
 internal sealed class SiloGuard : IDisposable
 {
-    private readonly RaftGroup group;
+    private readonly Lazy<RaftNode>? node;
     private readonly IFatalErrorHandler fatalErrors;
     private readonly ClusterMembershipOptions membership;
     private readonly ILogger logger;
@@ -28,29 +27,27 @@ internal sealed class SiloGuard : IDisposable
     private string? refusal;
 
     public SiloGuard(
-        [FromKeyedServices(OrleansGroup.Key)] RaftGroup group, RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client,
-        IOptions<RxRaftClusteringOptions> options, IOptions<ClusterMembershipOptions> membership, IFatalErrorHandler fatalErrors,
+        IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, ClusterAccess access, IServiceProvider services,
+        IOptions<ClusterMembershipOptions> membership, IFatalErrorHandler fatalErrors,
         IHostApplicationLifetime lifetime, ILogger<SiloGuard> logger)
     {
         (this.fatalErrors, this.membership, this.logger, stopping) = (fatalErrors, membership.Value, logger, lifetime.ApplicationStopping);
-        onStopping = stopping.Register(() => LimitStatusUpdates(options.Value.RequestTimeout));
+        onStopping = stopping.Register(() => LimitStatusUpdates(access.RequestTimeout));
         onStopped = lifetime.ApplicationStopped.Register(() => TryRefuse("The silo has stopped"));      // its process may keep running
-        this.group = group;
-        client.CheckClusterIdentity = CheckIdentity;
-
-        // Orleans may send nothing for half a minute. An observation gets an answer, with the identity, after each reconnection.
-        observation = client.Observe(OrleansQueries.Ping).Subscribe(_ => { }, _ => { });
+        node = access.Node is null ? null : new(services.GetRequiredService<RaftNode>);
+        observation = client is RemoteClient<OrleansState, OrleansCommand, Answer<bool>> remote
+            ? IdentityWatch.Start(remote, CheckIdentity)
+            : IdentityWatch.Start(services.GetRequiredService<IObservable<RaftNode>>(), access.Node!, CheckIdentityOnceUsed);
     }
 
     /// <summary>Why all requests fail from now on; null while they are sent.</summary>
     public string? Refusal => Volatile.Read(ref refusal);
 
-    /// <summary>Whether this process runs a node whose disk belongs to the group. Valid after the first answer.</summary>
-    public bool HasDiskOfVoter =>
-        group.NodeServices?.GetRequiredService<RaftNode>().Status.ClusterIdentity == Volatile.Read(ref identity);
+    /// <summary>The node of this process; null if it uses the tables remotely. Valid after the first answer.</summary>
+    public NodeId? Node => node?.Value.Id;
 
     /// <summary>Sends a request, and checks that its answer is not older than any that had arrived before.</summary>
-    /// <exception cref="OrleansException">The silo does not use the group any more.</exception>
+    /// <exception cref="OrleansException">The silo does not use the cluster any more.</exception>
     public async Task<Answer<T>> CheckAsync<T>(Func<Task<Answer<T>>> send)
     {
         if (Refusal is { } reason) throw new OrleansException(reason);
@@ -68,7 +65,7 @@ internal sealed class SiloGuard : IDisposable
             stopping.IsCancellationRequested && failure.Outcome is RequestOutcome.Unknown { TimeoutCause: not null })
         {
             LimitStatusUpdates(TimeSpan.FromMilliseconds(1));
-            if (TryRefuse("The silo is stopping, and the Raft group has no quorum")) logger.StoppingWithoutQuorum();
+            if (TryRefuse("The silo is stopping, and the Raft cluster has no quorum")) logger.StoppingWithoutQuorum();
             throw;
         }
     }
@@ -90,6 +87,12 @@ internal sealed class SiloGuard : IDisposable
         membership.MaxJoinAttemptTime = limit;
     }
 
+    /// <summary>A silo that still waits for its first answer has no grains. Its node logs why the new cluster rejects it.</summary>
+    private void CheckIdentityOnceUsed(ulong current)
+    {
+        if (Volatile.Read(ref revision) > 0) CheckIdentity(current);
+    }
+
     private void CheckIdentity(ulong current)
     {
         var first = Interlocked.CompareExchange(ref identity, current, 0);
@@ -98,7 +101,7 @@ internal sealed class SiloGuard : IDisposable
 
     private OrleansException StopSilo(string change)
     {
-        var reason = $"The Raft group {change} while this silo was running, so its grains could be active twice: restart the silo";
+        var reason = $"The Raft cluster {change} while this silo was running, so its grains could be active twice: restart the silo";
 
         // The handler of Orleans blocks, and then ends the process.
         if (TryRefuse(reason)) _ = Task.Run(() => fatalErrors.OnFatalException(this, reason), CancellationToken.None);

@@ -11,6 +11,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
     private readonly List<SiloProcess> everStarted = [];
+    private readonly Dictionary<int, string> voters = Enumerable.Range(1, 3).ToDictionary(id => id, _ => $"{FreePorts.GetEndPoint()}");
     private readonly string[] settings;
     private readonly IHost client;
 
@@ -21,13 +22,14 @@ internal sealed class ProcessCluster : IAsyncDisposable
         settings =
         [
             .. membership.Select(setting => $"--Membership:{setting}"),
-            .. redis is not null ? [$"--Redis={redis}"] : Enumerable.Range(1, 3).SelectMany(id =>
-                new[] { $"--RxRaft:Voters:{id}:Name={GetName(id)}", $"--RxRaft:Voters:{id}:Address={FreePorts.GetEndPoint()}" }),
-            "--RxRaft:Storage:SegmentBytes=1048576",
+            .. redis is not null ? [$"--Redis={redis}"] : voters.SelectMany(voter =>
+                new[] { $"--Raft:Peers:{voter.Key}={voter.Value}", $"--RaftClient:Addresses:{voter.Key - 1}={voter.Value}" }),
+            "--Raft:Cluster=orleans", "--RaftClient:Cluster=orleans", "--Raft:Storage:SegmentBytes=1048576",
         ];
         var builder = Host.CreateEmptyApplicationBuilder(new() { Args = settings });
-        builder.Services.AddHealthChecks().AddRaftGroups();
-        builder.UseOrleansClient(orleans => (redis is null ? orleans.UseRxRaftClustering() : orleans.UseRedisClustering(redis))
+        builder.Services.AddHealthChecks().AddRaftReadiness();
+        builder.UseOrleansClient(orleans =>
+            (redis is null ? orleans.UseRxRaftClustering(SiloProgram.AddCluster(builder)) : orleans.UseRedisClustering(redis))
             .Configure<ClientMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(5))
             .Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2)));
         client = builder.Build();
@@ -47,10 +49,11 @@ internal sealed class ProcessCluster : IAsyncDisposable
         foreach (var number in numbers)
         {
             var (name, ports) = (GetName(number), FreePorts.GetPorts(2));
+            string[] node = voters.TryGetValue(number, out var address) ? [$"--Raft:Id={number}", $"--Raft:Listen={address}"] : [];
             everStarted.Add(Silos[number] = new(name,
             [
-                .. settings, $"--SiloPort={ports[0]}", $"--GatewayPort={ports[1]}",
-                $"--RxRaft:DataDirectory={Path.Combine(directory.FullName, name)}",
+                .. settings, .. node, $"--SiloPort={ports[0]}", $"--GatewayPort={ports[1]}",
+                $"--Raft:DataDirectory={Path.Combine(directory.FullName, name)}",
             ]));
         }
     }
@@ -67,7 +70,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         foreach (var silo in Silos.Values) await Wait.UntilAsync(async () => await silo.AskAsync("members") == expected, expected);
     }
 
-    /// <summary>Waits for a leader of the Raft group, and returns the number of its silo.</summary>
+    /// <summary>Waits for a leader of the Raft cluster, and returns the number of its silo.</summary>
     public async Task<int> GetLeaderAsync()
     {
         var leader = 0;

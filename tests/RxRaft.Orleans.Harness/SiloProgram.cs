@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using RxRaft.Hosting;
 using StackExchange.Redis;
 
 namespace RxRaft.Orleans.Harness;
@@ -23,7 +24,7 @@ internal static class SiloProgram
                 .Configure<ClusterMembershipOptions>(settings.GetSection("Membership"))
                 .Configure<ReminderOptions>(options => options.MinimumReminderPeriod = TimeSpan.FromSeconds(1))
                 .Configure<ReminderOptions>(options => options.RefreshReminderListPeriod = TimeSpan.FromSeconds(10));
-            if (settings["Redis"] is not { } redis) silo.UseRxRaftClustering();
+            if (settings["Redis"] is not { } redis) silo.UseRxRaftClustering(AddCluster(builder));
             else silo.UseRedisClustering(redis)
                 .AddRedisGrainStorageAsDefault(options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis));
         });
@@ -33,6 +34,11 @@ internal static class SiloProgram
         while (await Task.Run(Console.ReadLine) is { } question) Console.WriteLine(await AnswerAsync(host.Services, question));
         await host.StopAsync();
     }
+
+    /// <summary>Adds a node if the process has an id, and otherwise a remote client.</summary>
+    public static RaftClusterBuilder AddCluster(HostApplicationBuilder builder) => builder.Configuration["Raft:Id"] is null
+        ? builder.Services.AddRaftClient(builder.Configuration.GetSection("RaftClient"))
+        : builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
 
     private static async Task<string> AnswerAsync(IServiceProvider services, string question)
     {

@@ -51,7 +51,7 @@ public sealed class GrainStorageTests(SharedSilo silo) : IClassFixture<SharedSil
     {
         await storage.WriteStateAsync("other", grain, new GrainState<int>(1));
         await silo.Host.Services.GetRequiredKeyedService<IGrainStorage>("other").WriteStateAsync("list", grain, new GrainState<int>(2));
-        await LocalGroup.CreateProvider<RaftGrainStorage>(silo.Host, "service", "Default")
+        await LocalCluster.CreateProvider<RaftGrainStorage>(silo.Host, "service", "Default")
             .WriteStateAsync("list", grain, new GrainState<int>(3));
 
         Assert.False((await ReadAsync()).RecordExists);

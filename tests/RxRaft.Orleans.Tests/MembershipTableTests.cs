@@ -8,7 +8,7 @@ public sealed class MembershipTableTests(SharedSilo silo) : IClassFixture<Shared
 
     private readonly string clusterId = $"{Guid.NewGuid()}";
 
-    private IMembershipTable Table => field ??= LocalGroup.CreateProvider<RaftMembershipTable>(silo.Host, clusterId);
+    private IMembershipTable Table => field ??= LocalCluster.CreateProvider<RaftMembershipTable>(silo.Host, clusterId);
 
     [Fact]
     public async Task New_cluster_has_an_empty_table_at_version_0_whatever_others_have()
@@ -120,7 +120,7 @@ public sealed class MembershipTableTests(SharedSilo silo) : IClassFixture<Shared
         closed.ProxyPort = 0;
         await InsertAsync(CreateEntry(1), closed, CreateEntry(3, SiloStatus.Joining), CreateEntry(4, SiloStatus.Dead));
 
-        var gateways = await LocalGroup.CreateProvider<RaftGatewayListProvider>(silo.Host, clusterId).GetGatewaysAsync();
+        var gateways = await LocalCluster.CreateProvider<RaftGatewayListProvider>(silo.Host, clusterId).GetGatewaysAsync();
 
         Assert.Equal([SiloAddress.New(IPAddress.Loopback, 1001, 5).ToGatewayUri()], gateways);
     }

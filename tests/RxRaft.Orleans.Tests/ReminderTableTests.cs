@@ -4,7 +4,7 @@ public sealed class ReminderTableTests(SharedSilo silo) : IClassFixture<SharedSi
 {
     private static readonly GrainId Ada = GrainId.Create("user", "ada");
 
-    private readonly IReminderTable table = LocalGroup.CreateProvider<RaftReminderTable>(silo.Host);
+    private readonly IReminderTable table = LocalCluster.CreateProvider<RaftReminderTable>(silo.Host);
 
     [Fact]
     public async Task Reminder_is_read_back_and_removed_only_with_its_latest_ETag()
@@ -73,8 +73,8 @@ public sealed class ReminderTableTests(SharedSilo silo) : IClassFixture<SharedSi
     [Fact]
     public async Task Services_neither_see_nor_clear_the_reminders_of_others()
     {
-        var one = LocalGroup.CreateProvider<RaftReminderTable>(silo.Host, "a");
-        var other = LocalGroup.CreateProvider<RaftReminderTable>(silo.Host, "ab");
+        var one = LocalCluster.CreateProvider<RaftReminderTable>(silo.Host, "a");
+        var other = LocalCluster.CreateProvider<RaftReminderTable>(silo.Host, "ab");
         await Task.WhenAll(one.UpsertRow(CreateEntry(Ada, "one")), other.UpsertRow(CreateEntry(Ada, "other")));
 
         await one.TestOnlyClearTable();

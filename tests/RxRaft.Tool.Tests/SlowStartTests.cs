@@ -4,7 +4,6 @@ using System.Threading;
 using FeatureFlags;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -13,11 +12,9 @@ namespace RxRaft.Tool;
 /// <summary>Operators reach a node while a hosted service keeps its application from starting.</summary>
 public sealed class SlowStartTests
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
+    [Fact]
     [Trait(Category.Name, Category.Slow)]
-    public async Task Only_the_endpoints_for_operators_answer_until_all_services_have_started(bool isGroup)
+    public async Task Only_the_endpoints_for_operators_answer_until_all_services_have_started()
     {
         var (ports, service) = (FreePorts.GetPorts(3), new WaitingService());
         var directory = Directory.CreateTempSubdirectory("rxraft-");
@@ -28,8 +25,7 @@ public sealed class SlowStartTests
             "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:DataDirectory={directory.FullName}",
             $"Raft:Peers:1=127.0.0.1:{ports[1]}", $"Raft:Peers:2=127.0.0.1:{ports[2]}",
         ]);
-        if (isGroup) AddGroup(builder, "flags", new Flags(), directory.FullName, ports.Tail);
-        else builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
         builder.Services.AddHostedService(_ => service).AddAuthorizationBuilder().AddPolicy("all", all => all.RequireAssertion(_ => true));
         await using var app = builder.UseRaftEarlyStart().Build();
         app.MapGroup("/admin").MapRaft(new() { OperatorPolicy = "all" });
@@ -83,21 +79,14 @@ public sealed class SlowStartTests
     public async Task Silo_whose_endpoints_would_wait_for_a_quorum_is_refused()
     {
         var builder = WebApplication.CreateSlimBuilder(["hostBuilder:reloadConfigOnChange=false"]);
-        AddGroup(builder, "orleans", new Flags(), "never-opened", FreePorts.GetPorts(2));
+        builder.Services.AddKeyedSingleton("orleans-silo", CreatePart(new Flags())).AddRaft(_ => { });
         await using var app = builder.Build();
 
         Assert.Contains("builder.UseRaftEarlyStart()", Assert.Throws<InvalidOperationException>(() => app.MapRaft()).Message);
     }
 
-    private static void AddGroup<TState, TCommand, TResult>(
-        WebApplicationBuilder builder, string key, IStateMachine<TState, TCommand, TResult> machine, string directory,
-        LanguageExt.Seq<int> ports) => builder.Services
-        .AddRaftGroup<RaftGroupOptions, TState, TCommand, TResult>(key, machine, (node, _) => node.ServeClients())
-        .Configure(options => options.ReadFrom(new ConfigurationBuilder().AddCommandLine(
-        [
-            "Cluster=flags", "Name=a", $"DataDirectory={directory}", "Voters:1:Name=a", "Voters:2:Name=b",
-            $"Voters:1:Address=127.0.0.1:{ports[0]}", $"Voters:2:Address=127.0.0.1:{ports[1]}",
-        ]).Build()));
+    private static RaftPart CreatePart<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> machine) =>
+        new RaftPart<TState, TCommand, TResult>("orleans", machine);
 
     private sealed class WaitingService : IHostedLifecycleService
     {

@@ -18,8 +18,9 @@ internal static class Silo
     public static WebApplication Build(WebApplicationBuilder builder)
     {
         var port = builder.Configuration.GetValue<int>("SiloPort");
-        builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0).UseRxRaftClustering());
-        builder.Services.AddHealthChecks().AddRaftGroups();
+        var raft = builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
+        builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0).UseRxRaftClustering(raft));
+        builder.Services.AddHealthChecks().AddRaftReadiness();
         builder.UseRaftEarlyStart();
 
         var app = builder.Build();
@@ -44,6 +45,6 @@ internal sealed class Note([PersistentState("text")] IPersistentState<List<strin
             await texts.WriteStateAsync();
         }
 
-        return $"{texts.State.FirstOrDefault("nothing")}@{configuration["RxRaft:Cluster"]}";
+        return $"{texts.State.FirstOrDefault("nothing")}@{configuration["Raft:Cluster"]}";
     }
 }

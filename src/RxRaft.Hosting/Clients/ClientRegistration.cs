@@ -40,6 +40,8 @@ internal static class ClientRegistration
         // The options have a name, because an application may be a client of several clusters.
         var name = $"{typeof(IRaftClient<TState, TCommand, TResult>)}";
         AddRemote(services, stateMachine, Connect);
+        services.AddSingleton(provider =>
+            new RegisteredClient(provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().Sender));
         services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
         var subject = stateMachine is NoStateMachine ? "parts" : stateMachine.GetType().Name;
         services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, subject));

@@ -8,7 +8,7 @@ internal static class OrleansQueries
     /// <summary>An upper bound for a page of reminders in JSON, unless a single one is larger. Well below the size of a frame.</summary>
     private const int MaxPageBytes = 512 * 1024;
 
-    /// <summary>Returns nothing, but only when the group has a quorum.</summary>
+    /// <summary>Returns nothing, but only when the cluster has a quorum.</summary>
     public static RaftQuery<OrleansState, bool> Ping { get; } = new("ping", _ => true);
 
     public static RaftQuery<OrleansState, string, Answer<SiloTable>> Silos { get; } =

@@ -5,7 +5,7 @@ using Orleans.Runtime;
 
 namespace RxRaft.Orleans;
 
-/// <summary>All that the group stores. These types are the format on disk, so they contain no class of Orleans.</summary>
+/// <summary>All that the cluster stores. These types are the format on disk, so they contain no class of Orleans.</summary>
 /// <param name="Revision">The number of commands that have succeeded. Each ETag is a revision, so no ETag is used twice.</param>
 internal sealed record OrleansState(
     ulong Revision, Arr<SiloTable> Tables, Map<RowKey, ReminderRow> Reminders, Map<RowKey, GrainRow> Grains)
@@ -27,6 +27,9 @@ internal sealed record SiloRow(
     string Address, SiloStatus Status, Arr<Suspicion> Suspicions, int ProxyPort, string HostName, string SiloName, string? RoleName,
     int UpdateZone, int FaultZone, long StartTime, long IAmAliveTime, string ETag)
 {
+    /// <summary>The id of the node in the process of the silo; null if it has none. Only an insert sets it.</summary>
+    public ulong? Node { get; init; }
+
     public long GetLastUpdate() => Suspicions.Fold(Math.Max(StartTime, IAmAliveTime), (last, vote) => Math.Max(last, vote.Time));
 }
 

@@ -72,7 +72,8 @@ internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, Orl
         if (write.TableETag != table.ETag || write.RowETag != stored?.ETag || write.Version < table.Version) return null;
 
         // The writer may have read the row before the latest heartbeat.
-        var row = write.Row with { ETag = eTag, IAmAliveTime = Math.Max(write.Row.IAmAliveTime, stored?.IAmAliveTime ?? 0) };
+        var heartbeat = Math.Max(write.Row.IAmAliveTime, stored?.IAmAliveTime ?? 0);
+        var row = write.Row with { ETag = eTag, IAmAliveTime = heartbeat, Node = (stored ?? write.Row).Node };
         return RemoveExcessDeadSilo(SetRow(table, row)) with { Version = write.Version, ETag = eTag };
     }
 

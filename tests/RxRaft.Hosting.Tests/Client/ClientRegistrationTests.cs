@@ -2,6 +2,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RxRaft.Hosting;
@@ -87,6 +88,26 @@ public sealed class ClientRegistrationTests
         await host.StopAsync();
 
         Assert.Equal(Prelude.Array("started", "stopped"), host.Services.GetRequiredService<Announcer>().LastState);
+    }
+
+    [Fact]
+    public async Task Process_without_a_node_is_always_live_and_is_ready_when_it_knows_a_leader()
+    {
+        var address = $"{FreePorts.GetEndPoint()}";
+        var section = TestOptions.CreateSection(("Cluster", "test"), ("Addresses:0", address), ("RequestTimeout", "00:01:00"));
+        using var client = ClientContract.CreateHost(services =>
+            services.AddRaftClient(section, ListStateMachine.Instance).Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness());
+        using var node = ClientContract.CreateHost(services =>
+            services.AddRaft(CreateNodeSection(address), ListStateMachine.Instance).ServeClients());
+        var health = client.Services.GetRequiredService<HealthCheckService>();
+
+        var alone = (await health.CheckHealthAsync()).Entries;
+        await node.StartAsync();
+        await client.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>().ProposeAsync("a");
+
+        Assert.Equal((HealthStatus.Healthy, HealthStatus.Unhealthy), (alone["raft-live"].Status, alone["raft-ready"].Status));
+        Assert.StartsWith("test: no leader is known", alone["raft-ready"].Description, StringComparison.Ordinal);
+        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
     }
 
     private static IConfiguration CreateNodeSection(string address) => TestOptions.CreateSection(

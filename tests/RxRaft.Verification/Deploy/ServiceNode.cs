@@ -66,10 +66,9 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
     /// <summary>Starts a silo with a name such as <c>staging-1</c>.</summary>
     public void StartSilo(string cluster, IEnumerable<ServiceNode> voters) => Run(
     [
-        $"Orleans:Name={cluster}-{id}", $"SiloPort={FreePorts.GetEndPoint().Port}", $"RxRaft:Cluster={cluster}",
-        $"RxRaft:DataDirectory={DataDirectory}",
-        .. voters.Select(voter => $"RxRaft:Voters:{voter.Id}:Name={cluster}-{voter.Id}"),
-        .. voters.Select(voter => $"RxRaft:Voters:{voter.Id}:Address={voter.RaftEndPoint}"),
+        $"Orleans:Name={cluster}-{id}", $"SiloPort={FreePorts.GetEndPoint().Port}", $"Raft:Cluster={cluster}", $"Raft:Id={id}",
+        $"Raft:Listen={RaftEndPoint}", $"Raft:DataDirectory={DataDirectory}",
+        .. voters.Select(voter => $"Raft:Peers:{voter.Id}={voter.RaftEndPoint}"),
     ]);
 
     /// <summary>Kills the process, and waits for its end.</summary>

@@ -9,8 +9,8 @@ using Orleans.Configuration;
 
 namespace RxRaft.Orleans;
 
-/// <summary>Creates silos and clients in this process, for a group whose only voter is the silo <c>voter</c>.</summary>
-public sealed class LocalGroup : IAsyncLifetime, IFatalErrorHandler, ILoggerProvider, ILogger
+/// <summary>Creates silos and clients in this process, for a Raft cluster whose first voter is the silo <c>voter</c>.</summary>
+public sealed class LocalCluster : IAsyncLifetime, IFatalErrorHandler, ILoggerProvider, ILogger
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
     private readonly Stack<IHost> hosts = [];
@@ -18,7 +18,14 @@ public sealed class LocalGroup : IAsyncLifetime, IFatalErrorHandler, ILoggerProv
 
     public string Address { get; } = $"{FreePorts.GetEndPoint()}";
 
+    public string SecondAddress { get; } = $"{FreePorts.GetEndPoint()}";
+
     public string DataDirectory => Path.Combine(directory.FullName, "data");
+
+    /// <summary>The settings of the node S1 in a cluster of two.</summary>
+    public string[] FirstOfTwo => [$"Peers:2={SecondAddress}", "MinElectionTimeout=00:00:00.500"];
+
+    public string[] SecondOfTwo => [.. FirstOfTwo, "Id=2", $"Listen={SecondAddress}", $"DataDirectory={DataDirectory}.2"];
 
     /// <summary>The reason for which Orleans would have ended the process.</summary>
     public Task<string?> FatalError => fatalError.Task;
@@ -33,8 +40,8 @@ public sealed class LocalGroup : IAsyncLifetime, IFatalErrorHandler, ILoggerProv
             silo.Services, [Options.Create(new ClusterOptions { ClusterId = id, ServiceId = id }), .. arguments]);
     }
 
-    /// <param name="name">The name of the silo, and that of its Orleans cluster and service: the silos share only the group.</param>
-    /// <param name="settings">Options of RxRaft, as Name=value.</param>
+    /// <param name="name">The name of the silo, and that of its Orleans cluster and service: the silos share only the nodes.</param>
+    /// <param name="settings">Options of the node, the Raft client or the providers, as Name=value.</param>
     /// <param name="configure">Called before <c>UseRxRaftClustering</c>.</param>
     public IHost CreateSilo(string name, string[]? settings = null, Action<ISiloBuilder>? configure = null) =>
         Build(name, settings, builder => builder.UseOrleans(silo =>
@@ -42,11 +49,23 @@ public sealed class LocalGroup : IAsyncLifetime, IFatalErrorHandler, ILoggerProv
             var ports = FreePorts.GetPorts(2);
             silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1]).Services.AddSingleton<IFatalErrorHandler>(this);
             configure?.Invoke(silo);
-            silo.UseRxRaftClustering();
+            silo.UseRxRaftClustering(SiloProgram.AddCluster(builder));
         }));
 
-    public IHost CreateClient(string clusterId, params string[] settings) =>
-        Build(clusterId, settings, builder => builder.UseOrleansClient(client => client.UseRxRaftClustering()));
+    public IHost CreateClient(string clusterId, params string[] settings) => Build(clusterId, settings, builder =>
+        builder.UseOrleansClient(client => client.UseRxRaftClustering(SiloProgram.AddCluster(builder))));
+
+    /// <summary>Starts a voter without a silo.</summary>
+    public async Task<IHost> StartNodeAsync(string[] settings, bool hasTables = true)
+    {
+        var node = Build("voter", settings, builder =>
+        {
+            var raft = SiloProgram.AddCluster(builder);
+            if (hasTables) raft.AddOrleansTables();
+        });
+        await node.StartAsync();
+        return node;
+    }
 
     public async Task<IHost> StartSiloAsync(string name, string[]? settings = null, Action<ISiloBuilder>? configure = null)
     {
@@ -86,37 +105,46 @@ public sealed class LocalGroup : IAsyncLifetime, IFatalErrorHandler, ILoggerProv
 
     void IDisposable.Dispose() => Messages.Clear();
 
+    internal static IRaftClient<OrleansState, OrleansCommand, Answer<bool>> GetTables(IHost host) =>
+        host.Services.GetRequiredService<IRaftClient<OrleansState, OrleansCommand, Answer<bool>>>();
+
     private IHost Build(string name, string[]? settings, Action<HostApplicationBuilder> configure)
     {
-        string[] all =
+        var isVoter = name == "voter";
+        string[] own = !isVoter ? [$"Addresses:0={Address}"] :
         [
-            "Voters:1:Name=voter", $"Voters:1:Address={Address}", $"DataDirectory={DataDirectory}", "Storage:SegmentBytes=1048576",
-            "MinElectionTimeout=00:00:00.100", "RequestTimeout=00:02:00", .. settings ?? [],
+            "Id=1", $"Listen={Address}", $"Peers:1={Address}", $"DataDirectory={DataDirectory}", "Storage:SegmentBytes=1048576",
+            "MinElectionTimeout=00:00:00.100",
         ];
+        string[] all = ["Cluster=orleans", "RequestTimeout=00:02:00", .. own, .. settings ?? []];
         var builder = Host.CreateEmptyApplicationBuilder(new()
         {
             Args =
             [
                 $"--Orleans:Name={name}", $"--Orleans:ClusterId={name}", $"--Orleans:ServiceId={name}",
-                .. all.Select(setting => $"--RxRaft:{setting}"),
+                .. all.Select(setting => $"--{GetSection(setting)}:{setting}"),
             ],
         });
+        builder.Services.Configure<RxRaftClusteringOptions>(builder.Configuration.GetSection("Providers"));
         builder.Logging.AddProvider(this);
         configure(builder);
         hosts.Push(builder.Build());
         return hosts.Peek();
+
+        string GetSection(string setting) =>
+            typeof(RxRaftClusteringOptions).GetProperty(setting.Split('=')[0]) is not null ? "Providers" : isVoter ? "Raft" : "RaftClient";
     }
 }
 
 /// <summary>A running voter that the tests of a class share.</summary>
 public sealed class SharedSilo : IAsyncLifetime
 {
-    private readonly LocalGroup group = new();
+    private readonly LocalCluster cluster = new();
 
     public IHost Host { get; private set; } = null!;
 
     public async Task InitializeAsync() =>
-        Host = await group.StartSiloAsync("voter", configure: silo => silo.AddRxRaftGrainStorage("other"));
+        Host = await cluster.StartSiloAsync("voter", configure: silo => silo.AddRxRaftGrainStorage("other"));
 
-    public Task DisposeAsync() => group.DisposeAsync();
+    public Task DisposeAsync() => cluster.DisposeAsync();
 }

@@ -2,19 +2,15 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
-using RxRaft.Client;
 
 namespace RxRaft.Orleans;
 
 /// <summary>Sends the requests of all providers. Each returns current data or throws, within the request timeout. Thread-safe.</summary>
-/// <param name="guard">Null in a client, which has no grains and may follow a new group.</param>
-internal sealed class OrleansGroup(
-    RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RxRaftClusteringOptions> options, OrleansMetrics metrics,
-    ILogger<OrleansGroup> logger, SiloGuard? guard = null)
+/// <param name="guard">Null in a client, which has no grains and may follow a new cluster.</param>
+internal sealed class TableClient(
+    IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RxRaftClusteringOptions> options, OrleansMetrics metrics,
+    ILogger<TableClient> logger, SiloGuard? guard = null)
 {
-    /// <summary>The name of the group in errors and in <c>MapRaft</c>.</summary>
-    public const string Key = "orleans";
-
     private static readonly TimeSpan StartPause = TimeSpan.FromMilliseconds(250), StartLogPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>Reads linearizably.</summary>
@@ -72,10 +68,10 @@ internal sealed class OrleansGroup(
             (var result, outcome) = evaluate(await (guard?.CheckAsync(send) ?? send()).ConfigureAwait(false));
             return result;
         }
-        catch (Exception failure) when (failure is RaftRequestException or ResultLostException)
+        catch (Exception failure) when (failure is RaftRequestException or ResultLostException or ObjectDisposedException)
         {
             // The exception may travel to the caller of a grain, where Orleans can create only the types that it knows.
-            throw new OrleansException($"The request '{operation}' to the Raft group has failed: {failure.Message}");
+            throw new OrleansException($"The request '{operation}' to the Raft cluster has failed: {failure.Message}");
         }
         finally
         {

@@ -1,0 +1,58 @@
+using System.Globalization;
+using System.Reactive.Linq;
+using Orleans.Runtime;
+using RxRaft.Client;
+using RxRaft.Hosting;
+using RxRaft.Transport;
+
+namespace RxRaft.Orleans;
+
+/// <summary>Gets the identity of the cluster without a request of Orleans, which may send nothing for half a minute.</summary>
+internal static class IdentityWatch
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+
+    /// <summary>An observation gets an answer, with the identity, after each reconnection.</summary>
+    /// <param name="check">See <see cref="RemoteClient{TState, TCommand, TResult}.CheckClusterIdentity"/>.</param>
+    public static IDisposable Start(RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, Action<ulong> check)
+    {
+        client.CheckClusterIdentity = check;
+        return KeepSubscribed(client.Observe(OrleansQueries.Ping));
+    }
+
+    /// <summary>A node never follows a new cluster: it only has no leader. So a remote client asks its peers while that lasts.</summary>
+    /// <param name="check">Gets the node's own identity, and then that of a peer with a quorum.</param>
+    public static IDisposable Start(IObservable<RaftNode> started, RaftOptions options, Action<ulong> check) => KeepSubscribed(
+        started.SelectMany(node => Observable.Interval(Period)
+            .Select(_ => node.Status is { Leader.IsNone: true, ClusterIdentity: not 0 } && options.Peers.Count > 1)
+            .DistinctUntilChanged()
+            .Select(asks => asks ? Observable.FromAsync(token => AskPeersAsync(node, options, check, token)) : Observable.Empty<bool>())
+            .Select(question => question.RepeatWhen(ends => ends.Delay(Period)))
+            .Switch()));
+
+    private static async Task<bool> AskPeersAsync(RaftNode node, RaftOptions options, Action<ulong> check, CancellationToken token)
+    {
+        check(node.Status.ClusterIdentity);
+        var others = options.Peers.Where(peer => ulong.Parse(peer.Key, CultureInfo.InvariantCulture) != node.Id.Value);
+        var remote = new RemoteClientOptions
+        {
+            Cluster = options.Cluster,
+            Addresses = [.. others.Select(peer => peer.Value)],
+            AllowPlaintext = options.AllowPlaintext,
+            RequestTimeout = null,
+            Tls = options.Tls is not { } tls ? null
+                : TlsOptions.WatchPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath),
+        };
+        var client = RemoteClient.ConnectToPart(remote, OrleansPart.Definition);
+        await using (client.ConfigureAwait(false))
+        {
+            client.CheckClusterIdentity = check;
+            return await client.ReadAsync(OrleansQueries.Ping, token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Tries again after each failure but that of the check. For example, a node may not have the part yet.</summary>
+    private static IDisposable KeepSubscribed<T>(IObservable<T> source) => source
+        .RetryWhen(failures => failures.TakeWhile(failure => failure is not OrleansException).Delay(Period))
+        .Subscribe();
+}
