@@ -23,10 +23,4 @@ public sealed record RaftEndpointOptions
     /// null, only the application's fallback policy applies, if there is one.
     /// </summary>
     public string? StatusPolicy { get; init; }
-
-    /// <summary>
-    /// Selects the node of RxRaft.Orleans (<c>orleans</c>) or RxRaft.DistributedLock (<c>locks</c>). By default it is the node of
-    /// <c>AddRaft</c>, or else that of the only group. A process that is no voter of the group gets no endpoints.
-    /// </summary>
-    public string? Group { get; init; }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using Microsoft.AspNetCore.Http;
@@ -52,11 +51,8 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         options ??= new();
-        if (FindNodeServices(app, options, nameof(MapRaft)) is not { } node) return app.MapGroup(options.Path);
-
-        var operations = node.GetRequiredService<RaftOperations>();
+        var operations = GetOperations(app, nameof(MapRaft));
         var endpoints = new RaftEndpoints(operations);
-        var prefix = options.Group is null ? "" : options.Group + ".";      // the names of endpoints must be unique in an application
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
         if (app.ServiceProvider.GetService<EarlyStart>() is { } earlyStart) earlyStart.Allow(options.Path, all);
@@ -65,9 +61,9 @@ public static class RaftEndpointRouteBuilderExtensions
                 $"A silo starts only with a quorum, and the tool must reach it before that: call builder.{nameof(UseRaftEarlyStart)}()");
 
         var status = all.MapGet("", endpoints.GetStatus)
-            .Describe(prefix + "GetRaftStatus", "Describes this node, the leader and all members.");
+            .Describe("GetRaftStatus", "Describes this node, the leader and all members.");
         var stopCheck = all.MapGet("can-stop", endpoints.CheckStop)
-            .Describe(prefix + "CheckRaftStop", "Checks that the cluster would keep working without a node.", 400, 404, 409);
+            .Describe("CheckRaftStop", "Checks that the cluster would keep working without a node.", 400, 404, 409);
         if (options.StatusPolicy is not null)
         {
             var filter = PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
@@ -82,23 +78,23 @@ public static class RaftEndpointRouteBuilderExtensions
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
         MapData(new(operations), all, restricted, PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy));
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
-            .Describe(prefix + "AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
+            .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
         restricted.MapDelete("members/{id}", endpoints.RemoveMember)
-            .Describe(prefix + "RemoveRaftMember", "Removes a member.", 400, 404, 409, 504);
+            .Describe("RemoveRaftMember", "Removes a member.", 400, 404, 409, 504);
         restricted.MapPut("leader", endpoints.TransferLeadership)
             .Accepts<TransferLeadershipRequest>(isOptional: true, "application/json", "*/*")
-            .Describe(prefix + "TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
+            .Describe("TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
         restricted.MapPut("snapshot", endpoints.TakeSnapshot)
-            .Describe(prefix + "TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
+            .Describe("TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
         restricted.MapPut("confirmation", endpoints.ConfirmRestore)
-            .Describe(prefix + "ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
+            .Describe("ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
         restricted.MapPut("outbox", endpoints.StartOutbox)
-            .Describe(prefix + "StartRaftOutbox", "Starts the outbox of a cluster that was restored under another name.", 409, 504);
-        restricted.MapGet("backup", endpoints.DownloadBackup).WithName(prefix + "DownloadRaftBackup")
+            .Describe("StartRaftOutbox", "Starts the outbox of a cluster that was restored under another name.", 409, 504);
+        restricted.MapGet("backup", endpoints.DownloadBackup).WithName("DownloadRaftBackup")
             .WithSummary("Downloads a backup from this node. With stale=true it needs no leader, and may lack recent writes.")
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(400);
         restricted.MapPut("bootstrap", endpoints.Bootstrap)
-            .Describe(prefix + "BootstrapRaftCluster", "Creates an empty cluster without the listed nodes that do not answer.", 409, 504);
+            .Describe("BootstrapRaftCluster", "Creates an empty cluster without the listed nodes that do not answer.", 409, 504);
         return all;
     }
 
@@ -118,12 +114,11 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         options ??= new();
-        if (FindNodeServices(app, options, nameof(MapRaftDashboard)) is not { } node) return app.MapGroup(options.Path);
-
+        var operations = GetOperations(app, nameof(MapRaftDashboard));
+        var node = app.ServiceProvider;
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
         app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path, all);
         var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
-        var operations = node.GetRequiredService<RaftOperations>();
         all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method
             (own ?? (StatusFilters.TryGetValue(operations, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
         if (own is null)
@@ -217,18 +212,9 @@ public static class RaftEndpointRouteBuilderExtensions
         return app.Use(next => new RequestProblems(next, logger).InvokeAsync);
     }
 
-    /// <returns>Null if this process is no voter of the selected group.</returns>
-    private static IServiceProvider? FindNodeServices(IEndpointRouteBuilder app, RaftEndpointOptions options, string method)
-    {
-        if (options.Group is null && app.ServiceProvider.GetService<RaftOperations>() is not null) return app.ServiceProvider;
-
-        var groups = app.ServiceProvider.GetServices<RaftGroup>().ToList();
-        return groups.Where(group => group.Key == (options.Group ?? group.Key)).ToList() is [var selected]
-            ? selected.NodeServices
-            : throw new InvalidOperationException(groups.Count == 0
-                ? $"{method} needs a node: call builder.Services.AddRaft first"
-                : $"{method} needs the option Group: set it to {string.Join(" or ", groups.Select(group => $"'{group.Key}'"))}");
-    }
+    private static RaftOperations GetOperations(IEndpointRouteBuilder app, string method) =>
+        app.ServiceProvider.GetService<RaftOperations>()
+        ?? throw new InvalidOperationException($"{method} needs a node: call builder.Services.AddRaft first");
 
     private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)
     {

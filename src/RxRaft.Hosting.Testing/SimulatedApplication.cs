@@ -3,7 +3,6 @@ using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using RxRaft.Client;
 using RxRaft.Hosting;
 using RxRaft.Transport;
@@ -41,14 +40,10 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     INetwork IProcessEnvironment.Network => Sockets;
 
-    /// <summary>Returns the key of the group in these services; null if they have none.</summary>
-    public static string? FindGroup(IServiceCollection services) =>
-        services.FirstOrDefault(service => service.IsKeyedService && service.ServiceType == typeof(RaftGroup))?.ServiceKey as string;
-
     /// <summary>Returns whether a service is from <c>AddRaft</c>.</summary>
     public static bool IsNode(ServiceDescriptor service) => service.ServiceType == typeof(RaftHost);
 
-    /// <summary>Returns whether a service is from <c>AddRaftClient</c> or <c>AddRaftGroup</c>.</summary>
+    /// <summary>Returns whether a service is from <c>AddRaftClient</c>.</summary>
     public static bool IsRemoteClient(ServiceDescriptor service) =>
         service.ServiceType.IsGenericType && service.ServiceType.GetGenericTypeDefinition() == typeof(RemoteClient<,,>);
 
@@ -82,26 +77,19 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     public IScheduler CreateLeaseScheduler(string threadName) => Process.Scheduler;
 
-    public void PrepareGroupNode(IServiceCollection services, RaftOptions options)
-    {
-        options.DataDirectory = null;
-        services.AddSingleton(Process.Time).AddSingleton(Process.Scheduler);
-        services.AddSingleton(host.Services.GetRequiredService<INodeEnvironment>());
-    }
-
     private IHost Build(SimulatedDeployment deployment, Action<IServiceCollection> register)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var services = builder.Services;
-        services.AddSingleton(deployment).AddSingleton(typeof(IConfigureOptions<>), typeof(DeploymentOptions<>));
+        services.Configure<RaftOptions>(options => options.Settings = deployment.Settings);
         RealSocketGuard.Forbid(Process, () => register(services));
         if (services.Count(service => IsNode(service) || IsRemoteClient(service)) > 1)
             throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "
-                + "AddRaft, AddRaftClient or a library such as AddRxRaftLocks, and register fakes of what you use from the others");
+                + "AddRaft or AddRaftClient, and register fakes of what you use from the others");
 
         services.AddSingleton(Process.Time).AddSingleton(Process.Scheduler);
         services.AddSingleton<IProcessEnvironment>(this).AddSingleton<IHostLifetime, NoSignals>();
-        services.AddSingleton(typeof(IPostConfigureOptions<>), typeof(DeploymentOptions<>));
+        services.PostConfigure<RaftOptions>(deployment.ReplaceInNode).PostConfigureAll<RaftClientOptions>(deployment.ReplaceInClient);
         services.PostConfigure<HostOptions>(ReplaceTimeouts);
         services.ConfigureOptions(new SimulatedHttpClients(Process));
         builder.Logging.AddProvider(log).AddFilter<SimulatedLog>(category: null, LogLevel.Information);

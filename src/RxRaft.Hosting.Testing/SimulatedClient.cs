@@ -80,11 +80,6 @@ public sealed class SimulatedClient
         if (services.Any(SimulatedApplication.IsNode))
             throw new InvalidOperationException($"{Name} is a client, and can have no node: call AddRaftClient instead of AddRaft");
         if (!services.Any(SimulatedApplication.IsRemoteClient))
-            throw new InvalidOperationException($"The services of {Name} have no client: call AddRaftClient or AddRxRaftLocks");
-
-        var nodes = Cluster.Nodes.Select(Cluster.GetHost).OfType<SimulatedHost>();
-        if (SimulatedApplication.FindGroup(services) is { } group && nodes.Any(node => node.Group != group))
-            throw new InvalidOperationException(
-                $"{Name} uses the group '{group}', but the nodes are not its voters: add it in WithServices too, instead of AddRaft");
+            throw new InvalidOperationException($"The services of {Name} have no client: call AddRaftClient");
     }
 }

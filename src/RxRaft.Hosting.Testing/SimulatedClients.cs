@@ -10,10 +10,10 @@ namespace RxRaft.Testing;
 public static class SimulatedClients
 {
     /// <summary>Starts a .NET host on a machine of its own, whose clock drifts like that of a node. The nodes need not run yet.</summary>
-    /// <param name="cluster">A cluster with services. Its nodes must call <c>ServeClients</c>, or add the same group.</param>
+    /// <param name="cluster">A cluster with services. Its nodes must call <c>ServeClients</c>, or have the parts that it uses.</param>
     /// <param name="name">Names the client in transcripts and errors.</param>
     /// <param name="register">
-    /// Adds its services, as in production. It must call <c>AddRaftClient</c>, or add a group as <c>AddRxRaftLocks</c> does. Called for
+    /// Adds its services, as in production. It must call <c>AddRaftClient</c>. Called for
     /// every start, with a new collection. The simulation sets the cluster's name, the addresses and TLS. Time, threads and exceptions
     /// are handled as in <see cref="SimulatedServices.WithServices"/>.
     /// </param>

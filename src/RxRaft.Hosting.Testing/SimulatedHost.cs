@@ -23,8 +23,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         void Register(IServiceCollection services)
         {
             register(node.Id, services);
-            Group = SimulatedApplication.FindGroup(services);
-            if (Group is null && !services.Any(SimulatedApplication.IsNode))
+            if (!services.Any(SimulatedApplication.IsNode))
                 throw new InvalidOperationException($"The services of {node.Id} have no node: call services.AddRaft(...) in WithServices");
 
             services.AddSingleton<INodeEnvironment>(this);
@@ -32,9 +31,6 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     }
 
     public SimulatedApplication Application { get; }
-
-    /// <summary>The key of the group whose voter this is; null for a node of <c>AddRaft</c>.</summary>
-    public string? Group { get; private set; }
 
     public TimeProvider Time => Application.Process.Time;
 

@@ -13,7 +13,7 @@ public static class SimulatedServices
     /// of a real node, <see cref="ProtocolSettings.Default"/>. The <see cref="RaftOptions"/> of the registration override them.
     /// </param>
     /// <param name="register">
-    /// Adds the services of a node, as in production. It must call <c>AddRaft</c>, or add a group as <c>AddRxRaftLocks</c> does. Called
+    /// Adds the services of a node, as in production. It must call <c>AddRaft</c>. Called
     /// for every start, with a new collection. The simulation sets the id, the addresses, the storage, TLS and the journal, and replaces
     /// <see cref="TimeProvider"/> and <see cref="IScheduler"/>.
     /// </param>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -128,31 +127,6 @@ public static class RaftServiceCollectionExtensions
         services.AddRaftClient(configure, NoStateMachine.Instance);
 
     /// <summary>
-    /// Adds a <see cref="RaftGroup"/>, with which a library brings a state machine of its own into an application, and a
-    /// <see cref="RemoteClient{TState, TCommand, TResult}"/> for it as a singleton, also under its interface.
-    /// </summary>
-    /// <param name="services">Services of the application. They can contain several groups, each with its own type of options.</param>
-    /// <param name="key">Names the group in errors and in <c>MapRaft</c>. It is also the key of its service.</param>
-    /// <param name="stateMachine">Must behave the same on every node.</param>
-    /// <param name="configureNode">
-    /// Called once, only in voters, with the services of the application. It must call <see cref="RaftBuilder.ServeClients"/>.
-    /// </param>
-    /// <returns>The options, which the caller still has to configure. The host does not start if one is wrong.</returns>
-    /// <exception cref="ArgumentException">The key is empty.</exception>
-    /// <exception cref="InvalidOperationException">The services already contain a group with this key.</exception>
-    public static OptionsBuilder<TOptions> AddRaftGroup<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions, TState, TCommand, TResult>(
-        this IServiceCollection services, string key, IStateMachine<TState, TCommand, TResult> stateMachine,
-        Action<RaftBuilder, IServiceProvider> configureNode) where TOptions : RaftGroupOptions
-    {
-        ArgumentNullException.ThrowIfNull(services);
-        ArgumentException.ThrowIfNullOrEmpty(key);
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        ArgumentNullException.ThrowIfNull(configureNode);
-        return RaftGroupRegistration.Add<TOptions, TState, TCommand, TResult>(services, key, stateMachine, configureNode);
-    }
-
-    /// <summary>
     /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
     /// is not stopping. Such a node is degraded if it is a learner, has an alarm, or exceeds a limit in <see cref="RaftHealthOptions"/>.
     /// In a process without a node, it fails unless each client of <c>AddRaftClient</c> knows a leader.
@@ -189,14 +163,6 @@ public static class RaftServiceCollectionExtensions
     /// <param name="builder">The health checks of the application.</param>
     public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder) =>
         builder.AddCheck<RaftLivenessCheck>("raft-live", HealthStatus.Unhealthy, ["live"]);
-
-    /// <summary>
-    /// Adds the check <c>raft-groups</c>, with the tag <c>ready</c>, for the groups of RxRaft.Orleans and RxRaft.DistributedLock. It fails
-    /// unless this process reaches a leader of each. If the process is a voter, its node must be ready, too.
-    /// </summary>
-    /// <param name="builder">The health checks of the application.</param>
-    public static IHealthChecksBuilder AddRaftGroups(this IHealthChecksBuilder builder) =>
-        builder.AddCheck<RaftGroupHealthCheck>("raft-groups", HealthStatus.Unhealthy, ["ready"]);
 
     private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
     {

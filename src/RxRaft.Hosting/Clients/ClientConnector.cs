@@ -10,9 +10,7 @@ internal static class ClientConnector
     /// <param name="services">Those of the application.</param>
     /// <param name="options">Already validated.</param>
     /// <param name="version">Describes this process as a client.</param>
-    /// <param name="logsCertificateProblems">False if a node in this process has the same files, and raises an alarm.</param>
-    public static RequestSender Connect(
-        IServiceProvider services, RemoteClientOptions options, ClientVersion version, bool logsCertificateProblems)
+    public static RequestSender Connect(IServiceProvider services, RemoteClientOptions options, ClientVersion version)
     {
         var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
         var hosted = options with
@@ -20,7 +18,7 @@ internal static class ClientConnector
             Network = services.GetRequiredService<IProcessEnvironment>().Network,
             OnConnectionChanged = LogChange,
             OnObserverFailed = (stream, failure) => logger.ObserverFailed(failure, stream),
-            OnCertificateProblem = logsCertificateProblems ? problem => logger.ClientCertificateProblem(options.Cluster, problem) : null,
+            OnCertificateProblem = problem => logger.ClientCertificateProblem(options.Cluster, problem),
         };
         return new(hosted, version);
 

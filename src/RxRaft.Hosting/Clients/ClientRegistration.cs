@@ -17,13 +17,13 @@ internal static class ClientRegistration
         if (services.Any(service => !service.IsKeyedService && service.ServiceType == typeof(IRaftClient<TState, TCommand, TResult>)))
             throw new InvalidOperationException(
                 $"The services already contain an IRaftClient<{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
-                + "for one state machine, call only one of AddRaft, AddRaftClient and AddRaftGroup, and only once");
+                + "for one state machine, call only one of AddRaft and AddRaftClient, and only once");
 
         services.AddSingleton(create);
     }
 
     /// <summary>Adds a remote client, as its class and as its interface.</summary>
-    public static void AddRemote<TState, TCommand, TResult>(
+    private static void AddRemote<TState, TCommand, TResult>(
         IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Func<IServiceProvider, RequestSender> connect)
     {
         Add(services, provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>());
@@ -50,7 +50,7 @@ internal static class ClientRegistration
         {
             var options = provider.GetRequiredService<IOptionsMonitor<RaftClientOptions>>().Get(name).Resolve().Match(
                 valid => valid, problems => throw new OptionsValidationException(name, typeof(RaftClientOptions), problems));
-            return ClientConnector.Connect(provider, options, ClientVersion.Of(stateMachine), logsCertificateProblems: true);
+            return ClientConnector.Connect(provider, options, ClientVersion.Of(stateMachine));
         }
     }
 

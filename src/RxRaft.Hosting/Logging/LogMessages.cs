@@ -140,9 +140,6 @@ internal static partial class LogMessages
     public static partial void OperatorRequestEnded(
         this ILogger logger, NodeId node, OperatorRequest request, NodeId receiver, string result);
 
-    [LoggerMessage(40, LogLevel.Information, "This process ({Name}) is none of the voters of {Cluster} ({Voters}): it uses them remotely")]
-    public static partial void GroupUsedRemotely(this ILogger logger, string name, string cluster, string voters);
-
     [LoggerMessage(41, LogLevel.Information, "The client of {Cluster} is connected to {Address}")]
     public static partial void ClientConnected(this ILogger logger, string cluster, string address);
 

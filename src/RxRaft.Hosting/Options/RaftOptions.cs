@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using Microsoft.Extensions.Configuration;
 
 namespace RxRaft.Hosting;
 
@@ -11,7 +10,7 @@ namespace RxRaft.Hosting;
 /// In the host's environment Development, the required options may all be missing, unless <see cref="Join"/> or <see cref="Tls"/> is set.
 /// The node is then a cluster of its own, at a free loopback port.
 /// </remarks>
-public class RaftOptions
+public sealed class RaftOptions
 {
     /// <summary>Name of the cluster, the same on every node; see <see cref="ClusterId"/>. Required.</summary>
     public string Cluster { get; set; } = "";
@@ -36,7 +35,7 @@ public class RaftOptions
     /// cluster, its leader adds this node, unless it was removed before. The list never removes a member.
     /// This node announces its own entry. It learns the addresses of members that are added or move later from the log.
     /// </summary>
-    public Dictionary<string, string> Peers { get; private set; } = [];
+    public Dictionary<string, string> Peers { get; } = [];
 
     /// <summary>Whether a blank node waits until an operator adds it, instead of bootstrapping a cluster or asking to join.</summary>
     public bool Join { get; set; }
@@ -157,23 +156,5 @@ public class RaftOptions
     {
         ArgumentNullException.ThrowIfNull(hostName);
         return OptionParsing.ParseIdFromHostName(hostName).Case is NodeId id ? id.Value : null;
-    }
-
-    /// <summary>Sets the options from a configuration section, as <c>AddRaft</c> does. Also sets those of a derived class.</summary>
-    /// <param name="section">Contains the properties of this object's type.</param>
-    /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
-    /// <remarks>Unknown names, and durations that would mean days, are reported with all other problems when the host starts.</remarks>
-    public void ReadFrom(IConfiguration section)
-    {
-        ArgumentNullException.ThrowIfNull(section);
-        StrictOptionsBinder.Bind(section, this);
-    }
-
-    /// <summary>Returns a copy for one node. It shares all other options with this object.</summary>
-    internal RaftOptions CopyFor(ulong id, string listen, Dictionary<string, string> peers)
-    {
-        var copy = (RaftOptions)MemberwiseClone();
-        (copy.Id, copy.Listen, copy.Peers) = (id, listen, peers);
-        return copy;
     }
 }

@@ -27,7 +27,7 @@ internal static class StrictOptionsBinder
     {
         options.BindingProblems = toSeq(section.GetChildren())
             .Bind(child => IsSettingsSection(child.Key) ? Seq1($"{child.Key} is not a known option: put its options one level higher")
-                : FindOptionProblems(child, IsSetting(child.Key) ? typeof(ProtocolSettings) : options.GetType(), child.Key))
+                : FindOptionProblems(child, IsSetting(child.Key) ? typeof(ProtocolSettings) : typeof(RaftOptions), child.Key))
             .Strict();
 
         var settings = Select(section, IsSetting);
@@ -87,9 +87,7 @@ internal static class StrictOptionsBinder
     private static Seq<string> FindProblems(IConfiguration section, Type type, string path) =>
         toSeq(section.GetChildren()).Bind(child =>
             !typeof(IDictionary).IsAssignableFrom(type) ? FindOptionProblems(child, type, $"{path}{child.Key}")
-            : type.GenericTypeArguments[1] == typeof(string) ? FindSingleValueProblems(child, $"{path}{child.Key}")
-            : child.Value is { Length: > 0 } ? Seq1($"{path}{child.Key} is '{child.Value}': it must be a section with options")
-            : FindProblems(child, type.GenericTypeArguments[1], $"{path}{child.Key}:")).Strict();
+            : FindSingleValueProblems(child, $"{path}{child.Key}")).Strict();
 
     private static Seq<string> FindOptionProblems(IConfigurationSection child, Type type, string path)
     {
