@@ -41,7 +41,7 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <param name="options">Without an <see cref="RaftEndpointOptions.OperatorPolicy"/>, only the status works.</param>
     /// <returns>Applies conventions, such as rate limits, to all these endpoints.</returns>
     /// <exception cref="InvalidOperationException">
-    /// There is no node, a named policy does not exist, or the node is that of a silo without <see cref="UseRaftEarlyStart"/>.
+    /// There is no node, a named policy does not exist, or the host has a silo or settings without <see cref="UseRaftEarlyStart"/>.
     /// </exception>
     /// <remarks>
     /// Every member serves every request: it authorizes the caller itself, and passes changes to the leader over the Raft connection.
@@ -56,9 +56,9 @@ public static class RaftEndpointRouteBuilderExtensions
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
         if (app.ServiceProvider.GetService<EarlyStart>() is { } earlyStart) earlyStart.Allow(options.Path, all);
-        else if (app.ServiceProvider.GetKeyedService<RaftPart>(SiloKey) is not null)
-            throw new InvalidOperationException(
-                $"A silo starts only with a quorum, and the tool must reach it before that: call builder.{nameof(UseRaftEarlyStart)}()");
+        else if (StartsOnlyWithQuorum(app.ServiceProvider))
+            throw new InvalidOperationException("A silo or a host with settings starts only with a quorum, and the tool must reach it "
+                + $"before that: call builder.{nameof(UseRaftEarlyStart)}()");
 
         var status = all.MapGet("", endpoints.GetStatus)
             .Describe("GetRaftStatus", "Describes this node, the leader and all members.");
@@ -221,6 +221,9 @@ public static class RaftEndpointRouteBuilderExtensions
         foreach (var status in failures) endpoint.ProducesProblem(status);
         return endpoint.WithName(name).WithSummary(summary).Produces<RaftStatus>();
     }
+
+    private static bool StartsOnlyWithQuorum(IServiceProvider services) =>
+        services.GetKeyedService<RaftPart>(SiloKey) is not null || services.GetService<SettingsProvider>() is not null;
 
     private static void MapData(DataEndpoints data, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter partsPolicy)
     {

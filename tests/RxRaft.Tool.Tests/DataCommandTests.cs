@@ -1,10 +1,10 @@
 using System.Linq;
 using System.Net.Http;
+using System.Threading;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.AspNetCore;
 
 namespace RxRaft.Tool;
 
@@ -82,6 +82,42 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         Assert.Equal(isShown, page.Contains("<td>Shown</td><td>&lt;b&gt;</td>", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Tool_reaches_a_node_that_waits_for_its_settings()
+    {
+        var builder = CreateBuilder($"Peers:2={FreePorts.GetEndPoint()}").UseRaftEarlyStart();
+        await using var app = builder.Build();
+        app.MapRaft();
+        using var stop = new CancellationTokenSource();
+
+        var start = app.StartAsync(stop.Token);
+
+        await Replicas.WaitUntil(async () =>
+            (await ToolRun.Run("status", "--url", builder.Configuration["Urls"]!)).Output.Contains("no leader", StringComparison.Ordinal));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+    }
+
+    [Fact]
+    public async Task Endpoints_of_a_node_with_settings_need_the_early_start()
+    {
+        await using var app = CreateBuilder().Build();
+
+        var failure = Assert.Throws<InvalidOperationException>(() => app.MapRaft());
+
+        Assert.Contains("UseRaftEarlyStart", failure.Message, StringComparison.Ordinal);
+    }
+
+    private static WebApplicationBuilder CreateBuilder(params string[] more)
+    {
+        var address = FreePorts.GetEndPoint();
+        string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true", .. more];
+        var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
+        builder.WebHost.UseKestrelCore().UseUrls($"http://{FreePorts.GetEndPoint()}");
+        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings();
+        return builder;
+    }
+
     private Task<ToolRun> Run(params string[] args) => ToolRun.Run([.. args, "--url", service.Url, "--token-file", service.TokenFile]);
 
     /// <summary>One node with a text as its state, and with settings.</summary>
@@ -98,11 +134,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         public async Task InitializeAsync()
         {
             await File.WriteAllTextAsync(TokenFile, Token);
-            var address = $"127.0.0.1:{FreePorts.GetPorts(1)[0]}";
-            string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true"];
-            var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
-            builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-            builder.UseRaftEarlyStart().Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings();
+            var builder = CreateBuilder().UseRaftEarlyStart();
             builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(context =>
                 ((HttpContext)context.Resource!).Request.Headers.Authorization == $"Bearer {Token}"));
             App = builder.Build();

@@ -37,8 +37,10 @@ internal sealed partial class EarlyStart(IServiceProvider services, ILogger<Earl
         if (services.Any(service => service.ServiceType == typeof(EarlyStart))) return;
 
         services.AddSingleton<EarlyStart>()
-            .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<EarlyStart>())
-            .AddHostedService(provider => provider.GetRequiredService<EarlyStart>());
+            .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<EarlyStart>());
+
+        // First, because the settings wait for a quorum in the same phase of the start.
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, EarlyStart>(provider => provider.GetRequiredService<EarlyStart>()));
     }
 
     /// <summary>Lets endpoints below a path answer during the start. Call it before the host starts.</summary>
