@@ -50,7 +50,7 @@ public static class RaftPartExtensions
             return builder;
         }
 
-        services.AddSingleton<RaftPart>(GetPart);
+        services.AddSingleton<RaftPart>(provider => RequireMonitor(GetPart(provider), provider));
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Select(node => node.GetPart(GetPart(provider))));
         ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
@@ -60,4 +60,11 @@ public static class RaftPartExtensions
         static RaftPart<TState, TCommand, TResult> GetPart(IServiceProvider provider) =>
             provider.GetRequiredService<RaftPart<TState, TCommand, TResult>>();
     }
+
+    private static RaftPart<TState, TCommand, TResult> RequireMonitor<TState, TCommand, TResult>(
+        RaftPart<TState, TCommand, TResult> part, IServiceProvider services) =>
+        part.StateMachine is ILeaseStateMachine<TState, TCommand, TResult>
+        && services.GetService<LeaseMonitor<TState, TCommand, TResult>>() is null
+            ? throw new InvalidOperationException($"The leases of the part '{part.Name}' would never expire: add it with AddLeasePart")
+            : part;
 }

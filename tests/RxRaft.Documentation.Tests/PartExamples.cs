@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
-using System.Threading.Tasks;
+using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RxRaft;
+using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 
 namespace Examples;
@@ -39,6 +40,23 @@ public sealed class PartExamples
 
         Assert.True(isApplied);
         Assert.Equal(500, (await changed.Task.WaitAsync(TimeSpan.FromMinutes(1))).MaxPrice);
+    }
+
+    [Fact]
+    public async Task All_parts_work_on_one_node_in_memory()
+    {
+        // example
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddLocks().AddWorkers().AddSettings();
+        // end
+        builder.Services.UseInMemoryRaft();
+        using var host = builder.Build();
+        await host.StartAsync();
+        var group = host.Services.GetRequiredService<RaftWorkers>().Join("indexers", partitions: 1);
+
+        await using var handle = await host.Services.GetRequiredService<RaftLockProvider>().CreateLock("report").AcquireAsync();
+
+        Assert.Equal(0, await group.WhileOwner(partition => Observable.Return(partition.Number)).FirstAsync()
+            .Timeout(TimeSpan.FromMinutes(1)).ObserveOn(System.Reactive.Concurrency.TaskPoolScheduler.Default));
     }
 
     [Fact]

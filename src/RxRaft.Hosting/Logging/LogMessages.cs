@@ -109,8 +109,8 @@ internal static partial class LogMessages
     [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease in the group '{Group}', and stops its work: {Reason}")]
     public static partial void MemberLeaseLost(this ILogger logger, string group, string reason);
 
-    [LoggerMessage(74, LogLevel.Warning, "The work on partition {Partition} of '{Group}' has failed, and stops on all partitions")]
-    public static partial void PartitionWorkFailed(this ILogger logger, Exception failure, int partition, string group);
+    [LoggerMessage(74, LogLevel.Warning, "The work on partition {Partition} of '{Group}' has failed {Consequence}")]
+    public static partial void PartitionWorkFailed(this ILogger logger, Exception failure, int partition, string group, string consequence);
 
     [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: let it obey its cancellation")]
     public static partial void PartitionWorkStuck(this ILogger logger, int partition, string group);

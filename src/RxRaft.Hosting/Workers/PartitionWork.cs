@@ -10,6 +10,9 @@ internal sealed class PartitionWork(Func<OwnedPartition, Func<bool>, Cancellatio
 {
     private Exception? firstFailure;
 
+    /// <summary>Whether a run that has failed is started again. Otherwise its failure ends the work on all partitions.</summary>
+    public bool Restarts { get; init; }
+
     /// <returns>The exception of the run, if it has failed.</returns>
     public async Task<Option<Exception>> RunAsync(OwnedPartition partition, LeaseHandle lease, CancellationToken stop)
     {
@@ -19,18 +22,19 @@ internal sealed class PartitionWork(Func<OwnedPartition, Func<bool>, Cancellatio
             if (IsHeld() && !stop.IsCancellationRequested) await run(partition, IsHeld, stop).ContinueInline();
             return None;
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.IsCancellationRequested || !IsHeld())
         {
             return None;
         }
         catch (Exception failure)
         {
-            Interlocked.CompareExchange(ref firstFailure, failure, null);
             return failure;
         }
 
         bool IsHeld() => !lease.Lost.IsCancellationRequested;
     }
+
+    public void RecordFailure(Exception failure) => Interlocked.CompareExchange(ref firstFailure, failure, null);
 
     /// <param name="groupFailure">Why the member has ended; null if it has not, or has left on request.</param>
     public void End(Exception? groupFailure) => onEnded(firstFailure ?? groupFailure);

@@ -55,6 +55,9 @@ public sealed class RaftWorkers : IDisposable
 
     void IDisposable.Dispose() => Stop().ForEach(group => group.Runner.Dispose());
 
+    /// <summary>Says for each member that does not do all its work, why not.</summary>
+    internal string[] FindProblems() => [.. Volatile.Read(ref groups).Select(group => group.Runner.Problem).OfType<string>()];
+
     /// <summary>Leaves all groups, also those that are joined later.</summary>
     internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.DisposeAsync().AsTask()));
 

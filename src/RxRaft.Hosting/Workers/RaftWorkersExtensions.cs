@@ -1,6 +1,7 @@
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -17,6 +18,7 @@ public static class RaftWorkersExtensions
     public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
     {
         builder.AddLeasePart(WorkersPart.Instance, options).Services.AddSingleton(CreateWorkers).AddHostedService<Shutdown>();
+        builder.Services.AddHealthChecks().AddCheck<HealthCheck>("raft-workers", tags: ["ready"]);
         return builder;
     }
 
@@ -29,6 +31,14 @@ public static class RaftWorkersExtensions
             provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
             provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory));
         return new(services, process);
+    }
+
+    private sealed class HealthCheck(RaftWorkers workers) : IHealthCheck
+    {
+        public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+            Task.FromResult(workers.FindProblems() is [_, ..] problems
+                ? HealthCheckResult.Degraded(string.Join(". ", problems))
+                : HealthCheckResult.Healthy());
     }
 
     /// <summary>Begins the hand-over early, because other services may use up the time for the shutdown.</summary>

@@ -47,8 +47,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
     /// <returns>
-    /// Completes when the token is cancelled or the member leaves, and all runs have returned. If a run fails, the others are cancelled,
-    /// and the task fails, so await it. The partitions then go to other members, unless this one has further work.
+    /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the cluster refuses the member,
+    /// so await it. A run that throws is logged, and starts again after 1 s, 2 s, 4 s and so on up to 30 s. The others continue.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)
@@ -61,7 +61,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             var ended = new TaskCompletionSource();
             var added = Runner.Add(new(
                 (partition, _, stop) => work(partition, stop),
-                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))));
+                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))) { Restarts = true });
             using var cancellation = cancellationToken.Register(added.Dispose);
             await ended.Task.ContinueInline();
         }
@@ -72,12 +72,13 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <param name="work">Returns the work for a partition. Called on a thread of RxRaft, for all partitions concurrently.</param>
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive one at a time, on the thread on which the work emits
-    /// them. It ends as the task of <see cref="RunWhileOwnerAsync"/> does.
+    /// them. It completes when the member leaves. An error of the work ends it, and the work on all partitions: catch errors within it.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     /// <remarks>
     /// Each value is checked against the lease and the clock. A partition moves when the subscription to its work is disposed, and the
-    /// observer has returned. Rx does not wait for a task that it has cancelled, so use <see cref="RunWhileOwnerAsync"/> for tasks.
+    /// observer has returned. Rx waits neither for an operator that is running nor for a task that it has cancelled. So put effects into
+    /// the observer, without <c>ObserveOn</c>, or use <see cref="RunWhileOwnerAsync"/>.
     /// </remarks>
     public IObservable<T> WhileOwner<T>(Func<OwnedPartition, IObservable<T>> work)
     {
@@ -95,7 +96,15 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             async Task RunAsync(OwnedPartition partition, Func<bool> isHeld, CancellationToken stop)
             {
                 await forwarder.Run(() => work(partition), isHeld, stop).ContinueInline();
-                forwarder.WaitForObserver();
+
+                // On another thread, because this one may be within the observer, which has just unsubscribed.
+                var hasReturned = new TaskCompletionSource();
+                services.Threads.Run(() =>
+                {
+                    forwarder.WaitForObserver();
+                    hasReturned.SetResult();
+                });
+                await hasReturned.Task.ContinueInline();
             }
         }));
     }

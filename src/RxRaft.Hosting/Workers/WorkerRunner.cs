@@ -19,6 +19,9 @@ internal sealed class WorkerRunner : IDisposable
     /// <summary>Enough for a fail-over. Without a cluster, a longer wait would only delay the end of the process.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan FirstRestartPause = TimeSpan.FromSeconds(1), MaxRestartPause = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<RunKey, string> runProblems = [];
     private readonly ConcurrentDictionary<int, PartitionWork> works = [];
     private readonly Dictionary<RunKey, Action> stops = [];
     private readonly SerialDisposable observation = new();
@@ -30,6 +33,7 @@ internal sealed class WorkerRunner : IDisposable
     private readonly int partitions;
     private LeaseHandle? lease;
     private volatile Exception? failure;
+    private volatile string? memberProblem = "this process has not joined yet";
     private int lastWork;
     private bool isDelayLogged;
 
@@ -44,6 +48,11 @@ internal sealed class WorkerRunner : IDisposable
 
     /// <summary>Emits when the member has left. Fails if the cluster has refused it, or its node has halted.</summary>
     public IObservable<Unit> Left => left;
+
+    /// <summary>Says why this member does not do all its work at the moment; null if it does.</summary>
+    public string? Problem => (runProblems.Values.Min(StringComparer.Ordinal) ?? memberProblem) is { } problem
+        ? $"In the group '{key.Group}', {problem}"
+        : null;
 
     /// <returns>Cancels the work.</returns>
     public IDisposable Add(PartitionWork work)
@@ -98,6 +107,7 @@ internal sealed class WorkerRunner : IDisposable
         catch (Exception delay) when (delay is RaftRequestException or ResultLostException)
         {
             if (!isDelayLogged) services.Log(logger => logger.JoinDelayed(key.Group, delay.Message));
+            memberProblem = $"this process cannot join: {delay.Message}";
             isDelayLogged = true;
             PostAfterPause(new WorkerInput.EpochEnded(epoch));
         }
@@ -114,6 +124,7 @@ internal sealed class WorkerRunner : IDisposable
 
     private void OnLost(int epoch, string reason)
     {
+        memberProblem = $"the lease is lost: {reason}";
         inputs.OnNext(new WorkerInput.EpochEnded(epoch));
         services.Log(logger => logger.MemberLeaseLost(key.Group, reason));
     }
@@ -132,6 +143,7 @@ internal sealed class WorkerRunner : IDisposable
 
         void OnAssigned(ImmutableList<Assignment> assignments)
         {
+            if (!held.Lost.IsCancellationRequested) memberProblem = null;
             if (assignments is [.., var newest]) held.Hold(newest.Token);
             inputs.OnNext(new WorkerInput.Assigned(epoch, assignments));
         }
@@ -150,22 +162,56 @@ internal sealed class WorkerRunner : IDisposable
         stops[run] = () =>
         {
             services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(stop));
-            warning.Disposable = services.Scheduler.Schedule(
-                services.Leases.Lifetime, () => services.Log(logger => logger.PartitionWorkStuck(partition.Number, key.Group)));
+            warning.Disposable = services.Scheduler.Schedule(services.Leases.Lifetime, ReportStuck);
         };
-        services.Threads.Run(() => _ = RunAsync());
+        services.WorkThreads.Run(() => _ = RunAsync(FirstRestartPause));
 
-        async Task RunAsync()
+        async Task RunAsync(TimeSpan restartPause)
         {
+            runProblems.TryRemove(run, out _);
             var outcome = await work.RunAsync(partition, held, stop.Token).ContinueInline();
-            warning.Dispose();
-            if (outcome.Case is Exception error)
+            if (outcome.Case is not Exception error)
             {
-                services.Log(logger => logger.PartitionWorkFailed(error, partition.Number, key.Group));
-                inputs.OnNext(new WorkerInput.WorkRemoved(run.Work));
+                End();
+                return;
             }
 
+            // Work that is being stopped may fail in any way, such as with the cancellation of its database or a refused token.
+            var isStopping = stop.IsCancellationRequested || held.Lost.IsCancellationRequested;
+            var next = isStopping ? "while it was being stopped" : work.Restarts ? "and starts again" : "and stops on all partitions";
+            services.Log(logger => logger.PartitionWorkFailed(error, partition.Number, key.Group, next));
+            if (isStopping) End();
+            else if (work.Restarts) RestartAfter(restartPause, error);
+            else EndWith(error);
+        }
+
+        // A stop ends the pause. The next run then returns at once.
+        void RestartAfter(TimeSpan pause, Exception error)
+        {
+            runProblems[run] = $"the work on partition {partition.Number} has failed with {error.GetType().Name}";
+            Observable.Timer(pause, services.Scheduler).TakeUntil(stop.Token).Subscribe(
+                _ => { }, onCompleted: () => services.WorkThreads.Run(() => _ = RunAsync(Durations.Min(2 * pause, MaxRestartPause))));
+        }
+
+        void EndWith(Exception error)
+        {
+            work.RecordFailure(error);
+            inputs.OnNext(new WorkerInput.WorkRemoved(run.Work));
+            End();
+        }
+
+        void End()
+        {
+            warning.Dispose();
+            runProblems.TryRemove(run, out _);
             inputs.OnNext(new WorkerInput.RunEnded(run));
+        }
+
+        void ReportStuck()
+        {
+            runProblems[run] = $"the work on partition {partition.Number} does not end although its token is cancelled";
+            if (warning.IsDisposed) runProblems.TryRemove(run, out _);      // it has ended just now
+            else services.Log(logger => logger.PartitionWorkStuck(partition.Number, key.Group));
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed record WorkerServices(
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Runs the work on partitions. It may block for ever, so it must not take the threads that its cancellation needs.</summary>
+    public ObserverScheduler WorkThreads => Threads.IsConcurrent ? ObserverThreads.ForHandlers : Threads;
+
     /// <summary>Observes a query, and begins again after the rejections that a condition accepts.</summary>
     public IObservable<T> Observe<TArgument, T>(
         RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Func<RejectionCause, bool> isTemporary) =>

@@ -9,6 +9,9 @@ namespace RxRaft.Hosting;
 /// <param name="Revision">Grows with each change of the groups, but not with renewals.</param>
 internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<string, GroupState> Groups, long Revision)
 {
+    /// <summary>Grows only when a member comes or goes. Each of many members may observe the list of all.</summary>
+    public long MembersRevision { get; init; }
+
     public MemberState? Find(MemberKey key) => Groups.GetValueOrDefault(key.Group)?.Members.GetValueOrDefault(key.Id);
 }
 
@@ -105,7 +108,11 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     private static WorkerTable Rebalance(WorkerTable table, string name, GroupState changed)
     {
         var (group, leases) = changed.RevokeSurplus().AssignFree(table.Leases);
-        return new(leases, group.Members.IsEmpty ? table.Groups.Remove(name) : table.Groups.SetItem(name, group), table.Revision + 1);
+        var hasSameMembers = table.Groups.GetValueOrDefault(name)?.Members.Count == group.Members.Count;
+        return new(leases, group.Members.IsEmpty ? table.Groups.Remove(name) : table.Groups.SetItem(name, group), table.Revision + 1)
+        {
+            MembersRevision = table.MembersRevision + (hasSameMembers ? 0 : 1),
+        };
     }
 
     private Option<string> FindProblem(WorkerTable table, WorkerCommand.Join join)

@@ -11,7 +11,10 @@ internal static class WorkersPart
         new("assignments", (table, member) => table.Find(member)?.Assignments ?? []) { GetRevision = GetRevision };
 
     public static readonly RaftQuery<WorkerTable, string, GroupMember[]> Members =
-        new("members", (table, group) => [.. GetShares(table, group).Select(share => share.Member)]) { GetRevision = GetRevision };
+        new("members", (table, group) => [.. GetShares(table, group).Select(share => share.Member)])
+        {
+            GetRevision = table => ((WorkerTable)table!).MembersRevision,
+        };
 
     public static readonly RaftQuery<WorkerTable, string, Share[]> Shares =
         new("shares", (table, group) => [.. GetShares(table, group)]) { GetRevision = GetRevision };

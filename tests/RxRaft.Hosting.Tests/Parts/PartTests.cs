@@ -257,6 +257,16 @@ public sealed class PartTests
     }
 
     [Fact]
+    public void Part_with_leases_is_refused_without_their_monitor()
+    {
+        using var services = new ServiceCollection().AddRaft(_ => { }).AddPart(WorkersPart.Instance).Services.BuildServiceProvider();
+
+        var failure = Assert.Throws<InvalidOperationException>(services.GetRequiredService<RaftPart>);
+
+        Assert.EndsWith("AddLeasePart", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Part_with_the_types_of_another_state_machine_is_refused() =>
         Assert.Throws<InvalidOperationException>(() => AddMain(new ServiceCollection()).AddPart(CounterPart));
 

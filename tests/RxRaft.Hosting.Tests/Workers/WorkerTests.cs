@@ -5,6 +5,7 @@ using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RxRaft.Hosting.Parts;
 using RxRaft.Testing;
 
@@ -31,6 +32,9 @@ public abstract class WorkerTests : IDisposable
     }
 
     private SimulatedCluster Cluster => test.Cluster;
+
+    private HealthReportEntry Health =>
+        test.Call(process, (HealthCheckService health) => health.CheckHealthAsync()).Entries["raft-workers"];
 
     private string Owners => string.Concat(running.Select(partition => partition.Owner.Value).Order());
 
@@ -105,6 +109,7 @@ public abstract class WorkerTests : IDisposable
 
         Expect("aaaa", after: 5);
         Assert.Contains(test.Lines, line => line.Contains("does not end", StringComparison.Ordinal));
+        Assert.Equal(HealthStatus.Degraded, Health.Status);
         Expect("aabb", after: 1);
     }
 
@@ -125,15 +130,42 @@ public abstract class WorkerTests : IDisposable
     }
 
     [Fact]
-    public void Work_that_fails_reports_it_and_gives_up_its_partitions()
+    public void Task_that_fails_starts_again_with_growing_pauses_and_disturbs_no_other_partition()
+    {
+        var (group, starts) = (Join(process), new int[4]);
+
+        Invoke(() => group.RunWhileOwnerAsync((partition, _) =>
+            ++starts[partition.Number] < 5 && partition.Number == 2 ? throw new FormatException() : Task.CompletedTask));
+
+        test.Advance(10);
+        Assert.Equal([1, 1, 4, 1], starts);
+        Assert.Contains("partition 2 has failed", Health.Description, StringComparison.Ordinal);
+        test.Advance(10);
+        Assert.Equal(HealthStatus.Healthy, Health.Status);
+    }
+
+    [Fact]
+    public void Partition_whose_task_waits_for_its_restart_is_handed_over_at_once()
+    {
+        var group = Join(process);
+        Invoke(() => group.RunWhileOwnerAsync((_, _) => throw new FormatException()));
+        test.Advance(8);
+
+        Run(other, Join(other));
+
+        Expect("bb");
+    }
+
+    [Fact]
+    public void Observable_that_fails_reports_it_and_gives_up_its_partitions()
     {
         Run(other, Join(other));
-        var group = Join(process);
+        var (group, errors) = (Join(process), new List<Exception>());
 
-        var work = Invoke(() => group.RunWhileOwnerAsync((_, _) => throw new FormatException()));
+        Invoke(() => group.WhileOwner(_ => Observable.Throw<int>(new FormatException())).Subscribe(_ => { }, errors.Add));
 
         Expect("bbbb");
-        Assert.IsType<FormatException>(work.Exception?.InnerException);
+        Assert.IsType<FormatException>(Assert.Single(errors));
     }
 
     [Fact]
