@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http;
 using System.Net.Security;
 using System.Reactive.Concurrency;
+using System.Security.Authentication;
 using RxRaft.Links;
 using RxRaft.Transport;
 
@@ -40,6 +41,16 @@ internal static class HttpDialer
     /// <remarks>The dialer ends a handshake that it no longer needs by closing the socket.</remarks>
     private static async Task AuthenticateAsync(DialedSocket<Stream> dialed, SslStream stream, SslClientAuthenticationOptions tls)
     {
+        // The exception of .NET 11.0.0 does not say what is wrong with a certificate.
+        AuthenticationException? rejection = null;
+        tls.RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+        {
+            if (errors == SslPolicyErrors.None) return true;
+
+            var details = string.Concat((chain?.ChainStatus ?? []).Select(problem => $", {problem.Status}"));
+            rejection = new($"The certificate is invalid: {errors}{details}");
+            return false;
+        };
         dialed.BeginStep(ConnectStep.Tls);
         try
         {
@@ -48,7 +59,7 @@ internal static class HttpDialer
         }
         catch (Exception failure)
         {
-            dialed.Loop.Schedule(() => dialed.Fail(failure));
+            dialed.Loop.Schedule(() => dialed.Fail(rejection ?? failure));
         }
     }
 }
