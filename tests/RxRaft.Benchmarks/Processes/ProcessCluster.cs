@@ -112,6 +112,6 @@ internal abstract class ProcessCluster(string name) : IDisposable
 
     protected abstract TestProcess StartProcess(int id, string dataDirectory);
 
-    /// <returns>Whether the node is the leader; and its leader and log index, as any text.</returns>
+    /// <returns>Whether the node is the leader; and its leader and log index, with a space between them.</returns>
     public abstract Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken);
 }

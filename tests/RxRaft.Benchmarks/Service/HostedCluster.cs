@@ -5,7 +5,6 @@ using System.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using RxRaft.Client;
 
 namespace RxRaft.Benchmarks;
@@ -25,15 +24,8 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
     public static async Task<IHost> StartHostAsync(
         IStateMachine<TState, TCommand, TResult> machine, int id, string directory, string[] addresses, params RaftQuery[] queries)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
-        var section = builder.Configuration.GetSection("Raft");
-        section["Cluster"] = "service";
-        section["Id"] = $"{id}";
-        section["Listen"] = addresses[id - 1];
-        section["DataDirectory"] = Path.Combine(directory, $"{id}");
-        foreach (var (index, address) in addresses.Index()) section[$"Peers:{index + 1}"] = address;
-        builder.Services.AddRaft(section, machine).ServeClients(queries);
+        var builder = ServiceProcess.CreateNodeBuilder(id, directory, addresses);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), machine).ServeClients(queries);
 
         var host = builder.Build();
         await host.StartAsync();

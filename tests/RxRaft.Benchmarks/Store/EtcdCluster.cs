@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Globalization;
 using System.IO;
 using System.Linq;
@@ -45,6 +46,10 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
         return double.Parse(await RunDriverAsync(["-endpoints", await FindLeaderAsync(), .. test]), CultureInfo.InvariantCulture);
     }
 
+    /// <summary>Starts the driver of an <see cref="EtcdFleet"/>, whose workers connect to the given nodes.</summary>
+    public TestProcess StartWorkers(IEnumerable<int> nodes, TimeSpan lifetime) => StartServer(
+        Programs.Create(DriverPath, "-endpoints", FormatEndpoints(nodes), "-test", "workers", "-lifetime", $"{lifetime.TotalSeconds:F0}"));
+
     public override async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
         await PostAsync(id, "kv/put", Put, cancellationToken) is not null;
 
@@ -63,18 +68,19 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
 
     private string DriverPath => Path.Combine(RootDirectory, "driver");
 
-    private async Task<string> FindLeaderAsync() =>
-        (await RunDriverAsync("-endpoints", string.Join(',', NodeIds.Select(id => $"127.0.0.1:{GetPort(id)}")))).Trim();
+    private async Task<string> FindLeaderAsync() => (await RunDriverAsync("-endpoints", FormatEndpoints(NodeIds))).Trim();
+
+    private string FormatEndpoints(IEnumerable<int> nodes) => string.Join(',', nodes.Select(id => $"127.0.0.1:{GetPort(id)}"));
 
     private Task<string> RunDriverAsync(params string[] args) => Programs.Create(DriverPath, args).RunAsync();
 
     private Task BuildDriverAsync()
     {
-        var source = Path.Combine(AppContext.BaseDirectory, "etcd", "main.go");
-        return Programs.Create("go", "build", "-o", DriverPath, source)
+        var sources = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "etcd"), "*.go");
+        return Programs.Create("go", ["build", "-o", DriverPath, .. sources])
             .WithEnvironmentVariables(variables => variables
                 .Set("GO111MODULE", "off").Set("GOPATH", "/usr/share/gocode").Set("GOFLAGS", "")
-                .Set("GOCACHE", Path.Combine(RootDirectory, "go")))
+                .Set("GOCACHE", Path.Combine(AppContext.BaseDirectory, "etcd", "cache")))
             .RunAsync(package: "golang-go golang-etcd-server-dev");
     }
 

@@ -6,6 +6,7 @@
 //	etcd -endpoints 127.0.0.1:23791,...          prints the endpoint of the leader
 //	etcd -endpoints <leader> -test put           prints requests per second, p50 and p99 in ms; or: -test get
 //	etcd -endpoints <leader> -test watch         prints the events per second that watchers get
+//	etcd -endpoints <some> -test workers         runs idle workers, see workers.go
 package main
 
 import (
@@ -24,11 +25,11 @@ import (
 	"go.uber.org/zap"
 )
 
-func dial(endpoint string) *clientv3.Client {
+func dial(endpoints ...string) *clientv3.Client {
 	quiet := zap.NewProductionConfig()
 	quiet.OutputPaths, quiet.ErrorOutputPaths = []string{"/dev/null"}, []string{"/dev/null"}
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: []string{endpoint}, DialTimeout: 5 * time.Second, LogConfig: &quiet})
+		Endpoints: endpoints, DialTimeout: 5 * time.Second, LogConfig: &quiet})
 	must(err)
 	return client
 }
@@ -137,15 +138,20 @@ func watch(endpoint string, watchers, callers, connections, commands int) {
 
 func main() {
 	endpoints := flag.String("endpoints", "", "client endpoints of etcd, separated by commas")
-	test := flag.String("test", "", "put, get or watch")
+	test := flag.String("test", "", "put, get, watch or workers")
 	callers := flag.Int("callers", 64, "number of callers")
 	connections := flag.Int("connections", 8, "number of gRPC connections")
 	length := flag.Duration("length", 3*time.Second, "duration of the measurement")
 	watchers := flag.Int("watchers", 1000, "number of watchers")
 	commands := flag.Int("commands", 2000, "number of values that the watchers wait for")
+	lifetime := flag.Int("lifetime", 10, "seconds after which the lease of a worker expires")
 	flag.Parse()
 	if *test == "" {
 		fmt.Println(leader(strings.Split(*endpoints, ",")))
+		return
+	}
+	if *test == "workers" {
+		runWorkers(strings.Split(*endpoints, ","), *lifetime)
 		return
 	}
 	if *test == "watch" {
