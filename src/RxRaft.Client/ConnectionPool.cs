@@ -89,7 +89,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
     private void AddLink(long id, string address) => links[id] = new(
         options, Loop, address, dialed => OutboundHandshake.Begin(dialed, hello, tls),
-        condition => routing.Step(new RouteInput.LinkChanged(id, condition)));
+        condition => routing.Step(new RouteInput.LinkChanged(id, condition)), () => State.GetUrgency(id));
 
     private void RemoveLink(long id)
     {

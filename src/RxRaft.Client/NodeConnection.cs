@@ -122,13 +122,17 @@ internal sealed class NodeConnection : IDisposable
 
     /// <summary>Reads replies and sends pings, as <see cref="NodeWatch"/> decides. Call it on the loop.</summary>
     /// <param name="silenceTimeout">See <see cref="RemoteClientOptions.SilenceTimeout"/>.</param>
+    /// <param name="getUrgency">Returns the urgency of the link while no request waits on it.</param>
     /// <param name="onStatus">Gets the first status of the node, and each one that differs.</param>
-    public void Start(TimeSpan silenceTimeout, Action<Status> onStatus)
+    public void Start(TimeSpan silenceTimeout, Func<LinkUrgency> getUrgency, Action<Status> onStatus)
     {
-        var watch = new ReducerRunner<NodeWatch, Traffic, WatchEffect>(
-            Loop, NodeWatch.Start(silenceTimeout, Loop.Time), () => connection.Traffic, Execute);
+        var keepAliveInterval = welcome.PingIntervalMs > 0 ? TimeSpan.FromMilliseconds(welcome.PingIntervalMs) : silenceTimeout;
+        var watch = new ReducerRunner<NodeWatch, WatchInput, WatchEffect>(
+            Loop, NodeWatch.Start(silenceTimeout, keepAliveInterval, Loop.Time), Sample, Execute);
         connection.WhenClosed(_ => watch.Dispose());
         connection.StartReading(Loop, () => DeliverReplies(onStatus));
+
+        WatchInput Sample() => new(connection.Traffic, Volatile.Read(ref awaitedReplies) > 0 ? LinkUrgency.Urgent : getUrgency());
 
         void Execute(WatchEffect effect)
         {

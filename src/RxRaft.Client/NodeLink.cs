@@ -12,6 +12,7 @@ internal sealed class NodeLink : IDisposable
     private readonly RemoteClientOptions options;
     private readonly IEventLoop loop;
     private readonly Action<LinkCondition> report;
+    private readonly Func<LinkUrgency> getUrgency;
     private readonly Dialer<WelcomedConnection> dialer;
 
     /// <param name="options">Those of the client.</param>
@@ -19,11 +20,12 @@ internal sealed class NodeLink : IDisposable
     /// <param name="address">A valid host:port.</param>
     /// <param name="shakeHands">Begins the handshake on a connected socket.</param>
     /// <param name="report">Gets each change.</param>
+    /// <param name="getUrgency">Returns the urgency of the link while no request waits on it.</param>
     public NodeLink(
         RemoteClientOptions options, IEventLoop loop, string address, Action<DialedSocket<WelcomedConnection>> shakeHands,
-        Action<LinkCondition> report)
+        Action<LinkCondition> report, Func<LinkUrgency> getUrgency)
     {
-        (this.options, this.loop, this.report) = (options, loop, report);
+        (this.options, this.loop, this.report, this.getUrgency) = (options, loop, report, getUrgency);
         dialer = new(options.Network, loop, DialSettings, LanguageExt.Prelude.Seq1(PeerAddress.Parse(address)!.ToHostAddress()))
         {
             ShakeHands = shakeHands,
@@ -54,7 +56,7 @@ internal sealed class NodeLink : IDisposable
     {
         var openedAt = loop.Time;
         var connection = Connection = new(welcomed.Connection, welcomed.Welcome);
-        connection.Start(options.SilenceTimeout, status => report(new LinkCondition.Open(Convert(connection.Node, status))));
+        connection.Start(options.SilenceTimeout, getUrgency, status => report(new LinkCondition.Open(Convert(connection.Node, status))));
         welcomed.Connection.WhenClosed(reason =>
         {
             report(new LinkCondition.Failed(reason.Message, ServesNoClients: false));

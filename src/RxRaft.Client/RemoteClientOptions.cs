@@ -31,8 +31,8 @@ public sealed record RemoteClientOptions
     public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
 
     /// <summary>
-    /// A connection on which nothing arrives for this time is replaced. A feed moves to another node when a mark is late by this time.
-    /// 100 ms to 1 min. Default: 2 s.
+    /// A connection on which nothing arrives for this time after a request or a ping is replaced. An idle client pings the leader after
+    /// at most twice this time. A feed moves to another node when a mark is late by this time. 100 ms to 1 min. Default: 2 s.
     /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = DefaultSilenceTimeout;
 

@@ -9,6 +9,7 @@ using System.Threading.Tasks;
 using Google.Protobuf;
 using Microsoft.Reactive.Testing;
 using RxRaft.Client.Wire;
+using RxRaft.Links;
 using RxRaft.Testing;
 using static RxRaft.Client.ServingCluster;
 
@@ -52,7 +53,7 @@ public sealed class ClientConnectionTests : IDisposable
     [Fact]
     public void Node_with_too_many_requests_stops_reading_but_is_not_silent()
     {
-        client.Start(silenceTimeout: TimeSpan.FromSeconds(0.1), _ => { });
+        client.Start(silenceTimeout: TimeSpan.FromSeconds(0.1), () => LinkUrgency.Urgent, _ => { });
         Serve(TimeSpan.FromHours(1));
         Send(MaxPendingRequests, new() { Read = new() });
         for (var round = 1; round <= 4; round++)        // the client stays ahead of the node, so every credit is used again and again
@@ -73,7 +74,7 @@ public sealed class ClientConnectionTests : IDisposable
     [Fact]
     public void Steady_requests_do_not_postpone_the_silence_timeout()
     {
-        client.Start(TimeSpan.FromSeconds(0.4), _ => { });
+        client.Start(TimeSpan.FromSeconds(0.4), () => LinkUrgency.Urgent, _ => { });
         loop.Repeat(TimeSpan.FromMilliseconds(5), () => Send(1, new() { Command = new() }));
 
         Run(399);
@@ -235,7 +236,7 @@ public sealed class ClientConnectionTests : IDisposable
         int? readsBefore = null;
         client.Send(new() { Command = new() }, _ => readsBefore = replies.Count);
         RunUntil(() => node.RequestCount > Reads);
-        client.Start(TimeSpan.FromHours(1), _ => { });
+        client.Start(TimeSpan.FromHours(1), () => LinkUrgency.Urgent, _ => { });
         RunUntil(() => readsBefore is not null);
 
         Assert.Equal(1, readsBefore);
@@ -276,7 +277,7 @@ public sealed class ClientConnectionTests : IDisposable
 
     private void Connect()
     {
-        client.Start(TimeSpan.FromHours(1), _ => { });
+        client.Start(TimeSpan.FromHours(1), () => LinkUrgency.Urgent, _ => { });
         Serve(TimeSpan.FromHours(1));
     }
 

@@ -4,6 +4,7 @@ using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 using Google.Protobuf;
 using RxRaft.Client.Wire;
+using RxRaft.Links;
 using RxRaft.Testing;
 
 namespace RxRaft.Client;
@@ -18,7 +19,7 @@ internal sealed class RawClient : IAsyncDisposable
     {
         loop = welcomed.Connection.Loop = SocketNetwork.Default.StartLoop("test", welcomed.Connection.Close);
         connection = new(welcomed.Connection, welcomed.Welcome);
-        loop.Schedule(() => connection.Start(ServingCluster.MaxWait, _ => { }));
+        loop.Schedule(() => connection.Start(ServingCluster.MaxWait, () => LinkUrgency.Urgent, _ => { }));
     }
 
     public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)

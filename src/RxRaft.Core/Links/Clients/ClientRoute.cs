@@ -75,6 +75,13 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>Of equal nodes, the current one stays.</summary>
     public Option<OpenLink> FindBest(Seq<OpenLink> candidates) => candidates.FindBest(link => (link.Status.Rank, IsBest(link.Id)));
 
+    /// <summary>Links may rest only while the client has reached the leader, and also a follower that would report its loss.</summary>
+    public LinkUrgency GetUrgency(long link) =>
+        !Best.Exists(best => IsConfirmedLeader(best.Status)) ? LinkUrgency.Urgent
+        : !Links.Exists(other => other.Id == link && other.Condition is Open) ? LinkUrgency.Urgent
+        : IsBest(link) ? LinkUrgency.Idle
+        : LinkUrgency.Standby;
+
     private static (long, ulong, ulong) Identify(Option<OpenLink> best) =>
         best.Case is OpenLink link ? (link.Id, link.Status.Term, link.Status.Leader) : default;
 
@@ -134,6 +141,9 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
 
     private bool IsReachedAsConfigured(NodeId node) =>
         Links.Exists(link => link is { Origin: LinkOrigin.Configured, Condition: Open(var status) } && status.Node == node);
+
+    private bool IsConfirmedLeader(ServerStatus leader) => leader.CanServe && leader.Leader == leader.Node.Value && Links.Exists(link =>
+        link.Condition is Open(var other) && other.Node != leader.Node && other.CanServe && other.Term == leader.Term);
 
     private bool IsBest(long link) => Best.Exists(best => best.Id == link);
 

@@ -77,6 +77,7 @@ internal sealed class ClientAdmission(TransportContext context)
             Version = Handshake.Version,
             Node = Options.NodeId.Value,
             MaxFrameBytes = (uint)Options.MaxFrameBytes,
+            PingIntervalMs = (uint)Math.Ceiling(Options.FrameTimeout.TotalMilliseconds / 2),
         }));
         connection.Loop.Schedule(() =>
         {

@@ -23,6 +23,33 @@ public sealed class ClientRouteTests
     }
 
     [Fact]
+    public void Links_rest_while_a_follower_confirms_the_leader()
+    {
+        run.Given(Opened(1, leader: 1), Opened(2, leader: 1));
+
+        Assert.Equal((LinkUrgency.Idle, LinkUrgency.Standby), (run.State.GetUrgency(1), run.State.GetUrgency(2)));
+    }
+
+    [Theory]
+    [InlineData(1, 1, 0)]
+    [InlineData(1, 2, 1)]
+    [InlineData(3, 1, 3)]
+    public void All_links_are_urgent_without_a_confirmed_leader(ulong leaderOf1, ulong termOf1, ulong leaderOf2)
+    {
+        run.Given(Opened(1, leaderOf1, termOf1), Opened(2, leaderOf2));
+
+        Assert.Equal((LinkUrgency.Urgent, LinkUrgency.Urgent), (run.State.GetUrgency(1), run.State.GetUrgency(2)));
+    }
+
+    [Fact]
+    public void Link_is_urgent_until_its_first_status()
+    {
+        run.Given(Opened(2, leader: 1), Opened(1, leader: 1, members: [new(S3, "c")]));
+
+        Assert.Equal(LinkUrgency.Urgent, run.State.GetUrgency(3));
+    }
+
+    [Fact]
     public void Leader_that_is_not_ready_loses_the_requests()
     {
         run.Given(Opened(2, leader: 1), Opened(1, leader: 1));

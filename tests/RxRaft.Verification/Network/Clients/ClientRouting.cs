@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Threading;
 using Cause = RxRaft.Transport.ConnectionRejectionReason;
 
 namespace RxRaft.Verification.Network;
@@ -6,7 +7,7 @@ namespace RxRaft.Verification.Network;
 /// <summary>To which nodes a client connects, and which of them it uses.</summary>
 internal static class ClientRouting
 {
-    public static readonly Action<World>[] All = [BestNode, LearnedMembers, Silence, RejectedClient, Probes];
+    public static readonly Action<World>[] All = [BestNode, LearnedMembers, Silence, IdleLinks, IdleAtRealNodes, RejectedClient, Probes];
 
     private static void BestNode(World world)
     {
@@ -67,8 +68,11 @@ internal static class ClientRouting
     private static void Silence(World world)
     {
         var ((client, nodes), plan) = (ScriptedNode.StartGroup(world), world.Plan);
+        var earlierPings = nodes[0].Pings;
+        using var waiting = new CancellationTokenSource();
+        _ = client.Remote.ReadStateAsync(waiting.Token);
         world.Run(3 * plan.Silence);
-        world.CheckRange(nodes[0].Pings - 4 * world.Now / plan.Silence, -1.5, 1, "A client sends four Pings in a timeout");
+        world.CheckRange(nodes[0].Pings - earlierPings, 11, 13, "A client that waits sends four Pings in a timeout");
         client.Pause(3 * plan.Silence);
         world.Run(4 * plan.Silence);
         world.Check(client.Changes.Count == 3, "A pause of the client is no silence of the node");
@@ -84,10 +88,38 @@ internal static class ClientRouting
 
         // Timers of ended connections would show as work while nothing is connected.
         System.Array.ForEach(nodes, node => node.IsMute = true);
-        world.Run(1.5 * plan.Silence + 100);
+        world.Run(2.5 * plan.Silence + 100);
+        waiting.Cancel();
+        world.Run(1);
         var actions = world.Scheduler.ActionCount;
         world.Run(2_000);
         world.Check(world.Scheduler.ActionCount == actions && client.Node == 0, "No timer leaks");
+    }
+
+    private static void IdleLinks(World world)
+    {
+        var ((client, nodes), plan) = (ScriptedNode.StartGroup(world), world.Plan);
+        var (leaderPings, followerPings) = (nodes[0].Pings, nodes[1].Pings);
+        world.Run(ScriptedNode.PingInterval);
+        world.Check(nodes[1].Pings == followerPings + 1, "A follower gets only the Pings that it asks for");
+        world.CheckRange(nodes[0].Pings - leaderPings, 1, 1 + ScriptedNode.PingInterval / (2 * plan.Silence), "Idle clients ping rarely");
+
+        var lonely = new CounterClient(world, 21, [1]);
+        world.Await(() => lonely.Node == 1, plan.Connect, "A client finds the leader");
+        System.Array.ForEach(nodes, node => node.IsMute = true);
+        nodes[0].Announce(1, 1);
+        var latest = world.Now + 3.25 * plan.Silence;
+        world.Await(() => lonely.Node == 0, 1.25 * plan.Silence, "An only connection never rests");
+        world.Await(() => client.Node != 1, latest - world.Now, "An idle client leaves a silent leader");
+        world.Await(() => client.Node == 0, 1.25 * plan.Silence + 1, "Without the leader, all other nodes are checked together");
+    }
+
+    private static void IdleAtRealNodes(World world)
+    {
+        new Cluster(world, 3).Start();
+        var client = new CounterClient(world, 20, [1, 2, 3]);
+        world.Run(2 * world.Plan.FrameTimeout);
+        world.Check(client.Changes.Count == 3, "Nodes keep the connections of an idle client");
     }
 
     private static void RejectedClient(World world)

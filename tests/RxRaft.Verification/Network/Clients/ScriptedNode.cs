@@ -8,6 +8,7 @@ namespace RxRaft.Verification.Network;
 internal sealed class ScriptedNode : Host
 {
     public const ulong Identity = 77;
+    public const uint PingInterval = 15_000;
 
     private Line? asker;
 
@@ -84,7 +85,8 @@ internal sealed class ScriptedNode : Host
 
     private void Welcome(Line line)
     {
-        Lines.Add(line.SendFirst(Proto.Kind.Welcome, new Proto.Welcome { Version = 3, Node = (ulong)Number, MaxFrameBytes = 8_192 }));
+        var welcome = new Proto.Welcome { Version = 3, Node = (ulong)Number, MaxFrameBytes = 8_192, PingIntervalMs = PingInterval };
+        Lines.Add(line.SendFirst(Proto.Kind.Welcome, welcome));
         line.Send(FrameParser.Encode((Proto.Kind)99, 255));     // must be ignored
         SendStatus(line, 0);
     }

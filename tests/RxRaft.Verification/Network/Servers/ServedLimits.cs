@@ -37,7 +37,8 @@ internal static class ServedLimits
         };
         var cluster = new Cluster(world, 1) { Limits = Cluster.UseSmallFrames(world), Queries = [echo] }.Start();
         var client = new ScriptedClient(cluster.Leader);
-        var welcome = new Proto.Welcome { Version = 3, Node = 1, MaxFrameBytes = 65_536 };
+        var pingInterval = (uint)world.Plan.FrameTimeout / 2;
+        var welcome = new Proto.Welcome { Version = 3, Node = 1, MaxFrameBytes = 65_536, PingIntervalMs = pingInterval };
         world.Check(client.Line.Frames[0].Welcome.Equals(welcome), "A Welcome is truthful");
         world.Check(client.Call(client.CreateCommand(39_988)).Value is { Index: 0 }, "A command may have MaxCommandBytes");
         client.CheckRejected(RejectionCause.TooLarge, client.CreateCommand(39_989));
