@@ -121,7 +121,7 @@ internal sealed class NodeObservers
         && before.Role.GetType() == after.Role.GetType()
         && (after.Role is not Role.Follower || ReferenceEquals(before.Role, after.Role) || before.LeaderId.IsSameAs(after.LeaderId))
         && ReferenceEquals(before.Configuration, after.Configuration)
-        && ((before.Alarms.IsEmpty && after.Alarms.IsEmpty) || before.Alarms.SequenceEqual(after.Alarms));
+        && ((before.Alarms.IsEmpty && after.Alarms.IsEmpty) || Enumerable.SequenceEqual(before.Alarms, after.Alarms));
 
     private bool HoldsLease(NodeMoment moment) =>
         moment is { Lease: { } lease, State.Role: Role.Leader } && lease.Term == moment.State.CurrentTerm && Leases.IsHeld(lease);
