@@ -52,7 +52,7 @@ public sealed class PublicApiTests
     [InlineData("src/RxRaft.DistributedLock")]
     [InlineData("src/RxRaft.Orleans")]
     [InlineData("samples/RxRaft.Samples.FeatureFlags")]
-    [InlineData("samples/RxRaft.Samples.Locks")]
+    [InlineData("samples/RxRaft.Samples.Workers")]
     [InlineData("samples/RxRaft.Samples.Orleans")]
     [InlineData("tests/RxRaft.Documentation.Tests")]
     [InlineData(".ci")]

@@ -1,25 +1,42 @@
 using System.IO;
 using System.Linq;
-using System.Reflection;
+using System.Net;
+using System.Net.Http;
+using System.Text.Json;
+using System.Threading;
 using System.Threading.Tasks;
+using Workers;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>The sample, with its real processes. A slow machine only makes this take longer.</summary>
+/// <summary>The sample RxRaft.Samples.Workers, with its real processes. A slow machine only makes this take longer.</summary>
 [Trait(Category.Name, Category.Slow)]
 public sealed class SampleTests : IDisposable
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
+    private readonly int port = FreePorts.GetConsecutivePorts(LocalProcesses.Ports).Head;
+    private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose()
+    {
+        http.Dispose();
+        directory.Delete(recursive: true);
+    }
 
     [Fact]
-    public async Task Sample_spreads_its_jobs_over_several_processes()
+    public async Task Page_controls_the_workers_but_not_for_a_foreign_host()
     {
         using var sample = StartSample();
         try
         {
-            await sample.WaitForLine(@"jobs by process: [ab] \d+, [bc] \d+");
+            http.BaseAddress = new((await sample.WaitForLine(@"Open (http://[\d.]+:\d+)")).Groups[1].Value);
+            await WaitForWritersAsync("ABC");
+            await http.PutAsync("processes/B/stop", null);
+            await WaitForWritersAsync("AC");
+
+            http.DefaultRequestHeaders.Host = "foreign.example";
+            Assert.Equal(HttpStatusCode.BadRequest, (await http.PutAsync("processes/A/kill", null)).StatusCode);
+            Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync($"http://127.0.0.1:{port + 1}/raft/parts")).StatusCode);
         }
         finally
         {
@@ -27,14 +44,19 @@ public sealed class SampleTests : IDisposable
         }
     }
 
-    private TestProcess StartSample()
+    private async Task WaitForWritersAsync(string names)
     {
-        var sample = typeof(SampleTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-            .Single(metadata => metadata.Key == "SampleDirectory").Value!;
-        return new(Programs.Dotnet(Path.Combine(sample, "RxRaft.Samples.Locks.dll"), $"{FreePorts.GetConsecutivePorts(3).Head}")
-            .WithWorkingDirectory(sample)
-            .WithEnvironmentVariables(variables => variables
-                .Set("TMPDIR", directory.FullName).Set("TMP", directory.FullName)
-                .Set("DOTNET_EnableDiagnostics", "0")));        // so that the runtime creates no sockets in that directory
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        while (await timer.WaitForNextTickAsync(timeout.Token))
+        {
+            var rows = JsonElement.Parse(await http.GetStringAsync("view")).GetProperty("rows").EnumerateArray();
+            if (string.Concat(rows.Select(row => row.GetProperty("worker").GetString()).Distinct().Order()) == names) return;
+        }
     }
+
+    private TestProcess StartSample() => new(Programs.Dotnet(typeof(JobTable).Assembly.Location, $"--Port={port}")
+        .WithEnvironmentVariables(variables => variables
+            .Set("TMPDIR", directory.FullName).Set("TMP", directory.FullName)
+            .Set("DOTNET_EnableDiagnostics", "0")));        // so that the runtime creates no sockets in that directory
 }

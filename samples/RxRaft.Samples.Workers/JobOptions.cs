@@ -1,0 +1,13 @@
+using System.ComponentModel.DataAnnotations;
+
+namespace Workers;
+
+/// <summary>Ordinary options. The settings of the cluster change them in all processes.</summary>
+internal sealed class JobOptions
+{
+    public const int MaxBatchSize = 1000;
+
+    /// <summary>The jobs that a worker takes from a queue in one step.</summary>
+    [Range(0, MaxBatchSize)]
+    public int BatchSize { get; set; } = 1;
+}

@@ -1,0 +1,169 @@
+using System.Collections.Generic;
+using System.Linq;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Reactive.Testing;
+using RxRaft.Hosting;
+using Workers;
+
+namespace RxRaft.DistributedLock;
+
+/// <summary>The real registrations of RxRaft.Samples.Workers in virtual time: three nodes, three workers and a table in memory.</summary>
+public sealed class WorkersSampleTests : IDisposable
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Lifetime = Hosts.Leases.Lifetime;
+    private static readonly IConfiguration Section = new ConfigurationBuilder().Build().GetSection("Raft");
+
+    private readonly JobTable table = new(":memory:");
+    private readonly SimulatedCluster cluster;
+    private readonly SimulatedClient workerA;
+
+    public WorkersSampleTests()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services.AddNode(Section));
+        cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        workerA = AddWorker("A");
+        AddWorker("B");
+        AddWorker("C");
+        cluster.RunFor(5 * Second);
+    }
+
+    private List<JobRow> Queues => table.Read().FindAll(row => row.Name != Reporter.Report);
+
+    private JobRow Report => table.Read().Single(row => row.Name == Reporter.Report);
+
+    /// <summary>Each worker with the number of queues that it was the last to write.</summary>
+    private string Shares => string.Join(' ', Queues.CountBy(row => row.Worker).Select(share => $"{share.Key}{share.Value}").Order());
+
+    private long RejectedWrites => table.Read().Sum(row => row.Rejected);
+
+    public void Dispose()
+    {
+        cluster.Dispose();
+        table.Dispose();
+    }
+
+    [Fact]
+    public void New_worker_takes_only_its_share()
+    {
+        var before = Queues;
+        AddWorker("D");
+        cluster.RunFor(2 * Second);
+
+        Assert.Equal(("A3 B3 C3 D3", 0), (Shares, RejectedWrites));
+        Assert.Equal(3, Queues.Where((row, index) => row.Worker != before[index].Worker).Count());
+    }
+
+    [Fact]
+    public void Stopped_worker_hands_over_at_once()
+    {
+        cluster.Stop(workerA);
+        cluster.RunFor(Second);
+
+        Assert.Equal(("B6 C6", 0), (Shares, RejectedWrites));
+    }
+
+    [Fact]
+    public void Queues_of_a_killed_worker_move_when_its_lease_expires()
+    {
+        cluster.Kill(workerA);
+
+        cluster.RunFor(Lifetime / 2);
+        Assert.Equal("A4 B4 C4", Shares);
+        cluster.RunFor(Lifetime / 2 + Second);
+        Assert.Equal("B6 C6", Shares);
+    }
+
+    [Fact]
+    public void Isolated_worker_stops_before_its_queues_move()
+    {
+        cluster.Isolate(workerA);
+        cluster.RunFor(Lifetime + 2 * Second);
+
+        Assert.Equal(("B6 C6", 0), (Shares, RejectedWrites));
+    }
+
+    [Fact]
+    public void Table_rejects_the_late_writes_of_a_paused_worker()
+    {
+        var paused = Queues.FindAll(row => row.Worker == "A");
+        cluster.Pause(workerA, 9 * Second);
+        cluster.RunFor(12 * Second);
+
+        // After the pause, a step can end and the next one begin before the timer of the lease runs.
+        Assert.All(paused, queue => Assert.InRange(Queues.Single(row => row.Name == queue.Name).Rejected, 1, 2));
+        Assert.Equal((4, "A4 B4 C4"), (paused.Count, Shares));
+    }
+
+    [Fact]
+    public void Old_and_new_workers_follow_the_setting()
+    {
+        SetBatchSize("0");
+        AddWorker("D");
+        Assert.Equal(0, CountJobsDuring(2 * Second));
+
+        SetBatchSize("10");
+        Assert.InRange(CountJobsDuring(Second), 360, 600);      // twelve queues, and about four steps
+    }
+
+    [Fact]
+    public void Workers_take_turns_at_the_report()
+    {
+        cluster.RunFor(2 * Second);
+        var first = Report.Done;
+        var writers = new SortedSet<string>();
+        for (var step = 0; step < 12; step++)
+        {
+            cluster.RunFor(Second / 2);
+            writers.Add(Report.Worker);
+        }
+
+        Assert.Equal("ABC", string.Concat(writers));
+        Assert.InRange(Report.Done - first, 5, 6);      // without the lock, there would be nine
+    }
+
+    [Fact]
+    public void Stop_of_the_leader_moves_nothing()
+    {
+        var before = Queues;
+        cluster.Stop(cluster.Leaders[0]);
+        cluster.RunFor(10 * Second);
+
+        Assert.Equal(before.Select(row => row.Worker), Queues.Select(row => row.Worker));
+        Assert.All(Queues, (row, index) => Assert.InRange(row.Done - before[index].Done, 39, 41));
+    }
+
+    [Fact]
+    public void Work_stops_without_a_quorum_and_continues_with_one()
+    {
+        cluster.Kill(new NodeId(1));
+        cluster.Kill(new NodeId(2));
+        cluster.RunFor(Lifetime);
+        Assert.Equal(0, CountJobsDuring(30 * Second));
+
+        cluster.Restart(new NodeId(1));
+        cluster.RunFor(15 * Second);
+        var before = table.Read();
+        cluster.RunFor(2 * Second);
+        Assert.All(table.Read(), (row, index) => Assert.True(row.Done > before[index].Done));
+        Assert.Equal(("A4 B4 C4", 0), (Shares, RejectedWrites));
+    }
+
+    private SimulatedClient AddWorker(string name) =>
+        cluster.AddClient(name, services => services.AddSingleton(table).AddWorker(Section, name));
+
+    private void SetBatchSize(string value)
+    {
+        var change = cluster.Invoke(workerA, services => services.GetRequiredService<RaftSettings>().SetAsync("Jobs:BatchSize", value));
+        cluster.RunFor(Second / 2);
+        Assert.True(change.IsCompletedSuccessfully);
+    }
+
+    private long CountJobsDuring(TimeSpan duration)
+    {
+        var before = Queues.Sum(row => row.Done);
+        cluster.RunFor(duration);
+        return Queues.Sum(row => row.Done) - before;
+    }
+}
