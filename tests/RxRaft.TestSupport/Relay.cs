@@ -52,6 +52,9 @@ public sealed class Relay : IDisposable
     /// <summary>Whether broken connections still deliver the bytes to the target.</summary>
     public bool KeepsForwardPath { get; set; }
 
+    /// <summary>Asked before each write, with the address of the client. After true, that connection never delivers again.</summary>
+    public Func<IPEndPoint, Task<bool>>? BreaksConnectionFrom { get; set; }
+
     /// <summary>The existing connections never deliver anything again; new ones work.</summary>
     public void BreakOnlyExistingConnections() => lastBroken = AcceptedConnections;
 
@@ -86,11 +89,19 @@ public sealed class Relay : IDisposable
     {
         var number = Interlocked.Increment(ref accepted);
         using var near = client;
+        var source = (IPEndPoint)near.Client.RemoteEndPoint!;
+        var isSelected = false;
         if (number == 1) FirstClient = near.GetStream();
         using var far = new TcpClient { NoDelay = near.NoDelay = true };
         if (ConnectDelay > TimeSpan.Zero) await Observable.Timer(ConnectDelay);
         await far.ConnectAsync(target, cancellationToken);
         await Task.WhenAny(Copy(near, far), Copy(far, near));
+
+        async Task<bool> IsBrokenAsync()
+        {
+            if (!isSelected && BreaksConnectionFrom is { } breaks && await breaks(source)) isSelected = true;
+            return isSelected || number <= lastBroken;
+        }
 
         async Task Copy(TcpClient from, TcpClient to)
         {
@@ -102,12 +113,12 @@ public sealed class Relay : IDisposable
                     if ((to == far ? Delay : ReturnDelay) is { Ticks: > 0 } delay) await Observable.Timer(delay);
                     if (BytesPerSecond > 0 && part.Length > BytesPerSecond / 1_000)
                         await Observable.Timer(TimeSpan.FromSeconds((double)part.Length / BytesPerSecond));
-                    if (number > lastBroken || (to == near ? KeepsReturnPath : KeepsForwardPath))
+                    if (!await IsBrokenAsync() || (to == near ? KeepsReturnPath : KeepsForwardPath))
                         await to.GetStream().WriteAsync(part, cancellationToken);
                 }
             }
 
-            if (number <= lastBroken) await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+            if (await IsBrokenAsync()) await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
         }
     }
 }

@@ -21,16 +21,18 @@ internal static class DeployCommand
     {
         var noBuild = CommandOptions.CreateFlag("--no-build", "Use the service as it was last built in the configuration Release.");
         var command = new Cli.Command("deploy", Description) { noBuild };
-        command.SetAction(input => Run(build: !input.GetValue(noBuild)));
+        command.SetAction(input => Run(ServiceFolder, build: !input.GetValue(noBuild), RunScenarioAsync));
         return command;
     }
 
-    private static int Run(bool build)
+    /// <summary>Prepares a program, and gives it to a scenario, which returns whether it has passed.</summary>
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public static int Run(string folder, bool build, Func<string, Task<bool>> runScenario)
     {
         try
         {
-            var program = PrepareProgram(ServiceFolder, build);
-            return RunScenarioAsync(program).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
+            var program = PrepareProgram(folder, build);
+            return runScenario(program).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
         }
         catch (DeployException failure)
         {

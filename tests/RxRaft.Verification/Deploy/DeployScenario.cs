@@ -1,13 +1,12 @@
 using System.Collections.Generic;
 using System.Linq;
-using System.Text.RegularExpressions;
 using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
 /// <summary>A rolling upgrade and three faults, under load. Prints each step, with the answers and log lines that it has checked.</summary>
 internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerClients clients)
-    : ServiceScenario(nodes, clients, maxWait: TimeSpan.FromSeconds(60))
+    : LedgerScenario(nodes, clients, maxWait: TimeSpan.FromSeconds(60))
 {
     /// <exception cref="DeployException">A step has failed.</exception>
     public async Task<LedgerAudit> RunAsync()
@@ -31,8 +30,7 @@ internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerCli
         var deposits = replicas[0].Select(booking => booking.Cents).Where(cents => cents > 0).ToList();
         if (deposits is not [100, .., 99] || !deposits.SequenceEqual(deposits.OrderDescending()))
             throw new DeployException("The rule of version 2 does not begin at one point of the log");
-        if (Nodes.SelectMany(node => node.Log).FirstOrDefault(line => Regex.IsMatch(line, "crit:|ApplyStopped|StateDiverged")) is { } line)
-            throw new DeployException($"A node has logged a problem that no step explains: {line}");
+        ExpectNoCriticalLog();
         return LedgerAudit.Create(Clients.Acknowledged, replicas);
     }
 

@@ -43,6 +43,8 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
 
     public int Id => id;
 
+    public int ProcessId => processes[^1].Id;
+
     public IPEndPoint RaftEndPoint { get; } = FreePorts.GetEndPoint();
 
     /// <summary>The host and port of the web server.</summary>
@@ -111,7 +113,8 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
         File.WriteAllLines(Path.Combine(directory, $"{this}.log"), Log);
     }
 
-    private void Run(IEnumerable<string> settings)
+    /// <summary>Starts a process with settings of the form Name=value.</summary>
+    public void Run(IEnumerable<string> settings)
     {
         string[] arguments =
         [

@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Threading;
 using System.Threading.Tasks;
@@ -13,16 +12,16 @@ internal sealed class DeployException(string message) : Exception(message);
 
 /// <summary>Steps with processes of the service. The methods throw a <see cref="DeployException"/> if an expectation is not met.</summary>
 /// <param name="nodes">Also those that do not run yet.</param>
-/// <param name="clients">Their failure ends each wait.</param>
 /// <param name="maxWait">For each condition.</param>
-internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, LedgerClients clients, TimeSpan maxWait)
+internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, TimeSpan maxWait)
 {
     private readonly Stopwatch elapsed = Stopwatch.StartNew();
     private Dictionary<ServiceNode, int> linesBeforeStep = [];
 
     protected IReadOnlyList<ServiceNode> Nodes => nodes;
 
-    protected LedgerClients Clients => clients;
+    /// <summary>Lets a failure in the background end each wait.</summary>
+    protected abstract void ThrowIfFailed();
 
     protected void BeginStep(string title)
     {
@@ -38,6 +37,12 @@ internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, Ledger
         if (answer.Status != status || !Regex.IsMatch(answer.Text, pattern))
             throw new DeployException($"Expected status {status} with '{pattern}' as {name}, but got {answer}");
         PrintEvidence(name, $"{status} {answer.Text}");
+    }
+
+    protected void ExpectNoCriticalLog()
+    {
+        if (Nodes.SelectMany(node => node.Log).FirstOrDefault(line => Regex.IsMatch(line, "crit:|ApplyStopped|StateDiverged")) is { } line)
+            throw new DeployException($"A process has logged a problem that no step explains: {line}");
     }
 
     /// <summary>Waits until one of the nodes has logged a line in the current step.</summary>
@@ -64,9 +69,6 @@ internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, Ledger
         return answer.Text;
     }
 
-    protected async Task<Booking[][]> ReadReplicasAsync(IEnumerable<ServiceNode> running) => await Task.WhenAll(running.Select(async node =>
-        JsonSerializer.Deserialize<Booking[]>(await WaitForAnswerAsync(node, "/bookings", 200, ""), JsonSerializerOptions.Web)!));
-
     protected async Task<ServiceNode> FindLeaderAsync(IEnumerable<ServiceNode> candidates)
     {
         ServiceNode? leader = null;
@@ -92,12 +94,6 @@ internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, Ledger
         foreach (var node in running) await WaitForAnswerAsync(node, "/ready", 200, "^Healthy$");
     }
 
-    protected Task WaitForBookingsAsync()
-    {
-        var target = Clients.Acknowledged.Count + Clients.BookingsPerSecond;
-        return WaitUntilAsync($"{target} bookings have succeeded", () => Task.FromResult(Clients.Acknowledged.Count >= target));
-    }
-
     protected Task WaitUntilAsync(string description, Func<Task<bool>> condition) => WaitUntilAsync(() => description, condition);
 
     protected async Task WaitUntilAsync(Func<string> describe, Func<Task<bool>> condition)
@@ -106,7 +102,7 @@ internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, Ledger
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (!await condition())
         {
-            Clients.ThrowIfFailed();
+            ThrowIfFailed();
             if (elapsed.Elapsed > deadline) throw new DeployException($"Not within {maxWait.TotalSeconds} s: {describe()}");
             await timer.WaitForNextTickAsync();
         }

@@ -7,7 +7,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Verification;
 
 /// <summary>A procedure of src/operations, done as its page says: with the tool, and by starting and stopping processes.</summary>
-internal abstract class Drill : ServiceScenario
+internal abstract class Drill : LedgerScenario
 {
     /// <summary>The exit codes of the tool.</summary>
     protected const int Done = 0, Refused = 1, Unavailable = 3, NotAllowed = 4, Damaged = 5, NeedsAttention = 7;

@@ -20,22 +20,8 @@ internal static class OrdersCommand
     {
         var noBuild = CommandOptions.CreateFlag("--no-build", "Use the sample as it was last built in the configuration Release.");
         var command = new Cli.Command("orders", Description) { noBuild };
-        command.SetAction(input => Run(build: !input.GetValue(noBuild)));
+        command.SetAction(input => DeployCommand.Run("samples/RxRaft.Samples.Orders", build: !input.GetValue(noBuild), RunScenarioAsync));
         return command;
-    }
-
-    private static int Run(bool build)
-    {
-        try
-        {
-            var program = DeployCommand.PrepareProgram(Path.Combine("samples", "RxRaft.Samples.Orders"), build);
-            return RunScenarioAsync(program).GetAwaiter().GetResult() ? ExitCode.Success : ExitCode.Failure;
-        }
-        catch (DeployException failure)
-        {
-            Console.WriteLine($"FAILED: {failure.Message}");
-            return ExitCode.Failure;
-        }
     }
 
     private static async Task<bool> RunScenarioAsync(string program)

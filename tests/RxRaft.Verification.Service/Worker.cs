@@ -1,0 +1,104 @@
+using System.Globalization;
+using Microsoft.Extensions.Options;
+using RxRaft.DistributedLock;
+using RxRaft.Hosting;
+
+namespace RxRaft.Verification.Service;
+
+/// <summary>Two settings that always change together.</summary>
+internal sealed class CounterOptions
+{
+    public long Value { get; set; }
+
+    public long Copy { get; set; }
+}
+
+/// <summary>Works on partitions, takes a lock and reads settings, at a node or in a client. Sends all of that to a store.</summary>
+internal sealed class Worker(
+    IConfiguration configuration, RaftWorkers workers, RaftLockProvider locks, IOptionsMonitor<CounterOptions> options) : BackgroundService
+{
+    private const int StepsUnderLock = 5;
+
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
+
+    public static WebApplication Build(WebApplicationBuilder builder)
+    {
+        var section = builder.Configuration.GetSection("Raft");
+        var leases = new LeaseOptions { Lifetime = builder.Configuration.GetValue<TimeSpan>("Lifetime") };
+        RaftClusterBuilder cluster = section["Id"] is null ? builder.Services.AddRaftClient(section) : builder.Services.AddRaft(section);
+        cluster.AddWorkers(leases).AddLocks(leases).AddSettings();
+        builder.Services.AddHostedService<Worker>().AddOptions<CounterOptions>().BindConfiguration("Counter");
+        if (cluster is RaftBuilder) builder.UseRaftEarlyStart();
+
+        var app = builder.Build();
+        app.UseRaftProblems();
+        app.MapGet("/is-leader", () => app.Services.GetRequiredService<RaftNode>().Status.Role is NodeRole.Leader);
+        app.MapPost("/counter", IncrementAsync);
+        return app;
+    }
+
+    /// <summary>The first reading is at the earliest moment at which the settings must be current.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await ReportSettingsAsync();
+        await base.StartAsync(cancellationToken);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await using var group = workers.Join("verification", configuration.GetValue<int>("Partitions"));
+        var partitions = group.RunWhileOwnerAsync(
+            (partition, stop) => WorkAsync($"{partition.Number}", partition.FencingToken, int.MaxValue, stop), stoppingToken);
+        await foreach (var ended in Task.WhenEach(partitions, UseLockAsync(stoppingToken), FollowSettingsAsync(stoppingToken)))
+            if (!ended.IsCanceled) await ended;
+    }
+
+    /// <summary>Compares and sets, so that a request that has timed out cannot take the value back later.</summary>
+    private static async Task<IResult> IncrementAsync(RaftSettings settings)
+    {
+        var old = (await settings.ReadAsync()).GetValueOrDefault("Counter:Value");
+        var next = $"{long.Parse(old ?? "0", CultureInfo.InvariantCulture) + 1}";
+        var change = new SettingsChange().If("Counter:Value", old).Set("Counter:Value", next).Set("Counter:Copy", next);
+        return await settings.ChangeAsync(change) ? Results.Text(next) : Results.Conflict();
+    }
+
+    private async Task UseLockAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await using var handle = await locks.CreateLock("lock").AcquireAsync(cancellationToken: stopping);
+            await WorkAsync("lock", handle.FencingToken, StepsUnderLock, handle.HandleLostToken);
+        }
+    }
+
+    /// <summary>Begins and ends with a write, so that the store sees the whole time of the work.</summary>
+    private async Task WorkAsync(string resource, long token, int steps, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(Step);
+        await SendAsync($"write/{resource}/{token}");
+        for (var step = 0; step < steps && !stop.IsCancellationRequested; step++)
+        {
+            await timer.WaitForNextTickAsync(CancellationToken.None);
+            await SendAsync($"write/{resource}/{token}");
+        }
+    }
+
+    private async Task FollowSettingsAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(Step);
+        while (await timer.WaitForNextTickAsync(stopping)) await ReportSettingsAsync();
+    }
+
+    private Task ReportSettingsAsync()
+    {
+        var counter = options.CurrentValue;
+        return SendAsync($"settings/{counter.Value}/{counter.Copy}");
+    }
+
+    private async Task SendAsync(string path)
+    {
+        using var response = await Http.PostAsync($"{configuration["Store"]}/{path}", content: null);
+        response.EnsureSuccessStatusCode();
+    }
+}

@@ -1,0 +1,47 @@
+using System.Diagnostics;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+
+namespace RxRaft.Verification.Workers;
+
+/// <summary>Runs the <see cref="WorkersScenario"/>, and prints the verdict of its store as the last line.</summary>
+internal static class RealWorkers
+{
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public static int Run(int rounds, bool build) =>
+        DeployCommand.Run(DeployCommand.ServiceFolder, build, program => RunScenarioAsync(program, rounds));
+
+    private static async Task<bool> RunScenarioAsync(string program, int rounds)
+    {
+        var directory = Directory.CreateTempSubdirectory("rxraft-workers-").FullName;
+        var processes = Enumerable.Range(1, 6).Select(id => new ServiceNode(id, program, directory)).ToArray();
+        var (voters, clients) = (processes[..3], processes[3..]);
+        var clock = Stopwatch.StartNew();
+        var store = new FencedStore(() => clock.Elapsed);
+        using var server = new StoreServer(store);
+        using var firewall = new Firewall(voters);
+        var hasEnded = false;
+        try
+        {
+            await new WorkersScenario(voters, clients, firewall, store, server.Url).RunAsync(rounds);
+            hasEnded = true;
+        }
+        catch (DeployException failure)
+        {
+            Console.WriteLine(failure.Message);
+        }
+        finally
+        {
+            foreach (var process in processes) process.Dispose();
+        }
+
+        var audit = store.Audit;
+        var hasPassed = hasEnded && audit.IsClean;
+        foreach (var problem in audit.Overlaps.Concat(audit.StaleSettings).Take(10)) Console.WriteLine(problem);
+        if (hasPassed) Directory.Delete(directory, recursive: true);
+        else Console.WriteLine($"The logs and the data of the processes are in {directory}");
+        Console.WriteLine($"{(hasPassed ? "" : "FAILED: ")}{audit}");
+        return hasPassed;
+    }
+}
