@@ -29,11 +29,11 @@ internal static class WorkersPart
 
     private static IEnumerable<PartTable> Describe(WorkerTable table) =>
     [
-        new("members", ["group", "member", "value", "partitions"],
+        new("members", ["group", "value", "partitions", "member"],
             from name in table.Groups.Keys
             from share in GetShares(table, name)
-            select new[] { name, $"{share.Member.Id}", share.Member.Value, $"{share.Assignments.Count}" }),
-        new("owners", ["group", "partition", "member", "value", "token", "state"],
+            select new[] { name, share.Member.Value, $"{share.Assignments.Count}", $"{share.Member.Id}" }),
+        new("owners", ["group", "partition", "value", "state", "token", "member"],
             table.Groups.Keys.SelectMany(name => DescribeOwners(table, name))),
     ];
 
@@ -42,7 +42,7 @@ internal static class WorkersPart
         from assignment in share.Assignments
         orderby assignment.Number
         let state = assignment.IsRevoked ? "stopping" : "owned"
-        select new[] { name, $"{assignment.Number}", $"{share.Member.Id}", share.Member.Value, $"{assignment.Token}", state };
+        select new[] { name, $"{assignment.Number}", share.Member.Value, state, $"{assignment.Token}", $"{share.Member.Id}" };
 }
 
 /// <summary>The partitions of one member.</summary>

@@ -102,8 +102,9 @@ public sealed class WorkerStateMachineTests
         var rows = WorkersPart.Instance.Describe(table)
             .SelectMany(part => part.Rows, (part, row) => string.Join(' ', [part.Title, .. row]));
 
-        var (one, two) = ($"{GetKey(1).Id} w1", $"{GetKey(2).Id} w2");
-        Assert.Equal([$"members g {one} 2", $"members g {two} 0", $"owners g 0 {one} 1 owned", $"owners g 1 {one} 2 stopping"], rows);
+        var (one, two) = (GetKey(1).Id, GetKey(2).Id);
+        Assert.Equal(
+            [$"members g w1 2 {one}", $"members g w2 0 {two}", $"owners g 0 w1 owned 1 {one}", $"owners g 1 w1 stopping 2 {one}"], rows);
     }
 
     private static MemberKey GetKey(int member) => new("g", new(member, 0, 0, new byte[8]));
