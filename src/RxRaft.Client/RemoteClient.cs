@@ -1,6 +1,6 @@
 namespace RxRaft.Client;
 
-/// <summary>Creates clients for processes outside a Raft group. In a host, use <c>AddRaftClient</c>.</summary>
+/// <summary>Creates clients for processes outside a Raft cluster. In a host, use <c>AddRaftClient</c>.</summary>
 public static class RemoteClient
 {
     /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
