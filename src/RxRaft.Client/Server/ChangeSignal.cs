@@ -1,4 +1,5 @@
 using System.Reactive;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
 
 namespace RxRaft.Client;
@@ -11,7 +12,32 @@ internal sealed class ChangeSignal(FeedSignal entries, Func<long> getRevision)
     private CancellationToken next = new(canceled: true);
 
     /// <summary>Returns an observable that completes at the first change after this call.</summary>
-    public IObservable<Unit> ObserveNext()
+    public IObservable<Unit> ObserveNext() => Observable.Never<Unit>().TakeUntil(GetNext());
+
+    /// <summary>Like <see cref="ObserveNext()"/>, but passes the changes after which a function still returns the same object.</summary>
+    public IObservable<Unit> ObserveNext(Func<object?> getSource)
+    {
+        var first = GetNext();
+        var source = getSource();
+        return Observable.Create<Unit>(observer =>
+        {
+            var subscription = new MultipleAssignmentDisposable();
+            WaitFor(first);
+            return subscription;
+
+            void WaitFor(CancellationToken change) =>
+                subscription.Disposable = Disposable.Create(change.UnsafeRegister(_ => OnChange(), null), wait => wait.Unregister());
+
+            void OnChange()
+            {
+                var following = GetNext();
+                if (source is null || getSource() != source) observer.OnCompleted();
+                else WaitFor(following);
+            }
+        });
+    }
+
+    private CancellationToken GetNext()
     {
         lock (gate)
         {
@@ -22,7 +48,7 @@ internal sealed class ChangeSignal(FeedSignal entries, Func<long> getRevision)
                 CancelAtChange(changed, getRevision());
             }
 
-            return Observable.Never<Unit>().TakeUntil(next);
+            return next;
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed class ClientSubscriptions(
     {
         var readLatest = await scope.Handler.ExecuteAsync(request, scope.Client, ended).ContinueInline();
         target.Send(static () => null);
-        var sender = new ValueSender(scope.Handler, request.Observe.Name, new(values, target.Id, Cost: 0), loop);
+        var sender = new ValueSender(scope.Handler, request.Observe, new(values, target.Id, Cost: 0), loop);
         entry.Sender.Disposable = sender.Start(readLatest, onEnded: () => loop.Schedule(() => Remove(target.Id)));
     }
 

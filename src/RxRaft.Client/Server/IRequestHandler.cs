@@ -13,7 +13,7 @@ internal interface IRequestHandler
     IObservable<Unit> StatusChanges { get; }
 
     /// <summary>Completes when the result of a query may have changed. Call it before reading the state, to miss nothing.</summary>
-    IObservable<Unit> ObserveNextChange(string query);
+    IObservable<Unit> ObserveNextChange(Query query);
 
     /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
     /// <exception cref="RaftRequestException">The node does not serve it.</exception>

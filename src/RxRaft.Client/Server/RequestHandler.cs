@@ -54,7 +54,13 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public IRequestHandler GetHandler(string part) => served.Get(part);
 
-    public IObservable<Unit> ObserveNextChange(string query) => nextRevisions.GetValueOrDefault(query, nextEntry).ObserveNext();
+    public IObservable<Unit> ObserveNextChange(Query query)
+    {
+        var signal = nextRevisions.GetValueOrDefault(query.Name, nextEntry);
+        return queries.GetValueOrDefault(query.Name)?.BindSource(query.Argument.Memory) is { } getSource
+            ? signal.ObserveNext(() => getSource(node.LatestState.State))
+            : signal.ObserveNext();
+    }
 
     public Reply GetStatus()
     {

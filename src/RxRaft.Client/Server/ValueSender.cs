@@ -6,7 +6,7 @@ namespace RxRaft.Client;
 
 /// <summary>Sends the changing result of one query to a remote client.</summary>
 /// <remarks>It reads the state only when the connection can send. So a slow client skips values, and needs no queue at the node.</remarks>
-internal sealed class ValueSender(IRequestHandler handler, string query, ReplyTarget target, IEventLoop loop)
+internal sealed class ValueSender(IRequestHandler handler, Query query, ReplyTarget target, IEventLoop loop)
 {
     private ObservationPace pace = new(MonotonicTime.Zero);
 

@@ -8,7 +8,11 @@ namespace RxRaft.Hosting;
 internal static class WorkersPart
 {
     public static readonly RaftQuery<WorkerTable, MemberKey, ImmutableList<Assignment>> Assignments =
-        new("assignments", (table, member) => table.Find(member)?.Assignments ?? []) { GetRevision = GetRevision };
+        new("assignments", (table, member) => table.Find(member)?.Assignments ?? [])
+        {
+            GetRevision = GetRevision,
+            GetSource = (table, member) => member.Group is null ? null : table.Find(member),
+        };
 
     public static readonly RaftQuery<WorkerTable, string, GroupMember[]> Members =
         new("members", (table, group) => [.. GetShares(table, group).Select(share => share.Member)])

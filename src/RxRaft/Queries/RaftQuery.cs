@@ -20,6 +20,9 @@ public abstract class RaftQuery
     /// <summary>Returns a number of a state that grows whenever a result may change. Without it, that is assumed of every entry.</summary>
     internal Func<object?, long>? GetRevision { get; init; }
 
+    /// <summary>Returns a function that finds the object in a state from which the result comes; null if that is not known.</summary>
+    internal virtual Func<object?, object?>? BindSource(ReadOnlyMemory<byte> argument) => null;
+
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument);
 }
@@ -53,6 +56,24 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     public ISerializer<TResult> ResultSerializer { get; init; } = new SystemTextJsonSerializer<TResult>();
 
     internal override Type StateType => typeof(TState);
+
+    /// <summary>Finds the only object on which a result depends. A new revision then wakes no observer whose object is the same.</summary>
+    /// <remarks>It must be quick, must not throw, and must never return to an earlier object.</remarks>
+    internal Func<TState, TArgument, object?>? GetSource { get; init; }
+
+    internal override Func<object?, object?>? BindSource(ReadOnlyMemory<byte> argument)
+    {
+        if (GetSource is null) return null;
+        try
+        {
+            var value = ArgumentSerializer.Deserialize(argument);
+            return state => GetSource((TState)state!, value);
+        }
+        catch (Exception)
+        {
+            return null;        // the query itself rejects the argument
+        }
+    }
 
     internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument)
     {

@@ -314,7 +314,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         public IObservable<Unit> StatusChanges => Observable.Never<Unit>();
 
-        public IObservable<Unit> ObserveNextChange(string query) => Observable.Never<Unit>();
+        public IObservable<Unit> ObserveNextChange(Wire.Query query) => Observable.Never<Unit>();
 
         /// <summary>Later requests wait again.</summary>
         public void AnswerPendingRequests()

@@ -47,6 +47,29 @@ public sealed class WorkerClusterTests
 
     /// <remarks>etcd #9395.</remarks>
     [Fact]
+    public void Join_does_not_run_the_query_of_a_member_that_it_leaves_as_it_is()
+    {
+        var reads = 0;
+        var query = new RaftQuery<WorkerTable, MemberKey, int>("reads", (_, _) => ++reads)
+        {
+            GetSource = WorkersPart.Assignments.GetSource,
+        };
+        var part = new RaftPart<WorkerTable, WorkerCommand, WorkerResult>("workers", new WorkerStateMachine(), query);
+        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddLeasePart(part));
+        var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
+        var first = test.Use(client, (RaftWorkers workers) => workers.Join("g"));
+        test.Advance(1);
+        test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) =>
+            own.Observe(query, new("g", first.Self.Id)).Subscribe());
+        test.Advance(1);
+
+        test.Use(client, (RaftWorkers workers) => workers.Join("g"));
+        test.Advance(1);
+
+        Assert.Equal(1, reads);
+    }
+
+    [Fact]
     public void Repeated_elections_do_not_keep_a_dead_member()
     {
         using var test = new PartCluster(WorkerTests.AddNode);
