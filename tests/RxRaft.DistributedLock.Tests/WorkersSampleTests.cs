@@ -3,7 +3,6 @@ using System.Linq;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
-using RxRaft.Hosting;
 using Workers;
 
 namespace RxRaft.DistributedLock;
