@@ -91,7 +91,7 @@ public sealed class SimulatedClientTests : IDisposable
 
         test.Advance(1);
         Assert.Equal(isNoticedAtOnce, logs.Count > 0);
-        test.Advance(2);
+        test.Advance(4);        // an idle client begins to ping at the election
         Assert.NotEmpty(logs);
     }
 

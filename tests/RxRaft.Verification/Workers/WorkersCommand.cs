@@ -7,7 +7,7 @@ internal static class WorkersCommand
 {
     private const string Description = """
         Kills, pauses, stops and cuts off workers and nodes. A store outside the cluster checks their fencing tokens.
-        Without --seeds, they are real processes. That takes about a minute and a half, and needs Linux.
+        Without --seeds, they are real processes. That takes a few minutes, and needs Linux.
         Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
         """;
 

@@ -76,9 +76,10 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     public Option<OpenLink> FindBest(Seq<OpenLink> candidates) => candidates.FindBest(link => (link.Status.Rank, IsBest(link.Id)));
 
     /// <summary>Links may rest only while the client has reached the leader, and also a follower that would report its loss.</summary>
+    /// <remarks>A node that has not reported the current term may be a former leader that has failed.</remarks>
     public LinkUrgency GetUrgency(long link) =>
-        !Best.Exists(best => IsConfirmedLeader(best.Status)) ? LinkUrgency.Urgent
-        : !Links.Exists(other => other.Id == link && other.Condition is Open) ? LinkUrgency.Urgent
+        Best.Case is not OpenLink(_, var leader) || !IsConfirmedLeader(leader) ? LinkUrgency.Urgent
+        : !Links.Exists(other => other.Id == link && other.Condition is Open(var status) && status.Term == leader.Term) ? LinkUrgency.Urgent
         : IsBest(link) ? LinkUrgency.Idle
         : LinkUrgency.Standby;
 

@@ -37,7 +37,8 @@ internal sealed record NodeWatch(Liveness Liveness, TimeSpan KeepAliveInterval, 
     public MonotonicTime Deadline => MonotonicTime.Min(Liveness.NextSample, NextKeepAlive);
 
     /// <summary>The number of samples in a row that have sent a ping, since the node was last heard.</summary>
-    private int UnansweredPings { get; init; }
+    /// <remarks>The handshake counts as one, because a status must follow it.</remarks>
+    private int UnansweredPings { get; init; } = 1;
 
     public static NodeWatch Start(TimeSpan silenceTimeout, TimeSpan keepAliveInterval, MonotonicTime now) =>
         new(Liveness.Start(silenceTimeout / PingsPerTimeout, now), keepAliveInterval, now + keepAliveInterval);

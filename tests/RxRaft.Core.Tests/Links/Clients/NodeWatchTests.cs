@@ -6,13 +6,15 @@ namespace RxRaft.Tests;
 
 public sealed class NodeWatchTests
 {
+    private static readonly Traffic Answered = new() { BytesReceived = 1 };
+
     private readonly ReducerRun<NodeWatch, WatchInput, WatchEffect> run =
         new(NodeWatch.Start(silenceTimeout: Ms(400), keepAliveInterval: Ms(3_050), Time(0)), new(Traffic.None, Urgent));
 
     [Fact]
-    public void Silent_node_gets_four_pings_before_the_timeout()
+    public void Silent_node_gets_three_pings_before_the_timeout()
     {
-        Assert.Equal([(100, Ping), (200, Ping), (300, Ping), (400, Ping), (500, TimeOut)], run.WaitUntil(500));
+        Assert.Equal([(100, Ping), (200, Ping), (300, Ping), (400, TimeOut)], run.WaitUntil(400));
     }
 
     [Fact]
@@ -20,21 +22,21 @@ public sealed class NodeWatchTests
     {
         run.WaitUntil(300);
 
-        Assert.Equal((800, TimeOut), run.WaitUntil(800, () => new(new() { BytesReceived = 1 }, Urgent)).Find(step => step.Effect != Ping));
+        Assert.Equal((800, TimeOut), run.WaitUntil(800, () => new(Answered, Urgent)).Find(step => step.Effect != Ping));
     }
 
     [Fact]
     public void Standby_link_is_only_kept_alive()
     {
-        Assert.Equal([(3_050, Ping), (6_100, Ping)], run.WaitUntil(7_000, () => new(Traffic.None, Standby)));
+        Assert.Equal([(3_050, Ping), (6_100, Ping)], run.WaitUntil(7_000, () => new(Answered, Standby)));
     }
 
     [Fact]
     public void Idle_link_is_checked_after_two_timeouts()
     {
         Assert.Equal(
-            [(800, Ping), (900, Ping), (1_000, Ping), (1_100, Ping), (1_200, TimeOut)],
-            run.WaitUntil(1_200, () => new(Traffic.None, Idle)));
+            [(900, Ping), (1_000, Ping), (1_100, Ping), (1_200, Ping), (1_300, TimeOut)],
+            run.WaitUntil(1_300, () => new(Answered, Idle)));
     }
 
     [Fact]
@@ -42,15 +44,15 @@ public sealed class NodeWatchTests
     {
         Assert.Empty(run.WaitUntil(3_000, () => new(new() { BatchesSent = CountCalls(), BytesReceived = CountCalls() }, Idle)));
 
-        long CountCalls() => (long)run.Now / 700;
+        long CountCalls() => 1 + (long)run.Now / 700;
     }
 
     [Fact]
     public void Message_without_an_answer_starts_a_whole_timeout()
     {
-        run.WaitUntil(2_000, () => new(Traffic.None, Standby));
+        run.WaitUntil(2_000, () => new(Answered, Standby));
 
-        var effects = run.WaitUntil(2_500, () => new(new() { BatchesSent = 1 }, Standby));
+        var effects = run.WaitUntil(2_500, () => new(Answered with { BatchesSent = 1 }, Standby));
 
         Assert.Equal((2_500, TimeOut), effects.Find(step => step.Effect != Ping));
     }
