@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,8 +10,6 @@ namespace RxRaft.Hosting;
 /// <summary>Adds replicated settings to a node or a client.</summary>
 public static class RaftSettingsExtensions
 {
-    private const DynamicallyAccessedMemberTypes JsonMembers = DynamicallyAccessedMemberTypes.All;
-
     /// <summary>Makes the settings of the cluster the last source of the configuration, and adds <see cref="RaftSettings"/>.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the settings.</param>
     /// <param name="sections">The only sections, such as <c>Limits</c>, that the cluster may override here. By default all.</param>
@@ -23,10 +20,6 @@ public static class RaftSettingsExtensions
     /// changes, and keep their values if a change is invalid for them. The check <c>raft-settings</c>, with the tag <c>ready</c>, is then
     /// degraded, as it is during an outage. Listeners run outside the node, one change at a time.
     /// </remarks>
-    [DynamicDependency(JsonMembers, typeof(Setting))]
-    [DynamicDependency(JsonMembers, typeof(SettingsState))]
-    [DynamicDependency(JsonMembers, typeof(SettingsCommand))]
-    [DynamicDependency(JsonMembers, typeof(SettingsResult))]
     public static TBuilder AddSettings<TBuilder>(
         this TBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null)
         where TBuilder : RaftClusterBuilder
