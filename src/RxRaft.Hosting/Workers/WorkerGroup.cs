@@ -61,7 +61,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             var ended = new TaskCompletionSource();
             var added = Runner.Add(new(
                 (partition, _, stop) => work(partition, stop),
-                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))) { Restarts = true });
+                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure)))
+            { Restarts = true });
             using var cancellation = cancellationToken.Register(added.Dispose);
             await ended.Task.ContinueInline();
         }

@@ -70,7 +70,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public void RestoreInitial(Snapshot snapshot, ApplyContext clocks) => Restore(snapshot, ReplicatedState.CreateInitial(stateMachine) with
     {
-        LastApplied = snapshot.LastIncluded.Index, ElapsedTime = clocks.ElapsedTime, WallClock = clocks.WallClock,
+        LastApplied = snapshot.LastIncluded.Index,
+        ElapsedTime = clocks.ElapsedTime,
+        WallClock = clocks.WallClock,
     });
 
     public void Publish(Snapshot snapshot)
