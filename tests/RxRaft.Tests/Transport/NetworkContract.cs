@@ -6,7 +6,7 @@ using System.Reactive.Concurrency;
 namespace RxRaft.Tests;
 
 /// <summary>The rules of loops, lookups, listeners and plain sockets. The simulation must keep them as the real ones do.</summary>
-public abstract class NetworkContract(bool isSimulated) : SocketContract(isSimulated, usesTls: false)
+public abstract class NetworkContract(bool isSimulated, bool usesSelect = false) : SocketContract(isSimulated, usesTls: false, usesSelect)
 {
     private readonly ConcurrentQueue<int> calls = new();
 
@@ -143,3 +143,7 @@ public abstract class NetworkContract(bool isSimulated) : SocketContract(isSimul
 public sealed class RealNetworkContractTests() : NetworkContract(isSimulated: false);
 
 public sealed class SimulatedNetworkContractTests() : NetworkContract(isSimulated: true);
+
+/// <summary>The sockets as all systems but Linux wait for them.</summary>
+[Trait(Category.Name, Category.Slow)]
+public sealed class SelectNetworkContractTests() : NetworkContract(isSimulated: false, usesSelect: true);

@@ -19,11 +19,12 @@ public abstract class SocketContract : IDisposable
     private readonly VirtualNetwork? simulation;
     private readonly bool usesTls;
 
-    private protected SocketContract(bool isSimulated, bool usesTls)
+    private protected SocketContract(bool isSimulated, bool usesTls, bool usesSelect = false)
     {
         this.usesTls = usesTls;
         simulation = isSimulated ? new() : null;
-        Network = simulation is null ? SocketNetwork.Default : simulation.Sockets.StartProcess(IPAddress.Loopback);
+        var real = usesSelect ? SocketNetwork.Default with { UsesEpoll = false } : SocketNetwork.Default;
+        Network = simulation is null ? real : simulation.Sockets.StartProcess(IPAddress.Loopback);
         simulation?.Sockets.Names["localhost"] = [IPAddress.Loopback];
         Loop = StartLoop();
     }

@@ -1,13 +1,20 @@
+using System.Collections.Immutable;
 using System.Net.Sockets;
 using System.Reactive.Concurrency;
+using System.Threading;
 
 namespace RxRaft.Transport;
 
-/// <summary>A socket for which a <see cref="SocketPoller"/> can wait.</summary>
+/// <summary>A socket for which an <see cref="ISocketPoller"/> can wait.</summary>
 internal abstract class PolledSocket(Socket socket) : IDisposable
 {
+    private static long lastId;
+
     private volatile bool isClosed;
-    private volatile EventLoop? reading, writing;       // the loops that have last waited for it
+    private ImmutableArray<EventLoop> loops = [];       // that have waited for it
+
+    /// <summary>Above 0. Unlike the handle, it is never reused.</summary>
+    public long Id { get; } = Interlocked.Increment(ref lastId);
 
     public Socket Socket => socket;
 
@@ -15,14 +22,12 @@ internal abstract class PolledSocket(Socket socket) : IDisposable
 
     public void Dispose()
     {
-        if (isClosed) return;
+        if (Interlocked.Exchange(ref isClosed, true)) return;
 
-        isClosed = true;
         if (socket.Connected) TryShutdown(SocketShutdown.Both);
 
-        // Dispose waits for a Select of another thread, and not every system ends that at a shutdown.
-        Wake(reading);
-        Wake(writing);
+        // First, because Dispose waits for a Select of another thread, and not every system ends that at a shutdown.
+        foreach (var loop in loops) loop.Schedule(() => GetPoller(loop).OnClosed(this));
         socket.Dispose();
     }
 
@@ -43,17 +48,15 @@ internal abstract class PolledSocket(Socket socket) : IDisposable
     protected void Wait(IEventLoop loop, SelectMode mode, Action action)
     {
         var waiting = (EventLoop)loop;
-        if (mode == SelectMode.SelectRead) reading = waiting;
-        else writing = waiting;
+        if (!loops.Contains(waiting))
+            ImmutableInterlocked.Update(
+                ref loops, static (all, next) => all.RemoveAll(old => old.Completion.IsCompleted).Add(next), waiting);
 
-        if (waiting.IsCurrentThread) ((SocketPoller)waiting.Sleeper).Add(this, mode, action);
+        if (waiting.IsCurrentThread) GetPoller(waiting).Add(this, mode, action);
         else WaitFromOtherThread(loop, mode, action);
     }
 
-    private static void Wake(EventLoop? loop)
-    {
-        if (loop is { IsCurrentThread: false }) loop.Schedule(static () => { });
-    }
+    private static ISocketPoller GetPoller(EventLoop loop) => (ISocketPoller)loop.Sleeper;
 
     private void WaitFromOtherThread(IEventLoop loop, SelectMode mode, Action action) => loop.Schedule(() => Wait(loop, mode, action));
 }

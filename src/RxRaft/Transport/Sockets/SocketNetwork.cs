@@ -26,6 +26,9 @@ internal sealed record SocketNetwork : INetwork
     /// <summary>The time between two checks of the certificates and their files.</summary>
     public TimeSpan CertificateCheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Tests turn it off, to run the code of other systems.</summary>
+    public bool UsesEpoll { get; init; } = OperatingSystem.IsLinux();
+
     public int ProcessorCount => Environment.ProcessorCount;
 
     public ObserverScheduler Workers => ObserverThreads.Instance;
@@ -41,7 +44,7 @@ internal sealed record SocketNetwork : INetwork
     public IEventLoop StartLoop(string name, Action<Exception> onFailure)
     {
         CheckCaller?.Invoke();
-        var loop = new EventLoop(name, new SocketPoller()) { OnFailure = onFailure };
+        var loop = new EventLoop(name, UsesEpoll ? new EpollPoller() : new SelectPoller()) { OnFailure = onFailure };
         return Initialize(loop, loop.Start);
     }
 

@@ -12,8 +12,8 @@ namespace RxRaft.Transport;
 /// </remarks>
 internal sealed class ClientAdmission(TransportContext context)
 {
-    /// <summary>Each wait takes time for all sockets of a loop. But a thread for each client would slow garbage collection.</summary>
-    private const int MaxClientsPerLoop = 64;
+    /// <summary>The node takes one step at a time, so more readers would only wait for it.</summary>
+    private const int MaxLoops = 4;
 
     /// <summary>How long after the start of the node <c>ServeClients</c> may still be on its way, even on a busy machine.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(5);
@@ -96,11 +96,11 @@ internal sealed class ClientAdmission(TransportContext context)
         foreach (var client in connected) Remove(client, reason);
     }
 
-    /// <summary>Selects the loop with the fewest clients, or starts one while there are more processors than loops.</summary>
+    /// <summary>Selects the loop with the fewest clients, or starts one of the first few.</summary>
     private IEventLoop SelectLoop()
     {
         var loads = connected.CountBy(client => client.Connection.Loop).OrderBy(load => load.Value).ToList();
-        var needsLoop = loads.Count < context.Network.ProcessorCount || loads[0].Value >= MaxClientsPerLoop;
+        var needsLoop = loads.Count < Math.Min(context.Network.ProcessorCount, MaxLoops);
         return needsLoop ? context.StartLoop("clients") : loads[0].Key;
     }
 

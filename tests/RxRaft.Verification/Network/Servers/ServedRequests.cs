@@ -28,7 +28,7 @@ internal static class ServedRequests
         var clients = Enumerable.Range(0, world.Options.MaxClients).Select(_ => new ScriptedClient(server)).ToList();
         world.Check(clients.All(client => client.Statuses.Count == 1), "A status follows the Welcome");
         world.Check(new ScriptedClient(server).Line.IsRejected(Cause.TooManyClients), "MaxClients holds");
-        world.Check(server.Process.LoopCount == 3 + clients.Count / 129, "Each processor has a loop, for up to 64 clients");
+        world.Check(server.Process.LoopCount == 3, "Each processor has a loop, for any number of clients");
         world.Check(
             server.Transport.Clients.CountVersions().Single().Key.Application == new string('_', 64), "Received text is safe to log");
         foreach (var client in clients)

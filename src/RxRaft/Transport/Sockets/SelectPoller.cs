@@ -4,8 +4,8 @@ using System.Net.Sockets;
 
 namespace RxRaft.Transport;
 
-/// <summary>Lets an <see cref="EventLoop"/> wait for sockets. Only <see cref="WakeAt"/> is for other threads.</summary>
-internal sealed class SocketPoller : ISleeper
+/// <summary>Waits with <c>Socket.Select</c>, which all systems have. Each wait takes time for all sockets of the loop.</summary>
+internal sealed class SelectPoller : ISocketPoller
 {
     /// <summary>Under a flood, the system may drop the datagram that should end a sleep.</summary>
     private static readonly TimeSpan MaxSleep = TimeSpan.FromSeconds(1);
@@ -19,7 +19,7 @@ internal sealed class SocketPoller : ISleeper
     private readonly Socket wakeSocket;
 
     /// <exception cref="SocketException">There is no free socket.</exception>
-    public SocketPoller()
+    public SelectPoller()
     {
         var loopback = Socket.OSSupportsIPv4 ? IPAddress.Loopback : IPAddress.IPv6Loopback;
         wakeSocket = new(loopback.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
