@@ -54,10 +54,6 @@ internal static class NodeHost
         raft.Settings       = options.Settings;
         raft.RequestTimeout = TimeSpan.Zero;        // StoreRequests has a timeout that also covers the wait for a leader
 
-        // More frequent checks of the connections would be most of the work of an idle node.
-        if (raft.Transport.KeepAliveInterval < options.Settings.HeartbeatInterval)
-            raft.Transport = raft.Transport with { KeepAliveInterval = options.Settings.HeartbeatInterval };
-
         // Nodes with a parent all stop together, so that no node is left to take over.
         raft.TransferLeadershipOnShutdown = !options.StopsWithParent;
         raft.LeadershipTransferTimeout    = 2 * options.Settings.MaxElectionTimeout;

@@ -25,6 +25,9 @@ internal sealed record Traffic
 
     /// <summary>Whether bytes wait for room in the socket.</summary>
     public bool IsWriting { get; init; }
+
+    /// <summary>When the first write after the latest received bytes began; <see cref="MonotonicTime.Never"/> if there was none.</summary>
+    public MonotonicTime UnansweredSince { get; init; } = MonotonicTime.Never;
 }
 
 /// <summary>Judges a connection by periodic samples of its traffic: at both ends, for peers and for clients.</summary>
@@ -56,6 +59,10 @@ internal sealed record Liveness(TimeSpan Interval, MonotonicTime NextSample)
     private Traffic Previous { get; init; } = Traffic.None;
 
     public static Liveness Start(TimeSpan interval, MonotonicTime now) => new(interval, Align(interval, now));
+
+    /// <summary>Changes the time between samples. The next one counts as a whole interval.</summary>
+    public Liveness WithInterval(TimeSpan interval, MonotonicTime now) =>
+        interval == Interval ? this : this with { Interval = interval, NextSample = Align(interval, now) };
 
     /// <summary>Takes a sample. One before its time can end a silence, but not prolong it.</summary>
     public Liveness Sample(Traffic traffic, MonotonicTime now)

@@ -2,6 +2,17 @@ using Next = RxRaft.Links.Decision<RxRaft.Links.InboundLink, RxRaft.Links.Inboun
 
 namespace RxRaft.Links;
 
+/// <summary>What happens to an <see cref="InboundLink"/>.</summary>
+internal abstract record InboundInput
+{
+    private InboundInput() { }
+
+    public sealed record Tick(Traffic Traffic) : InboundInput;
+
+    /// <summary>A read has ended within a frame. Not needed while <see cref="InboundLink.IsWatchingFrame"/>.</summary>
+    public sealed record FrameBegan : InboundInput;
+}
+
 /// <summary>What an <see cref="InboundLink"/> wants done.</summary>
 internal abstract record InboundEffect
 {
@@ -15,20 +26,33 @@ internal abstract record InboundEffect
 
 /// <summary>Decides how to answer on the connection from a peer.</summary>
 /// <remarks>The answers do not depend on the reader: a busy node or a slow disk is no reason to replace a connection.</remarks>
-internal sealed record InboundLink(LinkSettings Settings, Liveness Liveness) : IReducer<InboundLink, Traffic, InboundEffect>
+internal sealed record InboundLink(LinkSettings Settings, Liveness Liveness) : IReducer<InboundLink, InboundInput, InboundEffect>
 {
     public MonotonicTime Deadline => Liveness.NextSample;
 
-    public Next Step(Traffic input, MonotonicTime now)
+    /// <summary>Whether samples are frequent. Heartbeats may wait behind a frame, and both nodes must learn that in time.</summary>
+    public bool IsWatchingFrame => Liveness.Interval == Settings.KeepAliveInterval;
+
+    public static InboundLink Start(LinkSettings settings, MonotonicTime now) => new(settings, Liveness.Start(settings.PongInterval, now));
+
+    public Next Step(InboundInput input, MonotonicTime now) => input switch
     {
-        var sampled = Liveness.Sample(input, now);
-        Next next = this with { Liveness = sampled };
+        InboundInput.Tick(var traffic) => OnSample(traffic, now),
+        InboundInput.FrameBegan => this with { Liveness = Liveness.WithInterval(Settings.KeepAliveInterval, now) },
+        _ => throw Unreachable.Case(input),
+    };
+
+    private Next OnSample(Traffic traffic, MonotonicTime now)
+    {
+        var sampled = Liveness.Sample(traffic, now);
+        var interval = traffic.IsWithinFrame ? Settings.KeepAliveInterval : Settings.PongInterval;
+        Next next = this with { Liveness = sampled.WithInterval(interval, now) };
 
         // On a slow link, the whole frame may take any time.
-        if (input.IsWithinFrame && sampled.Silence >= Settings.FrameTimeout)
+        if (traffic.IsWithinFrame && sampled.Silence >= Settings.FrameTimeout)
             return next.With(new InboundEffect.TimeOut($"Nothing more of a frame arrived for {Settings.FrameTimeout}"));
 
-        var isPongDue = sampled.HasReceived || input.IsReaderBehind;
-        return isPongDue && !input.IsWriting ? next.With(new InboundEffect.Pong(sampled.IsReceivingLongFrame)) : next;
+        var isPongDue = sampled.HasReceived || traffic.IsReaderBehind;
+        return isPongDue && !traffic.IsWriting ? next.With(new InboundEffect.Pong(sampled.IsReceivingLongFrame)) : next;
     }
 }

@@ -2,7 +2,7 @@ namespace RxRaft.Links;
 
 /// <summary>What the handshake with a peer has shown.</summary>
 /// <param name="RoundTrip">The time from the Hello to the Welcome.</param>
-/// <param name="PongInterval">The peer's <see cref="LinkSettings.KeepAliveInterval"/>.</param>
+/// <param name="PongInterval">The peer's <see cref="LinkSettings.PongInterval"/>.</param>
 /// <param name="PreviousSilence">For how long the peer had received nothing on the previous connection.</param>
 /// <param name="AnnouncedAddress">Where the peer says that it is; empty if it does not know.</param>
 internal sealed record PeerWelcome(TimeSpan RoundTrip, TimeSpan PongInterval, TimeSpan PreviousSilence, string AnnouncedAddress);
@@ -21,15 +21,30 @@ internal sealed record PeerConnection(PeerWelcome Welcome, MonotonicTime OpenedA
 
     public MonotonicTime TrustChangedAt { get; init; }
 
-    /// <summary>The time in which a healthy connection gets an answer.</summary>
-    public TimeSpan AnswerTime => 2 * Liveness.Interval + Welcome.PongInterval + RetransmissionTime + 2 * Welcome.RoundTrip;
+    /// <summary>The time in which a write on a healthy connection gets a Pong.</summary>
+    public TimeSpan AnswerTime => Welcome.PongInterval + RetransmissionTime + 2 * Welcome.RoundTrip;
 
     /// <summary>Each recent replacement doubles it, at most three times, so that a large frame passes a link that often stalls.</summary>
     public TimeSpan OverdueTime => AnswerTime * (1 << Math.Min(RecentReplacements, 3));
 
-    public bool IsOverdue => Liveness.Silence >= OverdueTime;
+    /// <summary>For how long a write had got no Pong, at the latest sample.</summary>
+    public TimeSpan Unanswered { get; private init; }
+
+    public bool IsOverdue => Unanswered >= OverdueTime;
+
+    /// <summary>The time of the next sample. A connection that may become overdue before the regular one gets another.</summary>
+    public MonotonicTime Deadline => Unanswered > TimeSpan.Zero && !IsOverdue
+        ? MonotonicTime.Min(Liveness.NextSample, Liveness.Latest.UnansweredSince + OverdueTime)
+        : Liveness.NextSample;
+
+    /// <summary>Messages get Pongs too, so a connection with heartbeats needs no Ping.</summary>
+    public bool NeedsPing => Liveness.IsIdle && !Liveness.HasReceived;
 
     public bool NeedsNewHandshake => Trust is not Trust.Current;
 
-    public PeerConnection Sample(Traffic traffic, MonotonicTime now) => this with { Liveness = Liveness.Sample(traffic, now) };
+    public PeerConnection Sample(Traffic traffic, MonotonicTime now) => this with
+    {
+        Liveness = Liveness.Sample(traffic, now),
+        Unanswered = traffic.IsReaderBehind || traffic.UnansweredSince > now ? TimeSpan.Zero : now - traffic.UnansweredSince,
+    };
 }

@@ -42,8 +42,8 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
     public MonotonicTime Deadline => Phase switch
     {
         Down => MonotonicTime.Never,
-        Connected link => link.Current.Liveness.NextSample,
-        Replacing link => link.Current.Liveness.NextSample,
+        Connected link => link.Current.Deadline,
+        Replacing link => link.Current.Deadline,
         Draining link => link.Until,
         _ => throw Unreachable.Case(Phase),
     };
@@ -81,13 +81,13 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
 
     private Next OnSample(PeerConnection current, MonotonicTime now) =>
         FindFatalProblem(current, now).Case is string problem ? Drop(current, problem, now)
-        : current.Liveness.IsIdle ? UpdateSearch(current, now).With(new Ping())
+        : current.NeedsPing ? UpdateSearch(current, now).With(new Ping())
         : UpdateSearch(current, now);
 
     /// <summary>Says why a connection must end even without a replacement.</summary>
     private Option<string> FindFatalProblem(PeerConnection current, MonotonicTime now)
     {
-        if (current.Liveness.Silence >= Durations.Max(Settings.UnresponsivePeerTimeout, current.AnswerTime))
+        if (current.Liveness.Silence >= Settings.UnresponsivePeerTimeout && current.Unanswered >= current.AnswerTime)
             return $"{DescribeSilence(current.Liveness.Silence)}: the node or the network is down";
         if (current.Liveness.WriteStall >= Settings.FrameTimeout) return $"A write made no progress for {Settings.FrameTimeout}";
 
@@ -112,7 +112,7 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
             _ => Become(new Connected(current)),
         };
 
-        Next Search() => Become(new Replacing(current, now + Settings.HandshakeTimeout, current.Liveness.Silence));
+        Next Search() => Become(new Replacing(current, now + Settings.HandshakeTimeout, current.Unanswered));
     }
 
     /// <summary>Chooses between the current connection and a new one.</summary>
@@ -148,7 +148,7 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
 
     private Next Open(PeerWelcome welcome, int recentReplacements, MonotonicTime now)
     {
-        var current = new PeerConnection(welcome, now, Liveness.Start(Settings.KeepAliveInterval, now), recentReplacements);
+        var current = new PeerConnection(welcome, now, Liveness.Start(Settings.PongInterval, now), recentReplacements);
         return new(this with { Phase = new Connected(current), Loss = Loss.OnOutboundOpened() }, new UseNew());
     }
 

@@ -19,6 +19,7 @@ internal sealed class Connection : IDisposable
     private readonly Action receive;
     private int writtenOfFirst;
     private long wholeReads;
+    private MonotonicTime unansweredSince = MonotonicTime.Never;
     private (IEventLoop Loop, Action OnBytes) reader;
     private bool isWithinFrame, isWaitingForBytes, hasEndedWriting;
 
@@ -57,6 +58,7 @@ internal sealed class Connection : IDisposable
         WholeReads = wholeReads,
         IsWithinFrame = isWithinFrame,
         IsWriting = writes.Count > 0,
+        UnansweredSince = unansweredSince,
     };
 
     /// <summary>Sets the reader, and calls it for the bytes that are already there. No read may be under way.</summary>
@@ -148,8 +150,15 @@ internal sealed class Connection : IDisposable
         Volatile.Write(ref isWaitingForBytes, false);
         var count = Socket.Read(Frames.GetFreeSpace());
         Frames.Advance(count);
+        if (count > 0) OnAnswered();
         if (count > 0) reader.OnBytes();
         else WaitForBytes();
+    }
+
+    /// <remarks>A write that still waits for room needs an answer of its own.</remarks>
+    private void OnAnswered()
+    {
+        lock (gate) unansweredSince = writes.Count > 0 ? Loop.Time : MonotonicTime.Never;
     }
 
     private bool Enqueue(ReadOnlyMemory<byte> frames, Action? onWritten)
@@ -160,6 +169,7 @@ internal sealed class Connection : IDisposable
             {
                 if (hasEndedWriting) return false;
                 if (onWritten is not null) BatchesSent++;
+                if (unansweredSince == MonotonicTime.Never) unansweredSince = Loop.Time;
 
                 writes.Enqueue((frames, onWritten));
                 return writes.Count == 1 && TryWriteFirst();

@@ -12,7 +12,7 @@ internal sealed class InboundPeer : IDisposable
     private readonly Connection connection;
     private readonly MessageDecoder decoder;
     private readonly PeerTable peers;
-    private readonly ReducerRunner<InboundLink, Traffic, InboundEffect> link;
+    private readonly ReducerRunner<InboundLink, InboundInput, InboundEffect> link;
     private readonly SerialDisposable readerLoop = new();
     private readonly CompositeDisposable resources;
 
@@ -23,8 +23,7 @@ internal sealed class InboundPeer : IDisposable
         StartReaderLoop();
         connection.IsReadToEnd = true;
 
-        var liveness = Liveness.Start(context.Options.KeepAliveInterval, context.Loop.Time);
-        link = new(context.Loop, new(context.LinkSettings, liveness), () => connection.Traffic, Execute);
+        link = new(context.Loop, InboundLink.Start(context.LinkSettings, context.Loop.Time), CreateTick, Execute);
         resources = [link, connection, readerLoop, connection.CloseWhenUntrusted()];
     }
 
@@ -40,11 +39,13 @@ internal sealed class InboundPeer : IDisposable
     /// <summary>Sends a Pong if one is due, and returns for how long nothing has arrived.</summary>
     public TimeSpan AnswerNow()
     {
-        link.Step(connection.Traffic);
+        link.Step(CreateTick());
         return link.State.Liveness.Silence;
     }
 
     public void Dispose() => resources.Dispose();
+
+    private InboundInput.Tick CreateTick() => new(connection.Traffic);
 
     private void Execute(InboundEffect effect)
     {
@@ -99,8 +100,15 @@ internal sealed class InboundPeer : IDisposable
         void Continue()
         {
             if (decoder.HasLeftFrames) connection.StartReading(loop, OnBytes);
-            else connection.ReadMore();
+            else ReadMore();
         }
+    }
+
+    private void ReadMore()
+    {
+        var isWithinFrame = !connection.Frames.IsEmpty;
+        connection.ReadMore();
+        if (isWithinFrame && !link.State.IsWatchingFrame) context.Loop.Schedule(() => link.Step(new InboundInput.FrameBegan()));
     }
 
     private void Publish(Seq<Input.Receive> messages)

@@ -57,12 +57,12 @@ public record TcpConnectionOptions
     public TimeSpan UnresponsivePeerTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Time between two checks that a peer still answers, and between two attempts to connect while it is unreachable. Should not
-    /// exceed <see cref="ProtocolSettings.HeartbeatInterval"/>; nodes may differ. 1 ms to one hour; default: 50 ms.
+    /// Time between two attempts to connect to an unreachable peer, and between two confirmations that a long message is arriving. Should
+    /// not exceed <see cref="ProtocolSettings.HeartbeatInterval"/>; nodes may differ. 1 ms to one hour; default: 50 ms.
     /// </summary>
     /// <remarks>
-    /// A connection is overdue after three intervals, two round trips and 250 ms without an answer. It is replaced if the peer answers
-    /// on a new connection first.
+    /// Other messages are confirmed every four intervals, and an idle connection is checked every eight. A connection is overdue if a write
+    /// is not confirmed within four intervals, two round trips and 250 ms. It is replaced if the peer answers on a new connection first.
     /// </remarks>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 

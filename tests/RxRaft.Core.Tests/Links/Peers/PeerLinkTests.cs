@@ -9,11 +9,12 @@ public sealed class PeerLinkTests
     internal static readonly LinkSettings Settings =
         new(KeepAliveInterval: Ms(50), HandshakeTimeout: Ms(2_000), FrameTimeout: Ms(3_000), UnresponsivePeerTimeout: Ms(10_000));
 
-    private static readonly PeerWelcome Welcome = new(RoundTrip: Ms(0), PongInterval: Ms(50), PreviousSilence: Ms(0), "here:1");
-    private static readonly Welcomed NewConnection = new(Welcome, Traffic.None);
+    private static readonly PeerWelcome Welcome = new(RoundTrip: Ms(0), PongInterval: Ms(200), PreviousSilence: Ms(0), "here:1");
+    private static readonly Traffic Unanswered = new() { UnansweredSince = Time(0) };
+    private static readonly Welcomed NewConnection = new(Welcome, Unanswered);
     private static readonly Dial StartDialing = new(new DialInput.Start());
 
-    private readonly ReducerRun<PeerLink, LinkInput, LinkEffect> run = new(new(S2, Settings), new Tick(Traffic.None));
+    private readonly ReducerRun<PeerLink, LinkInput, LinkEffect> run = new(new(S2, Settings), new Tick(Unanswered));
 
     public PeerLinkTests() => run.Given(NewConnection);
 
@@ -23,14 +24,28 @@ public sealed class PeerLinkTests
     [Fact]
     public void Only_an_idle_connection_gets_pings()
     {
-        Assert.Equal([(50, new Ping()), (100, new Ping())], run.WaitUntil(100));
+        Assert.Equal([(200, new Ping()), (400, new Ping())], run.WaitUntil(400));
         Assert.Empty(run.WaitUntil(1_000, () => new Tick(Lively)));
+    }
+
+    [Fact]
+    public void No_ping_follows_directly_on_a_pong()
+    {
+        Assert.Equal([(400, new Ping())], run.WaitUntil(400, () => new Tick(new() { BytesReceived = 1 })));
+    }
+
+    [Fact]
+    public void Pong_that_waits_to_be_read_is_not_overdue()
+    {
+        run.WaitUntil(9_000, () => new Tick(Unanswered with { IsReaderBehind = true }));
+
+        Assert.True(run.State.IsAnswering);
     }
 
     [Fact]
     public void Overdue_connection_stays_open_while_the_link_dials()
     {
-        Assert.Equal([(400, StartDialing)], run.WaitUntil(9_999).FindAll(step => step.Effect is not Ping));
+        Assert.Equal([(450, StartDialing)], run.WaitUntil(9_999).FindAll(step => step.Effect is not Ping));
         Assert.False(run.State.IsAnswering);
     }
 
@@ -45,22 +60,22 @@ public sealed class PeerLinkTests
     [Fact]
     public void Stalled_write_closes_the_connection_although_pongs_arrive()
     {
-        Assert.True(run.WaitUntil(9_000, () => new Tick(Lively with { IsWriting = true })) is [(3_050, Close), (_, Dial)]);
+        Assert.True(run.WaitUntil(9_000, () => new Tick(Lively with { IsWriting = true })) is [(3_200, Close), (_, Dial)]);
     }
 
     [Fact]
     public void New_connection_replaces_an_overdue_one_and_gets_twice_its_time()
     {
-        run.WaitUntil(400);
+        run.WaitUntil(450);
 
         Assert.True(run.When(NewConnection) is [Close, UseNew]);
-        Assert.Contains((1_200, StartDialing), run.WaitUntil(2_000));
+        Assert.Contains((1_350, StartDialing), run.WaitUntil(2_000, () => new Tick(new() { UnansweredSince = Time(450) })));
     }
 
     [Fact]
     public void Old_connection_that_answers_first_is_kept()
     {
-        run.WaitUntil(400);
+        run.WaitUntil(450);
 
         Assert.Equal([new DiscardNew()], run.When(new Welcomed(Welcome, Lively)));
     }
@@ -68,24 +83,24 @@ public sealed class PeerLinkTests
     [Fact]
     public void Late_pong_does_not_save_a_connection_on_which_the_peer_receives_nothing()
     {
-        run.WaitUntil(400);
+        run.WaitUntil(450);
 
-        Assert.True(run.When(new Welcomed(Welcome with { PreviousSilence = Ms(400) }, Lively)) is [Close, UseNew]);
+        Assert.True(run.When(new Welcomed(Welcome with { PreviousSilence = Ms(600) }, Lively)) is [Close, UseNew]);
     }
 
     [Fact]
     public void Search_continues_for_the_time_of_a_handshake_after_answers_have_returned()
     {
-        run.WaitUntil(400);
+        run.WaitUntil(450);
 
-        Assert.Equal([(2_400, new Dial(new DialInput.Stop()))], run.WaitUntil(9_000, () => new Tick(Lively)));
+        Assert.Equal([(2_600, new Dial(new DialInput.Stop()))], run.WaitUntil(9_000, () => new Tick(Lively)));
     }
 
     [Theory]
-    [InlineData(0, 0, 400)]
-    [InlineData(300, 0, 1_000)]
-    [InlineData(0, 1, 800)]
-    [InlineData(0, 100, 3_200)]
+    [InlineData(0, 0, 450)]
+    [InlineData(300, 0, 1_050)]
+    [InlineData(0, 1, 900)]
+    [InlineData(0, 100, 3_600)]
     public void Overdue_time_grows_with_the_round_trip_and_with_repeated_replacements(int roundTrip, int replacements, int expected)
     {
         var connection = new PeerConnection(Welcome with { RoundTrip = Ms(roundTrip) }, Time(0), new(Ms(50), Time(50)), replacements);
@@ -114,7 +129,7 @@ public sealed class PeerLinkTests
     {
         run.Given(new TrustChanged(new Trust.Lost("expired")));
 
-        Assert.Equal((2_050, new Close("expired")), run.WaitUntil(9_000, () => new Tick(Lively))[0]);
+        Assert.Equal((2_200, new Close("expired")), run.WaitUntil(9_000, () => new Tick(Lively))[0]);
     }
 
     [Theory]

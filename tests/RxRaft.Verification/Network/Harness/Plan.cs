@@ -12,7 +12,13 @@ internal sealed record Plan(
     public double Connect => 4 * RoundTrip + 10;
 
     /// <summary>See <see cref="TcpConnectionOptions.KeepAliveInterval"/>.</summary>
-    public double Overdue => 3 * KeepAlive + 4 * Latency + 250;
+    public double Pong => 4 * KeepAlive;
+
+    /// <summary>The time between two Pings on an idle link.</summary>
+    public double Ping => 2 * Pong;
+
+    /// <summary>The time from a write without a Pong to the search for a new connection.</summary>
+    public double Overdue => Pong + 4 * Latency + 250;
 
     public static Plan Draw(World world) => new(
         Latency: world.Pick(0.1, 0.5, 2, 4),

@@ -62,7 +62,7 @@ internal static class Addresses
         var hello = new Proto.Hello { MinVersion = 3, MaxVersion = 3, Cluster = World.ClusterName, From = 1, To = 2, ClusterIdentity = 5 };
         hello.Addresses.Add(["new:1", $"{a.Address}"]);
         world.Check(b.Lines[0].Frames[0].Hello.Equals(hello), "A Hello is truthful");
-        var welcome = new Proto.Welcome { Version = 3, PongIntervalMs = (uint)world.Plan.KeepAlive, Address = $"{a.Address}" };
+        var welcome = new Proto.Welcome { Version = 3, PongIntervalMs = (uint)world.Plan.Pong, Address = $"{a.Address}" };
         world.Check(inbound.Frames[0].Welcome.Equals(welcome), "A Welcome is truthful");
         world.Check(Proto.Rejection.Parser.ParseFrom(stranger.Frames[0].Message).Detail.Contains("'odd?'"), "A Rejection says why");
         world.Check(a.Transport.PeerAddresses[a.Id] == "new:1" && a.Transport.Address == $"{a.Address}", "A node knows its addresses");

@@ -35,12 +35,13 @@ internal static class BrokenLinks
         var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
         foreach (var factor in world.Pick<int[]>([1, 2, 4, 8, 8], [1, 0, 2, 1]))
         {
-            world.Run(factor == 0 ? 14_000 : world.Draw(250, 400));
+            world.Run(factor == 0 ? 14_000 : plan.Pong + world.Draw(50, 200));
             if (factor == 0) continue;
 
             var (opened, overdue) = (a.Opened, factor * plan.Overdue);
             a.SocketTo(b).IsBlackHole = true;
-            var limit = overdue + 3 * plan.KeepAlive + plan.Connect;
+            world.After(plan.Pong + plan.RoundTrip, () => a.Append(2));     // after the last Pong
+            var limit = overdue + plan.Pong + plan.RoundTrip + plan.Connect;
             world.Await(() => a.Opened > opened, overdue - 1, limit, "An overdue link is replaced; later after recent replacements");
             a.CheckDelivery(b, plan.RoundTrip);
         }
@@ -50,7 +51,7 @@ internal static class BrokenLinks
     {
         var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
         (a.PathTo(b).IsCut, b.PathTo(a).IsCut) = world.Pick((true, true), (true, false), (false, true));
-        world.Await(() => !a.Reaches(b), plan.Overdue - plan.KeepAlive, plan.Overdue + 3 * plan.KeepAlive, "A silent peer is unreachable");
+        world.Await(() => !a.Reaches(b), 250, plan.Overdue + plan.Ping + plan.Pong, "A silent peer is unreachable");
         var duration = world.Pick(1_100, 7_000) + world.Draw(0, 100);
         world.Run(duration);
         world.CheckRange(a.Attempts.Count - duration / plan.KeepAlive, 0, 4, "An unreachable peer is dialed in each interval");
@@ -60,7 +61,7 @@ internal static class BrokenLinks
         world.Await(() => a.Reaches(b) && b.Reaches(a), plan.KeepAlive + plan.Connect, "A link recovers within one interval");
         world.Run(plan.KeepAlive + plan.Connect);
         world.Check(a.SocketCount == 2, "Attempts that have lost are closed");
-        a.CheckDelivery(b, plan.Overdue + 3 * plan.KeepAlive);
+        a.CheckDelivery(b, plan.Overdue);
         world.Check(a.Refusals.Count == 0 && a.CountEvents<TransportEvent.ConnectFailed>() <= 1, "A cut is one failure, and no refusal");
     }
 
@@ -72,7 +73,7 @@ internal static class BrokenLinks
         a.Transport.AddPeer(b.Id, relay.Address);
         world.Run(world.Draw(400, 500));
         relay.HoldAll();
-        var slack = 2 * plan.KeepAlive;
+        var slack = plan.Ping;
         world.Await(() => a.Closed == 1, plan.Unresponsive - slack, plan.Unresponsive + slack, "UnresponsivePeerTimeout ends a link");
         relay.HoldExisting();
         world.Await(() => a.Reaches(b), plan.KeepAlive + 2 * plan.Connect, "A link recovers within one interval");

@@ -43,7 +43,7 @@ internal static class Certificates
         var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
         a.Process.Tls!.Renew(_ => false);
         world.Await(() => a.CountRejected(Cause.TlsFailed) == 1, 1, "An untrusted peer is no longer heard");
-        world.Await(() => a.Closed == 1, plan.HandshakeTimeout - 1, plan.HandshakeTimeout + plan.KeepAlive + 1, "An untrusted link ends");
+        world.Await(() => a.Closed == 1, plan.HandshakeTimeout - 1, plan.HandshakeTimeout + plan.Pong + 1, "An untrusted link ends");
         world.Run(2_000, 100, () => b.Append(1));
         world.Check(a.Received.Count == 0 && a.Opened == 1, "An untrusted peer gets no connection");
         world.Check(Math.Max(a.Attempts.Count, b.Attempts.Count) < 24, "Attempts back off");

@@ -79,7 +79,7 @@ internal static class ChangingPeers
         world.Check(a.Attempts[^1].Target.Equals(moved.Address), "The address that has worked comes first");
         world.Run(plan.MaxDelay + 100);
         a.PathTo(moved).IsCut = true;
-        world.Run(1_000);       // the connection is overdue, so silence after its end is no refusal
+        world.Run(plan.Pong + plan.Ping + plan.Overdue);        // the connection is overdue, so silence after its end is no refusal
         moved.Stop();
         world.Run(500);
         world.Check(a.Refusals.Count == 0, "Only an address at which the peer has listened shows its end");

@@ -11,11 +11,13 @@ internal static class HealthyLinks
 
     private static void IdleAndBusy(World world)
     {
+        world.Sockets.PartialProbability = 0;       // half a Ping would make the Pongs frequent
         var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
         world.Run(world.Pick(1_000, plan.Unresponsive + 1_500));
-        var (intervals, pings) = (world.Now / plan.KeepAlive, world.Tap.CountFrames(a, Proto.Kind.Ping));
-        world.CheckRange(pings, intervals - 2, intervals + 2, "An idle link has a Ping in each interval");
-        world.CheckRange(world.Tap.CountFrames(b, Proto.Kind.Pong), intervals - 2, intervals + 2, "A Pong comes in each interval");
+        var (intervals, pings) = (world.Now / plan.Ping, world.Tap.CountFrames(a, Proto.Kind.Ping));
+        world.CheckRange(pings, intervals - 2, intervals + 2, "An idle link has a Ping in every second interval");
+        world.CheckRange(world.Tap.CountFrames(b, Proto.Kind.Pong), intervals - 2, intervals + 2, "Each Ping gets a Pong");
+        world.Sockets.PartialProbability = plan.PartialProbability;
         world.Run(600, 15, () => a.CheckDelivery(b, plan.RoundTrip));
         world.Check(world.Tap.CountFrames(a, Proto.Kind.Ping) <= pings + 1, "A busy link needs no Ping");
         world.Check(a.BusyHints + b.BusyHints == 0, "Short frames do not make a link busy");
@@ -41,11 +43,12 @@ internal static class HealthyLinks
 
         // The search for a replacement fails, and must end when the old connection answers again.
         a.Process.IsExhausted = true;
-        b.Pause(1_000);
-        world.Run(1_000 + 3 * world.Plan.KeepAlive);
+        b.Pause(2_000);
+        world.Run(2_000 + 2 * world.Plan.Pong);
         world.Check(a.Reaches(b), "A peer that answers again is reachable");
         world.Run(world.Plan.HandshakeTimeout + 500);
-        world.CheckRange(world.Now - a.Attempts[^1].Time, 400, 1_100, "The search goes on for HandshakeTimeout, and then ends");
+        world.CheckRange(
+            world.Now - a.Attempts[^1].Time, 400, 1_100 + 2 * world.Plan.Pong, "The search goes on for HandshakeTimeout, and then ends");
         CheckIntact(a, b);
         a.Stop();
         b.Stop();
@@ -91,7 +94,7 @@ internal static class HealthyLinks
     {
         world.Options = world.Options with { HandshakeTimeout = TimeSpan.FromSeconds(5) };
         var a = new Peer(world, 1, [2]);
-        world.Options = world.Options with { KeepAliveInterval = TimeSpan.FromMilliseconds(world.Pick(50, 50, 900, 8_000)) };
+        world.Options = world.Options with { KeepAliveInterval = TimeSpan.FromMilliseconds(world.Pick(50, 50, 225, 2_000)) };
         var b = new Peer(world, 2, [1]);
         a.PathTo(b).Latency = b.PathTo(a).Latency = TimeSpan.FromMilliseconds(world.Pick(1, 400));
         world.Await(() => a.Reaches(b) && b.Reaches(a), 1_700, "Peers connect in two round trips");

@@ -28,7 +28,9 @@ internal static class Replacements
 
         world.Run(300);
         a.SocketTo(b).IsBlackHole = true;
-        world.Await(() => !a.Reaches(b), world.Plan.Overdue + 4 * latency + 3 * world.Plan.KeepAlive, "A renewal is no replacement");
+        world.Run(world.Plan.Pong + 2 * latency);
+        a.Append(2);
+        world.Await(() => !a.Reaches(b), world.Plan.Overdue + 4 * latency, "A renewal is no replacement");
         world.Run(400);
         BeginDrain(a, b);
         a.Stop();
@@ -47,7 +49,7 @@ internal static class Replacements
             // A Ping or a message is stuck when the drain begins.
             world.Sockets.BufferBytes = 5;
             if (bytes > 0) a.Forward(2, bytes);
-            world.Run(3 * plan.KeepAlive);
+            world.Run(bytes > 0 ? plan.KeepAlive : Math.Min(plan.Ping, 500));
             world.Sockets.BufferBytes = plan.BufferBytes;
             var opened = a.Opened;
             BeginDrain(a, b);
@@ -70,15 +72,15 @@ internal static class Replacements
         world.Run(205);
         (b.IsMute, b.Welcome) = (true, null);
 
-        // The sample at 220 ms sees the last Pong. Two intervals, two round trips, 70 ms and 250 ms are 416 ms.
-        world.Await(() => !a.Transport.IsReachable(new(2)), 434, 436, "A Pong is overdue at the documented time");
-        world.Await(() => a.Closed == 1, 579, 581, "UnresponsivePeerTimeout ends a link");
+        // The Ping at 240 ms gets no Pong. Two round trips, 70 ms and 250 ms are 376 ms. The silence counts from the sample at 160 ms.
+        world.Await(() => !a.Transport.IsReachable(new(2)), 410, 412, "A Pong is overdue at the documented time");
+        world.Await(() => a.Closed == 1, 583, 585, "UnresponsivePeerTimeout ends a link");
         world.Check(b.Lines.All(line => line.Frames[0].Hello.IsTentative == (line != b.Lines[0])), "Only a first Hello is not tentative");
 
         b.Welcome = new() { Version = 3, PongIntervalMs = 1_500 };
         world.Await(() => a.Opened == 2, 200, "A link recovers");
         b.Welcome = null;
-        world.Await(() => a.Closed == 2, 1_840, 1_881, "A peer with rare Pongs has more time");
+        world.Await(() => a.Closed == 2, 1_806, 1_887, "A peer with rare Pongs has more time");
 
         b.Welcome = new() { Version = 3, PongIntervalMs = 1_500 };
         world.Await(() => a.Opened == 3, world.Plan.MaxDelay + 100, "A link recovers");
@@ -88,7 +90,7 @@ internal static class Replacements
         b.Welcome = new() { Version = 3 };
         a.SetCut(b, false);
         world.Await(() => a.Opened == 4, world.Plan.MaxDelay + 100, "A link recovers");
-        world.Await(() => a.Opened == 5, 390, 450, "An overdue link is replaced, whatever the peer has seen");
+        world.Await(() => a.Opened == 5, 360, 420, "An overdue link is replaced, whatever the peer has seen");
         world.Sockets.Listeners[b.Address].Dispose();
         world.Run(900);
         world.Check(a.Refusals.Count == 0, "A peer whose connection is open has not ended");
@@ -108,14 +110,14 @@ internal static class Replacements
         line = Line.Greet(other, a);
         world.Run(50);
         (line.IsReading, world.Sockets.BufferBytes) = (false, 24);
-        world.Run(12 * plan.KeepAlive, plan.KeepAlive, () => line.Send(Proto.Kind.Ping));
+        world.Run(12 * plan.Pong, plan.Pong, () => line.Send(Proto.Kind.Ping));
         line.Frames.Clear();
         line.IsReading = true;
         world.Run(100);
         world.CheckRange(line.Frames.Count, 1, 5, "Pongs do not pile up");
 
         other.SetCut(a, true);
-        world.Await(() => a.CountEvents<TransportEvent.Disconnected>() == 1, 0.7 * plan.Unresponsive, plan.Unresponsive, "TCP probes");
+        world.Await(() => a.CountEvents<TransportEvent.Disconnected>() == 1, 0.5 * plan.Unresponsive, plan.Unresponsive, "TCP probes");
         world.Check(a.Refusals.Count == 0, "A peer that was never reached is not lost");
 
         a.Transport.RemovePeer(new(2));
@@ -183,8 +185,8 @@ internal static class Replacements
         (b.Welcome, var current) = (null, b.Lines[0]);
         foreach (var (factor, isReplaced) in new[] { (0.99, false), (1.01, true), (1.99, false), (2.02, true) })
         {
-            var (count, silence) = (b.Lines.Count, factor * (world.Plan.Overdue - world.Plan.KeepAlive));
-            world.Await(() => b.Lines.Count > count, 1_500, "An overdue link is dialed again");
+            var (count, silence) = (b.Lines.Count, factor * (world.Plan.Overdue - world.Plan.Pong));
+            world.Await(() => b.Lines.Count > count, 2_000, "An overdue link is dialed again");
             current.Send(Proto.Kind.Pong);
             world.Run(0.1);
             b.Lines[^1].SendFirst(Proto.Kind.Welcome, new Proto.Welcome { Version = 3, PreviousSilenceMs = (uint)silence });

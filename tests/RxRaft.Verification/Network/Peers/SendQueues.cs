@@ -77,7 +77,7 @@ internal static class SendQueues
         world.Run(plan.FrameTimeout - 200, 100, () => lines[0].Send(Proto.Kind.Pong));
         lines[0].Send(Proto.Kind.Pong);
         world.After(200, () => lines[0].Send(Proto.Kind.Pong));
-        world.Await(() => a.Closed == 1, 199, 200 + 2 * plan.KeepAlive, "FrameTimeout ends a write without progress");
+        world.Await(() => a.Closed == 1, 199, 200 + 3 * plan.Pong, "FrameTimeout ends a write without progress");
         world.Run(100);
         world.Check(a.Transport.Counters is { MessagesDropped: 2, FramesSent: 0 }, "The messages of a lost connection are dropped");
     }

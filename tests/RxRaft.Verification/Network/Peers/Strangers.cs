@@ -84,7 +84,7 @@ internal static class Strangers
     {
         var (a, other, plan) = (new Peer(world, 1, [2]), new Host(world, 2), world.Plan);
         var (first, welcome) = Offer();
-        world.Check(welcome.PreviousSilenceMs == uint.MaxValue && welcome.PongIntervalMs == plan.KeepAlive, "A Welcome is truthful");
+        world.Check(welcome.PreviousSilenceMs == uint.MaxValue && welcome.PongIntervalMs == plan.Pong, "A Welcome is truthful");
         first.Send(Proto.Kind.Ping);
         var start = world.Now;
         for (var i = 0; i < 8; i++)
@@ -92,7 +92,7 @@ internal static class Strangers
             world.Run(world.Draw(20, 150));
             (var unused, welcome) = Offer();
             var silence = world.Now - start;
-            world.CheckRange(welcome.PreviousSilenceMs, silence - 2 * plan.KeepAlive - 20, silence + plan.KeepAlive, "Silence is measured");
+            world.CheckRange(welcome.PreviousSilenceMs, silence - 2 * plan.Pong - 20, silence + plan.Pong, "Silence is measured");
             unused.Socket.Dispose();
         }
 
