@@ -9,7 +9,7 @@ internal abstract class ObserverScheduler
     /// <summary>A coarse clock in milliseconds, which tells whether an observer is slow.</summary>
     public virtual long TickCount => Environment.TickCount64;
 
-    /// <summary>Runs an action as soon as possible. It waits neither for the thread pool nor for another action.</summary>
+    /// <summary>Runs an action as soon as possible. It needs no thread pool, and waits only briefly for actions that block.</summary>
     /// <param name="action">Must not throw.</param>
     public abstract void Run(Action action);
 

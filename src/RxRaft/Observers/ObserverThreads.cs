@@ -8,12 +8,19 @@ namespace RxRaft;
 /// <remarks>
 /// Code after <c>await observable</c> runs within an observer, and may block for ever. So before a thread runs an action, it makes sure
 /// that another thread is on its way to the remaining ones. The thread pool cannot do this: it adds threads slowly, and a blocked
-/// pool is a common cause of a lost lease. Only while the process has no thread to spare do actions wait for each other.
+/// pool is a common cause of a lost lease. Quick actions share a few threads, however many subscribers there are. If those threads are
+/// all slow or blocked, their number doubles after each pause, as long as the process has threads to spare.
 /// </remarks>
 internal sealed class ObserverThreads : ObserverScheduler
 {
     /// <summary>So many threads may come out of the reserve of the node.</summary>
     private const int ReservedThreads = 4;
+
+    /// <summary>Threads that start fewer actions than this in a pause are slow or blocked.</summary>
+    private const int MinActionsPerPause = 5;
+
+    /// <summary>More threads would not finish quick actions sooner.</summary>
+    private static readonly int ThreadsForQuickActions = Math.Max(ReservedThreads, Environment.ProcessorCount);
 
     /// <summary>Waking a thread takes 10 to 50 µs, so two wake-ups in this time take at most 2 % of a core.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
@@ -29,6 +36,8 @@ internal sealed class ObserverThreads : ObserverScheduler
     private readonly ThreadStarter starter;
     private readonly Func<bool> hasRoom;
     private int threadCount;
+    private int maxBusyThreads = ThreadsForQuickActions;
+    private long actionsInPause;
     private bool isThreadOnItsWay;
     private bool isTimerSet;
 
@@ -54,6 +63,8 @@ internal sealed class ObserverThreads : ObserverScheduler
 
     private string ThreadName { get; init; } = "raft observers";
 
+    private int BusyThreads => threadCount - idleThreads.Count;
+
     public override bool IsConcurrent => true;
 
     public override void Run(Action action)
@@ -66,7 +77,7 @@ internal sealed class ObserverThreads : ObserverScheduler
     }
 
     /// <inheritdoc/>
-    /// <remarks>One thread runs these actions. If it does not finish them within the next pause, one more thread joins it.</remarks>
+    /// <remarks>One thread runs these actions. If it does not finish them within the next pause, the others become urgent.</remarks>
     public override void RunAfterPause(Action action)
     {
         lock (gate)
@@ -81,6 +92,7 @@ internal sealed class ObserverThreads : ObserverScheduler
         if (isTimerSet) return;
 
         isTimerSet = true;
+        actionsInPause = 0;
         timer.Schedule(Pause, EndPause);
     }
 
@@ -89,8 +101,11 @@ internal sealed class ObserverThreads : ObserverScheduler
         lock (gate)
         {
             isTimerSet = false;
+            while (paused.TryDequeue(out var late)) urgent.Enqueue(late);       // or a steady flow of urgent actions would starve them
             while (pausing.TryDequeue(out var action)) paused.Enqueue(action);
             if (paused.Count == 0 && urgent.Count == 0) return;
+
+            if (BusyThreads >= maxBusyThreads && actionsInPause < MinActionsPerPause * BusyThreads) maxBusyThreads = 2 * BusyThreads;
 
             SetTimer();
             CallThread();
@@ -101,18 +116,17 @@ internal sealed class ObserverThreads : ObserverScheduler
     {
         if (isThreadOnItsWay) return;
 
-        if (idleThreads is [.., var signal])
-        {
-            idleThreads.RemoveAt(idleThreads.Count - 1);
-            signal.Set();
-        }
-        else if (!TryStartThread())
-        {
-            SetTimer();
-            return;
-        }
+        isThreadOnItsWay = BusyThreads < maxBusyThreads && (TryWakeThread() || TryStartThread());
+        if (!isThreadOnItsWay) SetTimer();
+    }
 
-        isThreadOnItsWay = true;
+    private bool TryWakeThread()
+    {
+        if (idleThreads is not [.., var signal]) return false;
+
+        idleThreads.RemoveAt(idleThreads.Count - 1);
+        signal.Set();
+        return true;
     }
 
     private bool TryStartThread()
@@ -142,10 +156,17 @@ internal sealed class ObserverThreads : ObserverScheduler
         lock (gate)
         {
             if (hasArrived) isThreadOnItsWay = false;
-            if (!urgent.TryDequeue(out var action) && !paused.TryDequeue(out action)) idleThreads.Add(signal);
+            if (urgent.TryDequeue(out var action) || paused.TryDequeue(out action)) actionsInPause++;
+            else BecomeIdle(signal);
             if (urgent.Count > 0) CallThread();
             return action;
         }
+    }
+
+    private void BecomeIdle(AutoResetEvent signal)
+    {
+        idleThreads.Add(signal);
+        maxBusyThreads = Math.Min(maxBusyThreads, BusyThreads + ThreadsForQuickActions);
     }
 
     /// <returns>False if the thread is no longer needed.</returns>

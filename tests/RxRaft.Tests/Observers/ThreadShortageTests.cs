@@ -33,7 +33,8 @@ public sealed class ThreadShortageTests
     {
         var (threads, refused) = (new List<Thread>(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         var (remaining, done) = (50, new TaskCompletionSource());
-        var observers = new ObserverThreads(new HistoricalScheduler(), new(Start, () => 0), Refuse);
+        using var timer = new EventLoop("timer");
+        var observers = new ObserverThreads(timer, new(Start, () => 0), Refuse);
 
         for (var i = 0; i < 50; i++) observers.Run(BlockUntilRefusal);
 
@@ -55,6 +56,58 @@ public sealed class ThreadShortageTests
         {
             refused.TrySetResult();
             return false;
+        }
+    }
+
+    [Fact]
+    public void Burst_of_observers_gets_more_threads_only_while_all_are_blocked()
+    {
+        var (timer, first, threads) = (new HistoricalScheduler(), Math.Max(4, Environment.ProcessorCount), 0);
+        var (started, released) = (new SemaphoreSlim(0), new TaskCompletionSource());
+        var observers = new ObserverThreads(timer, new(Start, () => 0), hasRoom: () => true);
+
+        for (var i = 0; i < 10 * first; i++) observers.Run(Block);
+        AssertThreads(added: first, total: first);
+
+        timer.AdvanceBy(TimeSpan.FromMilliseconds(5));
+        AssertThreads(added: first, total: 2 * first);
+        released.SetResult();
+
+        void Block()
+        {
+            started.Release();
+            released.Task.Wait(MaxWait);
+        }
+
+        void Start(Thread thread)
+        {
+            threads++;
+            thread.Start();
+        }
+
+        // A thread calls the next one before it runs its action.
+        void AssertThreads(int added, int total)
+        {
+            for (var i = 0; i < added; i++) Assert.True(started.Wait(MaxWait));
+            Assert.Equal(total, threads);
+        }
+    }
+
+    [Fact]
+    public async Task Steady_urgent_work_does_not_starve_paused_observers()
+    {
+        using var timer = new EventLoop("timer");
+        var (observers, hasRun) = (new ObserverThreads(timer, ThreadStarter.Instance, hasRoom: () => false), new TaskCompletionSource());
+        var outcome = hasRun.Task.WaitAsync(MaxWait);
+        for (var i = 0; i < 20; i++) RunAgain();
+
+        observers.RunAfterPause(hasRun.SetResult);
+
+        await outcome;
+
+        void RunAgain()
+        {
+            if (!outcome.IsCompleted) observers.Run(RunAgain);
         }
     }
 
