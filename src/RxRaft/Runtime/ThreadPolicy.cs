@@ -9,12 +9,12 @@ namespace RxRaft;
 /// <summary>Decides which thread runs each piece of a node's work, and what happens if that work takes long.</summary>
 /// <remarks>
 /// Waking a thread takes longer than a step. So work runs on a thread that is awake anyway, until it stalls that thread: until
-/// <see cref="CheckForStalls"/> finds it there twice, after 5 to 10 ms. A <i>reader</i> is a thread that reads a connection.
+/// <see cref="CheckForStalls"/> finds it there twice, after 5 to 30 ms. A <i>reader</i> is a thread that reads a connection.
 /// <code>
 /// work                           runs on                                   if it takes long
 /// a step                         the thread that brings the input          after 200 µs the node's thread continues
 /// requests of a single client    the client's thread, as a step
-/// requests of many clients       the continuation thread, as one step      after 5 ms the node's thread takes them
+/// requests of many clients       the continuation thread, as one step      the next check takes them
 /// the state machine              the reader that caused the work,          a new thread reads the connection,
 ///                                otherwise the state machine's thread      and no reader is borrowed for 100 ms
 /// clients after await            the continuation thread                   the other clients move to the thread pool
@@ -23,12 +23,15 @@ namespace RxRaft;
 /// callbacks of its token         a new thread
 /// observers                      the observer threads of the process       another thread runs the other observers
 /// </code>
-/// The benchmark page shows what each of these rules gains.
+/// The benchmark <c>ablation</c> measures what each of these rules gains.
 /// </remarks>
 internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDisposable
 {
     /// <summary>No reader is borrowed for this many checks after one has stalled.</summary>
     private const int ReaderPauseChecks = 20;
+
+    /// <summary>So many checks follow a stall of the clients, because code that blocks tends to do so again.</summary>
+    private const int QuickChecks = 20;
 
     private static readonly TimeSpan StepTimeSlice = TimeSpan.FromMicroseconds(200);
     private static readonly TimeSpan ReaderTimeSlice = TimeSpan.FromMilliseconds(1);
@@ -44,6 +47,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     private ReaderThread? borrowedReader;
     private volatile int remainingReaderPause;
+    private int remainingQuickChecks;
     private volatile bool isStopped;
     private bool isFlushInPool;
     private int poolHelpers;        // work items that wait in the thread pool, each to run one continuation
@@ -55,7 +59,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     public ThreadPolicy(NodeId id, RequestQueue requests, IScheduler? stepScheduler = null, IScheduler? watchScheduler = null)
     {
         (this.requests, flushRequests) = (requests, requests.Flush);
-        (nodeThread, snapshotThread) = (new($"raft {id}"), new($"raft {id} snapshots"));
+        nodeThread = new($"raft {id}", BootTimeTimer.TryCreate());      // other threads can set that timer without waking this one
+        snapshotThread = new($"raft {id} snapshots");
         timerThread = new($"raft {id} timers", BootTimeTimer.TryCreate());
         stateMachineThread = new($"raft {id} state machine", RunOnStateMachineThread);
         continuationThread = new($"raft {id} continuations", RunOnContinuationThread);
@@ -220,11 +225,18 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
         if (remainingReaderPause > 0) remainingReaderPause--;
         if (readerStall.Check(hasWork: isReaderBorrowed)) ReplaceStalledReader();
-        if (continuationStall.Check(hasWork: areClientsWaiting)) continuationThread.Wake();     // ends the stall if it was only late
+        if (remainingQuickChecks > 0) remainingQuickChecks--;
+        if (continuationStall.Check(hasWork: areClientsWaiting)) OnContinuationsStalled();
 
         WakeThreads();
         if (!requests.IsEmpty) FlushRequests();
-        return isReaderBorrowed || areClientsWaiting || remainingReaderPause > 0;
+        return isReaderBorrowed || areClientsWaiting || remainingReaderPause > 0 || remainingQuickChecks > 0;
+    }
+
+    private void OnContinuationsStalled()
+    {
+        remainingQuickChecks = QuickChecks;
+        continuationThread.Wake();      // ends the stall if it was only late
     }
 
     private void ReplaceStalledReader()

@@ -14,8 +14,8 @@ internal sealed class StateMachineMonitor(
 {
     private const int IdleAfter = 2 * StateMachineSample.Second;
 
-    /// <summary>The intervals between two samples of an idle state machine. Saves a third of an idle node's cost.</summary>
-    private const int IdleIntervals = 4;
+    /// <summary>The intervals between two samples of an idle state machine. Each sample wakes a thread.</summary>
+    private const int IdleIntervals = 8;
 
     /// <summary>The time between samples. It divides no usual heartbeat interval, because followers get work with heartbeats.</summary>
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(61);

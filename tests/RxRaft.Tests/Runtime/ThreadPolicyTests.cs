@@ -247,6 +247,21 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Checks_become_frequent_only_when_one_finds_work()
+    {
+        using var slow = new BlockingWork();
+        var reader = ApplyOnReader(slow.Run);
+        slow.WaitUntilStarted();
+        var firstDelay = checks.Delay;
+
+        checks.Run(1);
+
+        Assert.Equal((25, 5), (firstDelay.TotalMilliseconds, checks.Delay.TotalMilliseconds));
+        slow.Release();
+        await reader;
+    }
+
+    [Fact]
     public async Task Idle_node_schedules_no_checks()
     {
         await ApplyOnReader(() => { });
@@ -382,11 +397,13 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     {
         private Action? next;
 
+        public TimeSpan Delay { get; private set; }
+
         public bool IsScheduled => Volatile.Read(ref next) is not null;
 
         public override IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
         {
-            Assert.Equal(TimeSpan.FromMilliseconds(5), dueTime);
+            Delay = dueTime;
             Volatile.Write(ref next, () => action(this, state));
             return System.Reactive.Disposables.Disposable.Empty;
         }

@@ -59,14 +59,14 @@ public sealed class StateMachineMonitorTests
     }
 
     [Fact]
-    public void Idle_state_machine_is_sampled_about_four_times_per_second()
+    public void Idle_state_machine_is_sampled_about_twice_per_second()
     {
         var scheduler = new CountingScheduler();
         using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler).Subscribe();
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(100));
 
-        Assert.InRange(scheduler.Count, 400, 450);
+        Assert.InRange(scheduler.Count, 200, 250);
     }
 
     private void Start(IScheduler background)
