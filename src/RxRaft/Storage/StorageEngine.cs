@@ -148,6 +148,7 @@ internal sealed class StorageEngine : IDisposable
     public void PollDiskSpace() => runInBackground(() =>
     {
         obsoleteFiles.Retry();
+        segmentAllocator.TrimSpares(obsoleteFiles);
         SpaceMonitor.Poll();
     });
 

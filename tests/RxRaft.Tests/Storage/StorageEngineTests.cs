@@ -145,6 +145,7 @@ public class StorageEngineTests
     {
         var scenario = StorageScenario.Generate(seed, operations: 60);
         files.PendingDeletions = new Queue<string>();
+        files.Capacity = 100 << 20;         // a large disk would keep more files for reuse
         var driver       = new StorageEngineDriver(files);
         var deletedCount = 0;
         foreach (var operation in scenario.Operations)

@@ -56,6 +56,9 @@ internal sealed class SimulatedFileSystem : IFileSystem
     /// <summary>The size of the disk in bytes. A write that needs more fails with ENOSPC.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 
+    /// <summary>The number of calls of <see cref="IFile.DropCache"/>.</summary>
+    public int CacheDrops { get; private set; }
+
     public long GetFreeBytes() => Math.Max(0, Capacity - files.Values.Sum(file => (long)file.Content.Length));
 
     public string GetPath(string name) => $"/disk/{name}";
@@ -262,6 +265,8 @@ internal sealed class SimulatedFileSystem : IFileSystem
 
             file.Sync();
         }
+
+        public void DropCache() => fileSystem.CacheDrops++;
 
         public void Dispose() { }
     }

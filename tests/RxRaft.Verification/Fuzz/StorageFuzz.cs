@@ -51,7 +51,8 @@ internal static class StorageFuzz
         var isValid = true;
         try
         {
-            new SegmentReader(Header, File, mayBeTorn).Read(bytes, sequence: 0, (record, offset) =>
+            using var segment = OpenWithValidHeader(bytes);
+            new SegmentReader(segment, mayBeTorn).Read(sequence: 0, (record, offset) =>
             {
                 var error = record is LogRecord.Checkpoint checkpoint
                     ? builder.BeginSegment(1, checkpoint.Summary)
@@ -71,6 +72,16 @@ internal static class StorageFuzz
         return allocated < 200L * SegmentBytes + 1_000_000
             ? isValid
             : throw new InvalidOperationException($"{allocated} bytes of memory were allocated for {bytes.Length} bytes of input");
+    }
+
+    /// <summary>The checksum of the header would reject most cases before their frames are read.</summary>
+    private static SegmentFile OpenWithValidHeader(byte[] bytes)
+    {
+        var content = new StorageByteWriter();
+        (Header with { Size = Math.Max(bytes.Length, SegmentHeader.SectorSize) }).Write(content);
+        content.PadToMultiple(SegmentHeader.SectorSize);
+        content.WriteBytes(bytes.AsSpan(Math.Min(bytes.Length, SegmentHeader.SectorSize)));
+        return new(new MemoryFile(content.Written.ToArray()), File, directory: "", checkHeader: _ => { });
     }
 
     /// <summary>Creates a valid segment from the log changes of a scenario.</summary>
@@ -158,4 +169,21 @@ internal static class StorageFuzz
     private sealed record Sample(byte[] Bytes, List<SampleFrame> Frames);
 
     private sealed record SampleFrame(int Offset, byte[] Body, int RecordCount);
+
+    private sealed class MemoryFile(byte[] content) : IFile
+    {
+        public long Length => content.Length;
+
+        public int Read(Span<byte> destination, long offset)
+        {
+            content.AsSpan((int)offset, destination.Length).CopyTo(destination);
+            return destination.Length;
+        }
+
+        public void Write(ReadOnlySpan<byte> bytes, long offset) => throw new NotSupportedException();
+
+        public void Sync() => throw new NotSupportedException();
+
+        public void Dispose() { }
+    }
 }

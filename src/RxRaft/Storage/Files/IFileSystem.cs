@@ -72,6 +72,6 @@ internal interface IFile : IDisposable
     /// <summary>Makes all written bytes durable.</summary>
     void Sync();
 
-    /// <summary>Asks the operating system to read the first bytes of the file from the disk again, not from its cache.</summary>
-    void DropCache(long length) { }
+    /// <summary>Removes the durable pages of the file from the cache of the system, if it can. Reads then reach the disk.</summary>
+    void DropCache() { }
 }

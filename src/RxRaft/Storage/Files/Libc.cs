@@ -97,11 +97,11 @@ internal static class Libc
     /// <summary>Changes the owner of a file. A failure is ignored, because some file systems have one fixed owner.</summary>
     public static void TrySetOwner(SafeFileHandle file, (uint User, uint Group) owner) => _ = Fchown(file, owner.User, owner.Group);
 
-    /// <summary>Removes the beginning of a file from the page cache, on 64-bit Linux. Pages that are not durable yet stay.</summary>
-    public static void TryDropCache(SafeFileHandle file, long length)
+    /// <summary>Removes a file from the page cache, on 64-bit Linux. Pages that are not durable yet stay.</summary>
+    public static void TryDropCache(SafeFileHandle file)
     {
         const int DontNeed = 4;                                             // POSIX_FADV_DONTNEED
-        if (IsLinux && Environment.Is64BitProcess && length > 0) _ = Fadvise(file, offset: 0, length, DontNeed);
+        if (IsLinux && Environment.Is64BitProcess) _ = Fadvise(file, offset: 0, length: 0, DontNeed);     // 0 means all
     }
 
     private static SafeFileHandle OpenDirectory(string path)

@@ -185,7 +185,7 @@ internal sealed class RealFileSystem : IFileSystem
             else RandomAccess.FlushToDisk(handle);
         }
 
-        public void DropCache(long length) => Libc.TryDropCache(handle, length);
+        public void DropCache() => Libc.TryDropCache(handle);
 
         public void Dispose() => handle.Dispose();
     }

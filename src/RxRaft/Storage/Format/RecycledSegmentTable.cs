@@ -37,24 +37,16 @@ internal static class RecycledSegmentTable
         }
     }
 
-    /// <summary>Replaces each sector that still has its old content with zeros. Does nothing if the segment was not recycled.</summary>
-    /// <param name="content">The whole segment file.</param>
-    /// <param name="header">The header of the segment.</param>
-    /// <param name="path">The path of the file, for messages.</param>
-    /// <exception cref="StorageCorruptionException">The table is damaged.</exception>
-    public static void ClearUnwrittenSectors(Span<byte> content, SegmentHeader header, string path)
+    /// <summary>Replaces each sector that still has its old content with zeros.</summary>
+    /// <param name="sectors">Whole sectors, after the table.</param>
+    /// <param name="start">Their offset in the file.</param>
+    /// <param name="table">That of the file.</param>
+    public static void ClearUnwrittenSectors(Span<byte> sectors, long start, ReadOnlySpan<byte> table)
     {
-        if (header.RecycledTableChecksum.Case is not uint checksum) return;
-
-        var table = content[SegmentHeader.SectorSize..(int)header.FirstFrameOffset];
-        if (Checksum.Compute(table) is var found && found != checksum)
-            throw new StorageCorruptionException(
-                path, SegmentHeader.SectorSize, Checksum.DescribeMismatch("the table of old fingerprints", found, checksum));
-
-        for (var offset = (int)header.FirstFrameOffset; offset < content.Length; offset += SegmentHeader.SectorSize)
+        for (var offset = 0; offset < sectors.Length; offset += SegmentHeader.SectorSize)
         {
-            var oldFingerprint = BinaryPrimitives.ReadUInt64LittleEndian(table[GetEntryOffset(offset)..]);
-            if (ComputeFingerprint(content[offset..]) == oldFingerprint) content.Slice(offset, SegmentHeader.SectorSize).Clear();
+            var oldFingerprint = BinaryPrimitives.ReadUInt64LittleEndian(table[GetEntryOffset(start + offset)..]);
+            if (ComputeFingerprint(sectors[offset..]) == oldFingerprint) sectors.Slice(offset, SegmentHeader.SectorSize).Clear();
         }
     }
 

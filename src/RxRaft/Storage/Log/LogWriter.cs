@@ -6,6 +6,8 @@ namespace RxRaft.Storage;
 internal sealed class LogWriter
 {
     private const int MaxChangeBytes = 1 << 30;
+    private const int PageSize = 4096;
+    private const int MaxSmallWriteBytes = 8 * PageSize;
 
     private readonly SegmentAllocator segmentAllocator;
     private readonly int maxBatchBytes;
@@ -18,6 +20,7 @@ internal sealed class LogWriter
     private LogSegments segments;
     private LogSummary durableSummary;
     private LogSummary summary;             // with the changes in the frame buffer
+    private ulong segmentWithSmallWrites;
     private long endOffset;
     private ulong nextSequence;
     private int recordCount;                // changes in the frame buffer
@@ -83,8 +86,8 @@ internal sealed class LogWriter
         LogFrame.Seal(frameBuffer.Written, activeSegment.Header, endOffset, nextSequence, recordCountWithCheckpoint);
         var frameEnd = endOffset + frameBuffer.Length;
 
-        // Zeros to the end of the sector: the old content of a recycled file would look like damage there.
-        frameBuffer.Reserve((int)(SegmentHeader.RoundUpToSector(frameEnd) - frameEnd)).Clear();
+        frameBuffer.Reserve((int)(GetPaddedEnd(frameEnd) - frameEnd)).Clear();
+        if (frameBuffer.Length <= MaxSmallWriteBytes) PrepareSmallWrites();
         activeSegment.File.Write(frameBuffer.Written, endOffset);
         activeSegment.File.Sync();
         (endOffset, nextSequence, durableSummary, recordCount) = (frameEnd, nextSequence + 1, summary, 0);
@@ -114,6 +117,27 @@ internal sealed class LogWriter
     /// <summary>The length of the frame with the record that is to be added, in bytes.</summary>
     private long FrameLengthWithRecord =>
         ((long)frameBuffer.Length + recordBuffer.Length + LogFrame.BlockSize - 1) / LogFrame.BlockSize * LogFrame.BlockSize;
+
+    /// <remarks>
+    /// After large reads or writes, Linux 7.3 with ext4 caches a file in large pieces (folios), and /proc/PID/io counts a whole piece for
+    /// each write. Operators would see 256 KB for each command, although the disk gets 4 KB.
+    /// </remarks>
+    private void PrepareSmallWrites()
+    {
+        if (segmentWithSmallWrites != activeSegment.Header.Number) activeSegment.File.DropCache();
+        segmentWithSmallWrites = activeSegment.Header.Number;
+    }
+
+    /// <summary>Returns the end of the zeros that are written after a frame.</summary>
+    /// <remarks>
+    /// They fill its sector, where the old content of a recycled file would look like damage. They fill a page that the frame begins, which
+    /// the system would otherwise read from the disk first.
+    /// </remarks>
+    private long GetPaddedEnd(long frameEnd)
+    {
+        var lastPage = (frameEnd - 1) / PageSize * PageSize;
+        return lastPage >= endOffset ? Math.Min(lastPage + PageSize, activeSegment.Header.Size) : SegmentHeader.RoundUpToSector(frameEnd);
+    }
 
     private void PublishExtent()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.IO;
 using System.Threading;
 using System.Threading.Tasks;
@@ -24,6 +25,12 @@ namespace RxRaft.Storage;
 internal sealed class SegmentAllocator(
     IFileSystem files, uint cluster, NodeId self, long size, Action<Action> runInBackground, Func<ulong> createSalt)
 {
+    /// <summary>With the defaults, a snapshot makes up to so many segments obsolete at once.</summary>
+    private const int MaxSpares = 4;
+
+    /// <summary>With less free space, only one spare file is kept.</summary>
+    private const long PlentyOfBytes = 1 << 30;
+
     private static readonly byte[] Zeros = new byte[1 << 18];
 
     private readonly long segmentSize = SegmentHeader.RoundUpToSector(size);
@@ -35,7 +42,7 @@ internal sealed class SegmentAllocator(
 
     // Used in the background only.
     private readonly StorageByteWriter recycledTable = new();       // kept, because it is large and often needed
-    private Option<string> spareFileName;
+    private readonly Queue<string> spareFileNames = new();
 
     /// <summary>Called in the background after each attempt to prepare a segment.</summary>
     public Action OnPrepared { get; set; } = () => { };
@@ -43,10 +50,20 @@ internal sealed class SegmentAllocator(
     /// <summary>Whether the last attempt to prepare a segment found the disk full.</summary>
     public bool IsDiskFull { get; private set; }
 
+    private int SpareLimit => files.GetFreeBytes() >= PlentyOfBytes ? MaxSpares : 1;
+
+    private bool HasEnoughSpares => spareFileNames.Count >= SpareLimit;
+
+    /// <summary>Deletes the spare files for which the disk no longer has room. Call it in the background.</summary>
+    public void TrimSpares(ObsoleteFiles obsoleteFiles)
+    {
+        while (spareFileNames.Count > 1 && spareFileNames.Count > SpareLimit) obsoleteFiles.Delete(spareFileNames.Dequeue());
+    }
+
     /// <summary>Prepares the segment again if it did not fit, and may fit now. Call it in the background.</summary>
     public void RetryIfSpaceIsFree()
     {
-        if (IsDiskFull && (spareFileName.IsSome || files.GetFreeBytes() >= segmentSize)) _ = GetOrRetryPrepared();
+        if (IsDiskFull && (spareFileNames.Count > 0 || files.GetFreeBytes() >= segmentSize)) _ = GetOrRetryPrepared();
     }
 
     /// <summary>Starts to create a segment in the background.</summary>
@@ -90,9 +107,8 @@ internal sealed class SegmentAllocator(
     /// <summary>Creates a segment of the standard size.</summary>
     public LogSegment CreateSegment(ulong number)
     {
-        if (spareFileName.Case is not string spare) return CreateZeroFilled(number, segmentSize);
+        if (!spareFileNames.TryDequeue(out var spare)) return CreateZeroFilled(number, segmentSize);
 
-        spareFileName = None;
         return TryCreateFromRecycled(number, spare) ?? CreateZeroFilled(number, segmentSize);
     }
 
@@ -104,27 +120,27 @@ internal sealed class SegmentAllocator(
     public void RecycleOrDelete(ulong number, ObsoleteFiles obsoleteFiles) => runInBackground(() =>
     {
         var name = StorageFileNames.ForSegment(number);
-        if (spareFileName.IsSome || !files.CanSyncDirectory || number < firstCreatedNumber || !HasStandardSize(name))
+        if (HasEnoughSpares || !files.CanSyncDirectory || number < firstCreatedNumber || !HasStandardSize(name))
         {
             obsoleteFiles.Delete(name);
             return;
         }
 
         files.Rename(name, name + StorageFileNames.UnfinishedSuffix);
-        spareFileName = name + StorageFileNames.UnfinishedSuffix;
+        spareFileNames.Enqueue(name + StorageFileNames.UnfinishedSuffix);
     });
 
-    /// <summary>Closes the prepared segment and deletes the spare file. No background action may be running.</summary>
+    /// <summary>Closes the prepared segment and deletes the spare files. No background action may be running.</summary>
     public void Close()
     {
         if (preparedSegment is { IsCompletedSuccessfully: true, Result: { } prepared }) prepared.File.Dispose();
         try
         {
-            spareFileName.IfSome(files.DeleteWithoutWaiting);
+            foreach (var name in spareFileNames) files.DeleteWithoutWaiting(name);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The next start deletes it.
+            // The next start deletes them.
         }
     }
 

@@ -11,9 +11,6 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 {
     private readonly Seq<string> names = files.GetFileNames();
 
-    /// <summary>Reused for files of equal length, because only a full garbage collection frees large arrays.</summary>
-    private byte[] buffer = [];
-
     public ToleratedDamage Tolerates { get; init; }
 
     /// <summary>
@@ -98,21 +95,22 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     /// <inheritdoc cref="Read()" path="/exception"/>
     public long Check(LogExtent extent)
     {
-        DropCache(StorageFileNames.Identity, long.MaxValue);
+        DropCache(StorageFileNames.Identity);
         CheckIdentity();
 
         var (bytes, sequence) = (0L, 0UL);
         for (var number = extent.FirstSegment; number <= extent.LastSegment; number++)
         {
             var isLast = number == extent.LastSegment;
-            DropCache(StorageFileNames.ForSegment(number), isLast ? extent.EndOffset : long.MaxValue);
-            var (header, content) = ReadSegmentFile(number);
-            var durable = content.AsMemory(0, isLast ? (int)extent.EndOffset : content.Length);
-            var end = new SegmentReader(header, GetSegmentPath(number), mayBeTorn: false).Read(durable, sequence, onRecord: null);
+            DropCache(StorageFileNames.ForSegment(number));
+            using var segment = OpenSegment(number);
+            if (isLast) segment.Length = extent.EndOffset;
+            var end = new SegmentReader(segment, mayBeTorn: false).Read(sequence, onRecord: null);
+            DropCache(StorageFileNames.ForSegment(number));     // the system has read ahead, into the part that the log will write
             if (isLast && end.Offset != extent.EndOffset)
                 throw new StorageCorruptionException(GetSegmentPath(number), end.Offset, "a frame that was written here is gone");
 
-            bytes += content.Length;
+            bytes += segment.Header.Size;
             sequence = end.NextSequence;
         }
 
@@ -122,10 +120,10 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     /// <summary>Returns the CRC-32C of the cluster's name, which identifies the cluster in segment headers.</summary>
     internal static uint GetClusterChecksum(ClusterId cluster) => Checksum.Compute(Encoding.ASCII.GetBytes(cluster.Name));
 
-    private void DropCache(string name, long length)
+    private void DropCache(string name)
     {
         using var file = files.OpenRead(name);
-        file.DropCache(Math.Min(length, file.Length));
+        file.DropCache();
     }
 
     /// <remarks>A missing file is never tolerated: it is a sign of a directory that was copied while its node ran.</remarks>
@@ -143,7 +141,6 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
         }
     }
 
-    /// <returns>Valid until the next call.</returns>
     private byte[] ReadFile(string name)
     {
         using var file = files.OpenRead(name);
@@ -151,7 +148,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
             throw new StorageCorruptionException(
                 files.GetPath(name), 0, $"it has {file.Length} bytes, more than {System.Array.MaxLength}");
 
-        if (buffer.Length != file.Length) buffer = new byte[file.Length];
+        var buffer = new byte[file.Length];
         var readCount = file.Read(buffer, 0);
         return readCount == buffer.Length
             ? buffer
@@ -182,8 +179,8 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     {
         for (var i = segments.Count - 1; i >= 0; i--)
         {
-            var (header, content) = ReadSegmentFile(segments[i]);
-            if (!SegmentReader.IsUnused(content, header.FirstFrameOffset)) return segments[i];
+            using var segment = OpenSegment(segments[i]);
+            if (segment.MeasureWritten(segment.Header.FirstFrameOffset) > 0) return segments[i];
         }
 
         return segments[0] == 1UL
@@ -192,28 +189,17 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
                 GetSegmentPath(segments[0] - 1), 0, "it is missing, and all later segments are empty");
     }
 
-    /// <summary>Reads a segment file. Parts that were never written are zeros in the result.</summary>
-    private (SegmentHeader Header, byte[] Content) ReadSegmentFile(ulong number)
-    {
-        var content = ReadFile(StorageFileNames.ForSegment(number));
-        var header  = ReadHeader(content, number);
-        RecycledSegmentTable.ClearUnwrittenSectors(content, header, GetSegmentPath(number));
-        return (header, content);
-    }
+    private SegmentFile OpenSegment(ulong number) =>
+        new(files.OpenRead(StorageFileNames.ForSegment(number)), GetSegmentPath(number), files.Directory,
+            header => CheckHeader(header, number));
 
-    private SegmentHeader ReadHeader(byte[] content, ulong number)
+    private void CheckHeader(SegmentHeader header, ulong number)
     {
-        var header = SegmentHeader.Read(content, GetSegmentPath(number), files.Directory);
         if (header.Number != number || header.Self != self || header.ClusterChecksum != GetClusterChecksum(cluster))
             throw new StorageCorruptionException(
                 GetSegmentPath(number), 0,
                 $"it is {DescribeSegment(header.Number, header.Self, header.ClusterChecksum)}, "
                 + $"not {DescribeSegment(number, self, GetClusterChecksum(cluster))}");
-        return header.Size == content.Length
-            ? header
-            : throw new StorageCorruptionException(
-                GetSegmentPath(number), Math.Min(header.Size, content.Length),
-                $"it has {content.Length} bytes, not {header.Size}");
     }
 
     private static string DescribeSegment(ulong number, NodeId node, uint clusterChecksum) =>
@@ -221,15 +207,15 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
 
     private (SegmentHeader, SegmentEnd) ReadSegment(ulong number, LogBuilder log, ulong sequence, bool isLast)
     {
-        var (header, content) = ReadSegmentFile(number);
-        if (isLast && SegmentHeader.IsMarkedComplete(content))
+        using var segment = OpenSegment(number);
+        if (isLast && segment.IsMarkedComplete)
             throw new StorageCorruptionException(
                 GetSegmentPath(number + 1), 0, $"it is missing or empty, but segment {number} is marked as followed by it");
 
         var path    = GetSegmentPath(number);
         var isFirst = true;
         var onDamage = Tolerates is ToleratedDamage.CoveredEntries ? SkipDamage : (Action<StorageCorruptionException>?)null;
-        return (header, new SegmentReader(header, path, isLast).Read(content, sequence, AddRecord, onDamage));
+        return (segment.Header, new SegmentReader(segment, isLast).Read(sequence, AddRecord, onDamage));
 
         void AddRecord(LogRecord record, long frameOffset)
         {
@@ -267,5 +253,8 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     /// <summary>Returns whether a file may exist in a directory in which no storage was created yet.</summary>
     private bool IsIgnorableBeforeCreation(string name) =>
         StorageFileNames.IsIgnored(name) || StorageFileNames.IsUnfinished(name)
-        || (name == StorageFileNames.ForSegment(1) && SegmentReader.IsUnused(ReadFile(name), SegmentHeader.SectorSize));
+        || (name == StorageFileNames.ForSegment(1) && HasOnlyHeader(ReadFile(name)));
+
+    private static bool HasOnlyHeader(ReadOnlySpan<byte> segment) =>
+        segment.Length >= SegmentHeader.SectorSize && !segment[SegmentHeader.SectorSize..].ContainsAnyExcept((byte)0);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO;
 using System.Threading;
 
@@ -43,7 +42,7 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
         const int BlockSize = SnapshotChecksums.BlockSize;          // only whole blocks can be checked
         var start = offset / BlockSize * BlockSize;
         var end   = Math.Min(size, (offset + length + BlockSize - 1) / BlockSize * BlockSize);
-        var bytes = new byte[end - start];
+        var bytes = GC.AllocateUninitializedArray<byte>((int)(end - start));
         var count = Read(file!, path, bytes, start);
         if (count < bytes.Length)
             throw new StorageCorruptionException(path, start + count, $"it has {start + count} bytes, not {size}");
@@ -70,12 +69,11 @@ internal sealed class SnapshotReader(IFileSystem files, SnapshotFile snapshot)
             throw new StorageCorruptionException(
                 files.GetPath(name), Math.Min(file.Length, size), $"it has {file.Length} bytes, not {size}");
 
-        if (readsDisk) file.DropCache(size);
-        var buffer = ArrayPool<byte>.Shared.Rent(1 << 20);
+        if (readsDisk) file.DropCache();
+        var buffer = new byte[SnapshotChecksums.BlockSize];
         var (offset, checksums) = (0L, new SnapshotChecksums());
         for (int count; (count = Read(file, files.GetPath(name), buffer, offset)) > 0; offset += count)
             checksums.Append(buffer.AsSpan(0, count));
-        ArrayPool<byte>.Shared.Return(buffer);
         if (checksums.FileChecksum != snapshot.Checksum)
             throw new StorageCorruptionException(
                 files.GetPath(name), 0, Checksum.DescribeMismatch($"its {size} bytes", checksums.FileChecksum, snapshot.Checksum));

@@ -9,7 +9,7 @@ internal static class SnapshotStreamExtensions
     /// <summary>Reads all bytes of a range.</summary>
     public static byte[] ReadRange(this Stream stream, long offset, int length)
     {
-        var bytes = new byte[length];
+        var bytes = GC.AllocateUninitializedArray<byte>(length);
         stream.Position = offset;
         stream.ReadExactly(bytes);
         return bytes;

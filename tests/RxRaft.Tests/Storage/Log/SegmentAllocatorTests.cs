@@ -15,7 +15,7 @@ public class SegmentAllocatorTests
     private readonly List<string> calls = [];
     private ulong entryCount;
 
-    public SegmentAllocatorTests() => files.BeforeChange = calls.Add;
+    public SegmentAllocatorTests() => (files.BeforeChange, files.Capacity) = (calls.Add, 100 << 20);
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
@@ -115,7 +115,36 @@ public class SegmentAllocatorTests
     }
 
     [Fact]
-    public void Only_one_obsolete_segment_is_kept_for_reuse()
+    public void Four_obsolete_segments_are_reused_on_a_large_disk()
+    {
+        files.Capacity = 2L << 30;
+        var driver = new StorageEngineDriver(files);
+        FillSegments(driver, count: 6);
+        MakeSegmentsObsolete(driver);
+        calls.Clear();
+
+        FillSegments(driver, count: 5);
+
+        Assert.Single(calls, call => call.StartsWith("create log", StringComparison.Ordinal));
+        AssertRecoversAllEntries(files.SimulateKill());
+    }
+
+    [Fact]
+    public void Spare_files_are_deleted_when_the_disk_fills()
+    {
+        files.Capacity = 2L << 30;
+        var driver = new StorageEngineDriver(files);
+        FillSegments(driver, count: 3);
+        MakeSegmentsObsolete(driver);
+
+        files.Capacity = 100 << 20;
+        driver.Engine.PollDiskSpace();
+
+        Assert.Single(files.GetFileNames().Filter(StorageFileNames.IsUnfinished));
+    }
+
+    [Fact]
+    public void Only_one_obsolete_segment_is_kept_on_a_small_disk()
     {
         var driver = new StorageEngineDriver(files);
         FillSegments(driver, count: 3);
