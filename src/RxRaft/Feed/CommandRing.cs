@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Runtime.CompilerServices;
 
 namespace RxRaft;
@@ -5,20 +7,12 @@ namespace RxRaft;
 /// <summary>A command that the state machine has applied, with its result.</summary>
 internal readonly record struct AppliedCommand<TResult>(LogIndex Index, ReadOnlyMemory<byte> Bytes, TResult Result);
 
-/// <summary>The latest applied commands, in two ring buffers that grow up to their limits. Not thread-safe.</summary>
-/// <remarks>
-/// It copies the bytes, so a command costs no allocation, and keeps no buffer of the log alive. An offset counts all bytes that were ever
-/// added, so it stays the same when a buffer grows.
-/// </remarks>
+/// <summary>The latest applied commands, up to a number and a size. Not thread-safe.</summary>
+/// <remarks>It copies the bytes, so a command costs no allocation, and keeps no buffer of the log alive.</remarks>
 internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
 {
-    private Slot[] slots = new Slot[Math.Min(maxCommands, 16)];
-    private byte[] bytes = new byte[Math.Min(maxBytes, 256)];
-    private long firstOffset;
-    private int firstSlot;
-    private int firstByte;
-    private int count;
-    private int byteCount;
+    private readonly PagedQueue<Slot> slots = new(pageBits: 8);
+    private readonly PagedQueue<byte> bytes = new(pageBits: 14);
     private long size;
 
     /// <summary>What each command counts in addition to its bytes and to the objects of its result.</summary>
@@ -27,6 +21,8 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     /// <summary>The index of the last command that was removed to make room, or did not fit.</summary>
     public LogIndex LastRemoved { get; private set; }
 
+    private int Count => (int)(slots.End - slots.Start);
+
     /// <summary>Adds a command, and removes as many of the oldest ones as the limits demand.</summary>
     /// <param name="command">Its index is above all earlier ones.</param>
     /// <param name="resultSize">The bytes that its result counts.</param>
@@ -34,27 +30,21 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     {
         var length = command.Bytes.Length;
         var commandSize = (long)SlotBytes + length + resultSize;
-        while (count > 0 && (count == maxCommands || size + commandSize > maxBytes)) RemoveFirst();
+        while (Count > 0 && (Count == maxCommands || size + commandSize > maxBytes)) RemoveFirst();
         if (commandSize > maxBytes)
         {
             LastRemoved = command.Index;
             return;
         }
 
-        if (count == slots.Length) Grow(ref slots, ref firstSlot, count, count + 1, Math.Min(maxCommands, maxBytes / SlotBytes));
-        if (byteCount + length > bytes.Length) Grow(ref bytes, ref firstByte, byteCount, byteCount + length, maxBytes);
-
-        var slot = new Slot(command.Index, firstOffset + byteCount, length, (int)commandSize, command.Result);
-        slots[Wrap(firstSlot, count, slots.Length)] = slot;
-        Write(command.Bytes.Span, Wrap(firstByte, byteCount, bytes.Length));
-        count++;
-        byteCount += length;
+        slots.Add([new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result)]);
+        bytes.Add(command.Bytes.Span);
         size += commandSize;
     }
 
     public void Clear()
     {
-        while (count > 0) RemoveFirst();
+        while (Count > 0) RemoveFirst();
     }
 
     /// <summary>Finds the commands in a range of indexes, within limits. The first command is included even if it exceeds them.</summary>
@@ -76,51 +66,33 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
             last = GetSlot(end - 1).Index;
         }
 
-        var length = (int)(GetSlot(end - 1).Offset - offset) + GetSlot(end - 1).Length;
-        return new(
-            slots, Wrap(firstSlot, first, slots.Length), end - first,
-            bytes, Wrap(firstByte, (int)(offset - firstOffset), bytes.Length), length);
+        var endOffset = GetSlot(end - 1).Offset + GetSlot(end - 1).Length;
+        return new(slots.GetPieces(slots.Start + first, slots.Start + end), bytes.GetPieces(offset, endOffset));
     }
 
-    private static int Wrap(int start, int distance, int length) =>
-        distance < length - start ? start + distance : distance - (length - start);
-
-    private static void Grow<T>(ref T[] ring, ref int start, int used, int needed, int limit)
+    private static T[] Concatenate<T>(List<ArraySegment<T>> pieces)
     {
-        ring = CopyOut(ring, start, used, (int)Math.Min(limit, Math.Max(needed, 2L * ring.Length)));
-        start = 0;
-    }
+        var copy = new T[pieces.Sum(piece => piece.Count)];
+        var length = 0;
+        foreach (var piece in pieces)
+        {
+            piece.CopyTo(copy, length);
+            length += piece.Count;
+        }
 
-    private static T[] CopyOut<T>(T[] ring, int start, int used, int capacity)
-    {
-        var copy = new T[capacity];
-        var untilEnd = Math.Min(used, ring.Length - start);
-        ring.AsSpan(start, untilEnd).CopyTo(copy);
-        ring.AsSpan(0, used - untilEnd).CopyTo(copy.AsSpan(untilEnd));
         return copy;
-    }
-
-    private void Write(ReadOnlySpan<byte> source, int start)
-    {
-        var untilEnd = Math.Min(source.Length, bytes.Length - start);
-        source[..untilEnd].CopyTo(bytes.AsSpan(start));
-        if (untilEnd < source.Length) source[untilEnd..].CopyTo(bytes);
     }
 
     private void RemoveFirst()
     {
-        ref var slot = ref slots[firstSlot];
+        var slot = GetSlot(0);
         LastRemoved = slot.Index;
-        firstOffset += slot.Length;
-        firstByte = Wrap(firstByte, slot.Length, bytes.Length);
-        byteCount -= slot.Length;
         size -= slot.Size;
-        if (RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) slot = default;
-        firstSlot = Wrap(firstSlot, 1, slots.Length);
-        count--;
+        bytes.RemoveFirst(slot.Length);
+        slots.RemoveFirst(1);
     }
 
-    private Slot GetSlot(int number) => slots[Wrap(firstSlot, number, slots.Length)];
+    private Slot GetSlot(int number) => slots[slots.Start + number];
 
     private int FindEndWithin(int byteLimit, int first, int end)
     {
@@ -136,7 +108,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
 
     private int CountUpTo(LogIndex index)
     {
-        var (low, high) = (0, count);
+        var (low, high) = (0, Count);
         while (low < high)
         {
             var middle = low + (high - low) / 2;
@@ -151,11 +123,10 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     internal readonly record struct Slot(LogIndex Index, long Offset, int Length, int Size, TResult Result);
 
     /// <summary>Commands that are still within the ring. The default value is empty.</summary>
-    internal readonly struct Range(Slot[] slots, int firstSlot, int count, byte[] bytes, int firstByte, int length)
+    internal readonly struct Range(List<ArraySegment<Slot>>? slots, List<ArraySegment<byte>> bytes)
     {
         /// <summary>May run while another thread adds commands. The copy is right if none of its commands was removed meanwhile.</summary>
-        public Copy ToCopy() =>
-            count == 0 ? default : new(CopyOut(slots, firstSlot, count, count), CopyOut(bytes, firstByte, length, length));
+        public Copy ToCopy() => slots is null ? default : new(Concatenate(slots), Concatenate(bytes));
     }
 
     /// <summary>Commands that were copied out of the ring. Immutable. The default value is empty.</summary>
