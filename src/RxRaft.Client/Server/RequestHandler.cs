@@ -288,7 +288,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         try
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
-            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue);
+            var prepared = PreparedCommand.Create(node.StateMachine, value, Requests.Queue, source: command.Command_.Memory);
             return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }
         catch (Exception failure)

@@ -15,15 +15,16 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
 
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
+    /// <param name="source">The bytes from which this node has read the command, if any. They must never change.</param>
     public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue)
+        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var buffer = SerializationBuffer.Rent();
         stateMachine.CommandSerializer.Serialize(command, buffer);
-        var bytes = queue.Store(buffer.WrittenSpan);                    // before it is deserialized: the value may keep its bytes
+        var isAsRead = !source.IsEmpty && source.Span.SequenceEqual(buffer.WrittenSpan);
+        var bytes = isAsRead ? queue.Keep(source) : queue.Store(buffer.WrittenSpan);
         buffer.Return();
-
-        stateMachine.CommandSerializer.Deserialize(bytes);
+        if (!isAsRead) stateMachine.CommandSerializer.Deserialize(bytes);       // not from the buffer: the value may keep its bytes
         return new(bytes, GetFeatureLevel(stateMachine, command));
     }
 
@@ -87,6 +88,10 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
     [ThreadStatic]
     private static SerializationBuffer? spare;
 
+    /// <summary>A larger buffer is left to the garbage collector, but reused until it is collected.</summary>
+    [ThreadStatic]
+    private static WeakReference<SerializationBuffer?>? largeSpare;
+
     private readonly ArrayBufferWriter<byte> buffer = new();
     private int maxFrameBytes;
 
@@ -96,7 +101,7 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
     /// <param name="maxFrameBytes">The buffer stops a serializer whose value does not fit into a frame of this size.</param>
     public static SerializationBuffer Rent(int maxFrameBytes = int.MaxValue)
     {
-        var rented = spare ?? new();
+        var rented = spare ?? TakeLargeSpare() ?? new();
         spare = null;
         rented.maxFrameBytes = maxFrameBytes;
         return rented;
@@ -104,16 +109,15 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
 
     public void Return()
     {
-        if (buffer.Capacity > MaxSpareBytes) return;
-
         buffer.ResetWrittenCount();
-        spare = this;
+        if (buffer.Capacity > MaxSpareBytes) (largeSpare ??= new(null)).SetTarget(this);
+        else spare = this;
     }
 
     /// <summary>Returns the written bytes in memory that never changes, and gives up the buffer.</summary>
     public ReadOnlyMemory<byte> Complete()
     {
-        var bytes = buffer.Capacity > MaxSpareBytes ? buffer.WrittenMemory : buffer.WrittenSpan.ToArray();
+        var bytes = buffer.WrittenSpan.ToArray();
         Return();
         return bytes;
     }
@@ -129,4 +133,12 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
     public Memory<byte> GetMemory(int sizeHint = 0) => buffer.GetMemory(sizeHint);
 
     public Span<byte> GetSpan(int sizeHint = 0) => buffer.GetSpan(sizeHint);
+
+    private static SerializationBuffer? TakeLargeSpare()
+    {
+        if (largeSpare is null || !largeSpare.TryGetTarget(out var large)) return null;
+
+        largeSpare.SetTarget(null);
+        return large;
+    }
 }

@@ -44,6 +44,9 @@ internal sealed class RequestQueue
         return large;
     }
 
+    /// <summary>Like <see cref="Store"/>, for bytes that never change. Only those that can be packed are copied.</summary>
+    public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> command) => command.Length <= MaxPackedBytes ? Store(command.Span) : command;
+
     /// <summary>Numbers a new command, registers it as pending, and adds it. In one lock, to keep the numbers in order.</summary>
     /// <param name="command">A command with a session, and with bytes from <see cref="Store"/>.</param>
     /// <param name="key">Null if the command has none.</param>
