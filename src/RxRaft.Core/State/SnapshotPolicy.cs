@@ -2,8 +2,10 @@ namespace RxRaft;
 
 /// <summary>When a node takes a snapshot of its state machine, and how many entries then stay in the log.</summary>
 /// <remarks>
-/// §5.1.2. A snapshot is taken when either <see cref="Entries"/> or <see cref="Bytes"/> is reached. After a snapshot of more than 1 MiB,
-/// the log must also have grown in proportion to it: see <see cref="ExpansionFactor"/>.
+/// §5.1.2. A snapshot is taken when either <see cref="Entries"/> or <see cref="Bytes"/> is reached. The log is in memory, so 10 s after
+/// the last snapshot a tenth of either is enough, but not less than 5,000 entries or 4 MiB. After a snapshot of more than 1 MiB, the log
+/// must also have grown in proportion to it: see <see cref="ExpansionFactor"/>. So that the snapshots of members do not coincide, some
+/// wait up to 17 s instead of 10, and take large snapshots from 60 % of these sizes.
 /// </remarks>
 public sealed record SnapshotPolicy
 {
@@ -15,9 +17,9 @@ public sealed record SnapshotPolicy
 
     /// <summary>
     /// The size of the entries since the last snapshot after which the next one is taken, in bytes as counted by
-    /// <see cref="LogEntry.Size"/>. Default: 16 MiB.
+    /// <see cref="LogEntry.Size"/>. Default: 64 MiB.
     /// </summary>
-    public long Bytes { get; init; } = 16 << 20;
+    public long Bytes { get; init; } = 64 << 20;
 
     /// <summary>
     /// How large the log may become before the next snapshot, as a multiple of a snapshot of more than 1 MiB. From a quarter of that, one
@@ -36,7 +38,7 @@ public sealed record SnapshotPolicy
 
     /// <summary>
     /// The number of entries in the snapshot that also stay in the log, for followers that are only slightly behind. They take at most a
-    /// quarter of <see cref="MaxLogBytes"/>. Default: 1,000.
+    /// quarter of <see cref="MaxLogBytes"/>, and at most 16 MiB or the size of the snapshot, whichever is more. Default: 1,000.
     /// </summary>
     public int TrailingEntries { get; init; } = 1_000;
 
@@ -68,7 +70,8 @@ public sealed record SnapshotPolicy
     internal long LogLimit => MaxLogBytes ?? 1 << 30;
 
     /// <summary>Fewer than <see cref="TrailingEntries"/> stay in the log if they would have more bytes than this.</summary>
-    internal long MaxTrailingBytes => LogLimit / 4;
+    /// <remarks>A follower that lacks more than the size of the snapshot gets there sooner with the snapshot.</remarks>
+    internal long GetMaxTrailingBytes(long snapshotBytes) => Math.Min(LogLimit / 4, Math.Max(16 << 20, snapshotBytes));
 
     /// <summary>Returns this policy with defaults that fit a process with little memory.</summary>
     /// <remarks>In memory, entries take up to twice their <see cref="LogEntry.Size"/>.</remarks>

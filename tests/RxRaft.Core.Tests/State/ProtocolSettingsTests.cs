@@ -52,7 +52,7 @@ public class ProtocolSettingsTests
         var (limits, snapshots) = (Defaults.Limits, Defaults.Snapshots);
 
         Assert.Equal((0.05, true, false), (Defaults.ClockDriftBound, Defaults.ForwardProposals, Defaults.LeaseReads));
-        Assert.Equal((50_000, 16_777_216L, 1_000), (snapshots.Entries, snapshots.Bytes, snapshots.TrailingEntries));
+        Assert.Equal((50_000, 67_108_864L, 1_000), (snapshots.Entries, snapshots.Bytes, snapshots.TrailingEntries));
         Assert.Equal(
             (262_144, 64, 4_194_304L, 1_048_576),
             (limits.MaxAppendBytes, limits.MaxInflightAppends, limits.MaxInflightBytes, limits.MaxCommandBytes));
@@ -205,7 +205,7 @@ public class ProtocolSettingsTests
         var defaults = ProtocolSettings.Default;
 
         Assert.Equal(SnapshotPolicy.Default, new SnapshotPolicy());
-        Assert.Equal(16_777_216L, new SnapshotPolicy().Bytes);
+        Assert.Equal(67_108_864L, new SnapshotPolicy().Bytes);
         Assert.Equal(defaults, new(
             defaults.MinElectionTimeout, defaults.MaxElectionTimeout, defaults.HeartbeatInterval, defaults.ClockDriftBound, defaults.Seed));
         Assert.True(defaults.ForwardProposals);

@@ -94,7 +94,7 @@ internal static class Compaction
         var lastIncluded = snapshot.LastIncluded.Index;
         var lastRemoved = new LogIndex(lastIncluded.Value > trailingEntries ? lastIncluded.Value - trailingEntries : 0);
         lastRemoved = LogIndex.Max(lastRemoved, state.Log.Base.Index);
-        var minRemovedSize = state.Log.GetSizeUpTo(lastIncluded) - state.Settings.Snapshots.MaxTrailingBytes;
+        var minRemovedSize = state.Log.GetSizeUpTo(lastIncluded) - state.Settings.Snapshots.GetMaxTrailingBytes(snapshot.Size);
         lastRemoved = BinarySearch.FindLast(lastRemoved, lastIncluded, index => state.Log.GetSizeUpTo(index.Previous) < minRemovedSize);
 
         // A new member must get the snapshot instead of commands of an earlier level: its program may no longer have their rules.
@@ -127,7 +127,7 @@ internal static class Compaction
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait also for a follower that is slow or has not
-        // answered yet, but only until four times the usual amount has been applied.
+        // answered yet, but only until four times the usual amount has been applied, or as many bytes as a log should hold.
         if (IsSendingSnapshot(state) && !SnapshotSchedule.IsDue(state, multiple: 4) && !state.Space.IsShort && !isNewLevel)
             return state.ToTransition();
 

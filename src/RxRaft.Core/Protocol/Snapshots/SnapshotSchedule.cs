@@ -13,18 +13,31 @@ internal static class SnapshotSchedule
     /// <summary>The part of the log's limit at which a snapshot starts. The rest is for the entries that arrive during it.</summary>
     private const double DueShareOfLimit = 0.75;
 
+    /// <summary>A longer wait for a follower that may be dead would take too much memory.</summary>
+    private const long MaxMultipliedBytes = 64 << 20;
+
+    private const double MinShare = 0.6;
+
+    /// <summary>A shorter log is not worth an early snapshot.</summary>
+    private const int MinEarlyEntries = 5_000, MinEarlyBytes = 4 << 20;
+
+    private static readonly TimeSpan EarlyInterval = TimeSpan.FromSeconds(10);
+
     /// <summary>Whether the log has a multiple of the size at which a snapshot is due, or most of the memory that it may use.</summary>
     public static bool IsDue(NodeState state, int multiple = 1)
     {
         var policy = state.Settings.Snapshots;
         var entries = (long)(state.LastApplied.Value - state.Snapshot.LastIncluded.Index.Value);
         var bytes = state.AppliedSize - state.Compaction.SizeAtSnapshot;
-        var hasMinimum = entries / multiple >= policy.Entries || bytes / multiple >= policy.Bytes;
         var maxBytes = DueShareOfLimit * policy.LogLimit;
-        if (state.Snapshot.Size <= LargeSnapshotBytes) return hasMinimum || bytes >= maxBytes;
-        if (!hasMinimum && bytes < maxBytes / 2) return false;
+        var isEarly = multiple == 1 && IsDueEarly(state, entries, bytes);
+        var dueBytes = Math.Max(policy.Bytes, Math.Min((double)multiple * policy.Bytes, MaxMultipliedBytes));
+        var progress = isEarly ? 1 : Math.Max((double)entries / policy.Entries / multiple, bytes / dueBytes);
+        if (state.Snapshot.Size <= LargeSnapshotBytes) return progress >= 1 || bytes >= maxBytes;
+        if (progress < MinShare && bytes < MinShare * maxBytes) return false;
 
         var share = GetShare(state);
+        var hasMinimum = progress >= share;
         var latest = share * policy.ExpansionFactor * state.Snapshot.Size * multiple;
         var hasPaused = state.Now >= state.Compaction.PauseEnd;
         return bytes >= share * maxBytes || (hasMinimum && bytes >= (hasPaused ? latest / 4 : latest));
@@ -35,12 +48,21 @@ internal static class SnapshotSchedule
         ? MonotonicTime.Zero
         : state.Now + (state.Now - state.Compaction.StartTime) * (PauseFactor / GetShare(state));
 
+    /// <summary>The policy's limits keep snapshots rare at high rates. At lower ones, so long a log would only take memory.</summary>
+    private static bool IsDueEarly(NodeState state, long entries, long bytes)
+    {
+        var policy = state.Settings.Snapshots;
+        var isLongEnough = entries >= Math.Max(MinEarlyEntries, policy.Entries / 10) || bytes >= Math.Max(MinEarlyBytes, policy.Bytes / 10);
+        var age = state.Now - state.Compaction.StartTime;
+        return isLongEnough && age >= EarlyInterval && age * GetShare(state) >= EarlyInterval;
+    }
+
     /// <summary>Returns a number from 0.6 to 1 that differs for each member, so that their snapshots do not coincide.</summary>
     private static double GetShare(NodeState state)
     {
         var members = state.Configuration.MemberSet;
         var rank = members.Fold((Count: 0, state.Self), static (lower, member) =>
             member.Value < lower.Self.Value ? lower with { Count = lower.Count + 1 } : lower).Count;
-        return 1 - 0.4 * rank / Math.Max(members.Count, rank + 1);
+        return 1 - (1 - MinShare) * rank / Math.Max(members.Count, rank + 1);
     }
 }

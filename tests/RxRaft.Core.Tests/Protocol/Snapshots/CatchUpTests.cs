@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 public class CatchUpTests
 {
     // The default of 1,000 trailing entries would be 60 MB here, which hides what the leader keeps for the follower.
-    private static readonly SnapshotPolicy NoTrailingEntries = new() { TrailingEntries = 0, ExpansionFactor = 0 };
+    private static readonly SnapshotPolicy NoTrailingEntries = new() { Bytes = 16 << 20, TrailingEntries = 0, ExpansionFactor = 0 };
 
     [Fact]
     public void Follower_catches_up_within_seconds_with_the_default_settings()

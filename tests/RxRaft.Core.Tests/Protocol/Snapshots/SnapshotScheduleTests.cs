@@ -8,8 +8,8 @@ public class SnapshotScheduleTests
     private const long MiB = 1 << 20;
 
     [Theory]
-    [InlineData(1, 16)]         // SnapshotPolicy.Bytes
-    [InlineData(20, 16)]
+    [InlineData(1, 64)]         // SnapshotPolicy.Bytes
+    [InlineData(20, 64)]
     [InlineData(100, 75)]
     [InlineData(10_000, 768)]   // three quarters of SnapshotPolicy.MaxLogBytes
     public void Log_grows_to_three_quarters_of_a_large_snapshot(long snapshotMiB, long logMiB) =>
@@ -30,8 +30,32 @@ public class SnapshotScheduleTests
         Assert.Equal([225L, 195, 165], new[] { S1, S2, S3 }.Select(node => FindDueSize(WithSnapshot(300) with { Self = node })));
 
     [Fact]
+    public void Members_also_differ_when_the_policy_decides_the_size() =>
+        Assert.Equal([64L, 56, 47], new[] { S1, S2, S3 }.Select(node => FindDueSize(WithSnapshot(10) with { Self = node })));
+
+    [Theory]
+    [InlineData(9_999, 64, 64)]
+    [InlineData(10_000, 64, 7)]
+    [InlineData(10_000, 20, 4)]
+    public void Tenth_of_the_log_is_enough_after_ten_seconds(int age, long policyMiB, long logMiB) =>
+        Assert.Equal(logMiB, FindDueSize(WithSnapshot(1, new() { Bytes = policyMiB * MiB }) with { Now = Time(age) }));
+
+    [Theory]
+    [InlineData(4_999, false)]
+    [InlineData(5_000, true)]
+    public void Slow_writer_gets_a_snapshot_after_5000_entries(ulong entries, bool isDue) =>
+        Assert.Equal(isDue, SnapshotSchedule.IsDue(WithSnapshot(0) with { LastApplied = new(entries), Now = Time(60_000) }));
+
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(100, 100)]
+    [InlineData(1_000, 256)]
+    public void Trailing_entries_are_not_much_larger_than_the_snapshot(long snapshotMiB, long trailingMiB) =>
+        Assert.Equal(trailingMiB * MiB, SnapshotPolicy.Default.GetMaxTrailingBytes(snapshotMiB * MiB));
+
+    [Fact]
     public void Expansion_factor_zero_ignores_the_size() =>
-        Assert.Equal(16, FindDueSize(WithSnapshot(100, new() { ExpansionFactor = 0 })));
+        Assert.Equal(64, FindDueSize(WithSnapshot(100, new() { ExpansionFactor = 0 })));
 
     [Fact]
     public void Little_memory_lowers_the_defaults_but_not_the_settings_of_an_operator()
