@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 
 namespace RxRaft;
@@ -11,14 +11,5 @@ internal static class StableHash
 
     public static ulong Compute(string text) => Compute(MemoryMarshal.AsBytes(text.AsSpan()));
 
-    public static ulong Compute(ReadOnlySpan<byte> bytes)
-    {
-        var hash = Add(1, (ulong)bytes.Length);
-        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-            hash = Add(hash, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-
-        var rest = 0UL;
-        foreach (var value in bytes) rest = rest << 8 | value;
-        return Add(hash, rest);
-    }
+    public static ulong Compute(ReadOnlySpan<byte> bytes) => XxHash3.HashToUInt64(bytes);
 }

@@ -11,7 +11,7 @@ public sealed class ValueDigestTests
 {
     [Fact]
     public void Digest_is_the_same_in_every_process() => Assert.Equal(       // each process enumerates these keys in another order
-        10696767044646542399,
+        9146188056686273094UL,
         ValueDigest.Compute(Enumerable.Range(0, 50).ToImmutableDictionary(n => $"{n}", n => HashSet($"{n}", "a"))));
 
     [Fact]
