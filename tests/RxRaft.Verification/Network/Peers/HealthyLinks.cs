@@ -11,13 +11,12 @@ internal static class HealthyLinks
 
     private static void IdleAndBusy(World world)
     {
-        world.Sockets.PartialProbability = 0;       // half a Ping would make the Pongs frequent
         var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
         world.Run(world.Pick(1_000, plan.Unresponsive + 1_500));
         var (intervals, pings) = (world.Now / plan.Ping, world.Tap.CountFrames(a, Proto.Kind.Ping));
-        world.CheckRange(pings, intervals - 2, intervals + 2, "An idle link has a Ping in every second interval");
-        world.CheckRange(world.Tap.CountFrames(b, Proto.Kind.Pong), intervals - 2, intervals + 2, "Each Ping gets a Pong");
-        world.Sockets.PartialProbability = plan.PartialProbability;
+        // If both nodes sample at the same moment, a Pong crosses a further Ping.
+        world.CheckRange(pings, intervals - 2, 2 * intervals + 1, "An idle link has a Ping at least in every second interval");
+        world.CheckRange(world.Tap.CountFrames(b, Proto.Kind.Pong), intervals - 2, pings + 1, "Each Ping gets a Pong");
         world.Run(600, 15, () => a.CheckDelivery(b, plan.RoundTrip));
         world.Check(world.Tap.CountFrames(a, Proto.Kind.Ping) <= pings + 1, "A busy link needs no Ping");
         world.Check(a.BusyHints + b.BusyHints == 0, "Short frames do not make a link busy");
