@@ -28,12 +28,6 @@ internal static class CommandOptions
     public static Cli.Option<bool> CreateFlag(string name, string description) =>
         new(name) { Description = description, Arity = Cli.ArgumentArity.Zero };
 
-    public static Cli.Command Runs(this Cli.Command command, Action<Cli.ParseResult> action)
-    {
-        command.SetAction(action);
-        return command;
-    }
-
     public static Cli.Command RunsAsync(this Cli.Command command, Func<Cli.ParseResult, Task> action)
     {
         command.SetAction((input, _) => action(input));

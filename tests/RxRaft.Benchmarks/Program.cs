@@ -1,50 +1,31 @@
 using System.Threading.Tasks;
-using BenchmarkDotNet.Running;
+using RxRaft.Benchmarks.Deployed;
 
 namespace RxRaft.Benchmarks;
 
 /// <summary>Runs one benchmark.</summary>
 internal static class Program
 {
-    /// <remarks>The measured start of a node must not include the parser of the command line.</remarks>
-    private static Task<int> Main(string[] args) => args is [StartCost.TurnArgument] ? StartCost.RunTurnAsync() : RunAsync(args);
-
-    private static async Task<int> RunAsync(string[] args)
+    private static async Task<int> Main(string[] args)
     {
         var root = new Cli.RootCommand("Measures RxRaft, and compares it with other programs.")
         {
-            CoreThroughput.CreateCommand(),
+            PublishedFigures.CreateCommand(),
+            DeployedCost.CreateCommand(),
             ServiceComparison.CreateCommand(),
             StateCost.CreateCommand(),
-            DiskUsage.CreateCommand(),
             KeySize.CreateCommand(),
-            StartCost.CreateCommand(),
-            MemoryLimit.CreateCommand(),
-            ClusterComparison.CreateCommand(),
-            Ablation.CreateCommand(),
-            new Cli.Command("apply", "The cost of applying commands.").Runs(_ => ApplyCost.Run()),
-            new Cli.Command("memory", "The memory of the log.").Runs(_ => LogMemory.Run()),
-            new Cli.Command("wire", "The cost of encoding and sending messages.").Runs(_ => TransportCost.Run()),
-            InProcessCommitCost.CreateCommand(),
-            JournalCost.CreateCommand(),
-            StreamThroughput.CreateCommand(),
-            FeedBenchmark.CreateCommand(),
-            StoreThroughput.CreateCommand(),
             FailoverTime.CreateCommand(),
-            IdleCost.CreateCommand(),
+            FeedBenchmark.CreateCommand(),
             LockComparison.CreateCommand(),
             WorkerComparison.CreateCommand(),
-            CreateMicrobenchmark("election"),
-            CreateMicrobenchmark("step"),
-            CreateMicrobenchmark("loglength"),
-            CreateMicrobenchmark("virtualtime"),
+            Soak.CreateCommand(),
+            Ablation.CreateCommand(),
             ServiceComparison.CreateTurnCommand(),
             StateCost.CreateTurnCommand(),
             Ablation.CreateTurnCommand(),
-            MemoryLimit.CreateNodeCommand(),
             DotNextProcesses.CreateNodeCommand(),
             WorkerServers.CreateNodeCommand(),
-            TimerDelay.CreateNodeCommand(),
             LockServers.CreateVoterCommand(),
             LockComparison.CreateHolderCommand(),
         };
@@ -66,18 +47,5 @@ internal static class Program
     {
         Console.Error.WriteLine($"{problem}: see --help");
         return 2;
-    }
-
-    private static Cli.Command CreateMicrobenchmark(string name)
-    {
-        var quick = CommandOptions.CreateFlag("--quick", "Run in this process, for some seconds.");
-        var command = new Cli.Command(name, "A microbenchmark. Further arguments go to BenchmarkDotNet.") { quick };
-        command.TreatUnmatchedTokensAsErrors = false;
-        return command.Runs(input =>
-        {
-            string[] job = input.GetValue(quick) ? ["--job", "short", "--inProcess"] : [];
-            BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly)
-                .Run(["--filter", $"*.{name}Benchmarks.*", .. job, .. input.UnmatchedTokens]);
-        });
     }
 }

@@ -4,13 +4,12 @@ using System.Linq;
 using System.Reactive.Disposables;
 using System.Threading;
 using System.Threading.Tasks;
-using static System.FormattableString;
 using static RxRaft.Benchmarks.CommandOptions;
 using Item = RxRaft.FeedItem<long, System.ReadOnlyMemory<byte>, long>;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>What a local subscriber of the feed costs, the feed against etcd's watch, and how late timers fire. All with files.</summary>
+/// <summary>Many remote subscribers of the feed, against etcd's watch.</summary>
 internal static class FeedBenchmark
 {
     private const int Subscriptions = 1_000;
@@ -19,76 +18,23 @@ internal static class FeedBenchmark
     private const int FanOutCommands = 2_000;
 
     /// <summary>Until the JIT has finished. etcd is compiled, and gets only the last of these rounds.</summary>
-    private const int WarmUpRounds = 8;
+    private const int WarmUpRounds = 16;
 
     /// <summary>As long as the key and the value of etcd's commands.</summary>
     private static readonly ReadOnlyMemory<byte> Command = new byte[16 + 64];
 
     private static readonly Cli.Option<int?> RoundsOption = CreateNumber<int>("--reps", "Number of samples against etcd (5).");
     private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without etcd.");
-    private static readonly Cli.Option<string> PartOption =
-        CreateText("--only", "One part: local, remote or timers.").AcceptOnlyFromAmong("local", "remote", "timers");
 
-    public static Cli.Command CreateCommand() =>
-        new Cli.Command("feed", "The feed, compared with etcd's watch, and the delay of timers.")
-        {
-            RoundsOption, OursOption, PartOption,
-        }.RunsAsync(RunAsync);
+    public static Cli.Command CreateCommand() => new Cli.Command("feed", "The feed, against etcd's watch.") { RoundsOption, OursOption }
+        .RunsAsync(input => CompareAsync(input.GetValue(RoundsOption) ?? 5, withEtcd: !input.GetValue(OursOption)));
 
-    private static async Task RunAsync(Cli.ParseResult input)
+    private static async Task CompareAsync(int rounds, bool withEtcd)
     {
-        bool Includes(string part) => input.GetValue(PartOption) is not { } only || only == part;
-
-        if (Includes("local") || Includes("remote"))
-        {
-            await using var cluster = (RxRaftCluster)await RxRaftCluster.StartAsync(StorageKind.Disk);
-            await CountCommitsAsync(cluster, 1_024, TimeSpan.FromSeconds(5), isObserved: true);        // until the JIT has finished
-            foreach (var callers in Includes("local") ? (int[])[64, 1_024] : []) await CompareLocalAsync(cluster, callers);
-            if (Includes("remote"))
-                await CompareRemoteAsync(cluster, input.GetValue(RoundsOption) ?? 5, withEtcd: !input.GetValue(OursOption));
-        }
-
-        if (Includes("timers")) await TimerDelay.MeasureAsync();
-    }
-
-    private static async Task CompareLocalAsync(RxRaftCluster cluster, int callers)
-    {
-        const int Pairs = 21;
-        var duration = TimeSpan.FromSeconds(0.4);
-        var samples = new List<(double Without, double With)>();
-        for (var pair = 0; pair < Pairs; pair++)
-        {
-            var isObservedFirst = pair % 2 == 0;
-            var first = await CountCommitsAsync(cluster, callers, duration, isObservedFirst);
-            var second = await CountCommitsAsync(cluster, callers, duration, !isObservedFirst);
-            samples.Add(isObservedFirst ? (second, first) : (first, second));
-        }
-
-        var (rate, ratio) = (samples.Median(pair => pair.Without), samples.Median(pair => pair.With / pair.Without));
-        Console.WriteLine(Invariant($"{callers:N0} callers: {rate:N0} commits per second; with a local subscriber {ratio:F2} of that"));
-    }
-
-    /// <returns>Commits per second, until the subscriber has got them all.</returns>
-    private static async Task<double> CountCommitsAsync(RxRaftCluster cluster, int callers, TimeSpan duration, bool isObserved)
-    {
-        GC.Collect();
-        var subscriber = new Subscriber();
-        using var subscription = isObserved ? cluster.Leader.Changes(allowReset: false).Subscribe(subscriber) : Disposable.Empty;
-        var watch = Stopwatch.StartNew();
-        var counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(async () =>
-        {
-            var count = 0;
-            for (; watch.Elapsed < duration; count++) await cluster.Leader.ProposeAsync(Command);
-            return count;
-        })));
-        if (isObserved) await subscriber.WaitFor(counts.Sum());
-        return counts.Sum() / watch.Elapsed.TotalSeconds;
-    }
-
-    private static async Task CompareRemoteAsync(RxRaftCluster cluster, int rounds, bool withEtcd)
-    {
+        await using var cluster = new HostedCluster<long, ReadOnlyMemory<byte>, long>(new CountingStateMachine());
+        await cluster.StartAsync();
         using var etcd = withEtcd ? await EtcdCluster.StartAsync() : null;
-        var clients = Enumerable.Range(0, Connections).Select(_ => cluster.ConnectClient()).ToList();
+        var clients = Enumerable.Range(0, Connections).Select(_ => cluster.Connect()).ToList();
         var samples = new List<(double Ours, double Etcd)>();
         for (var round = -WarmUpRounds; round < rounds; round++)
         {
@@ -111,11 +57,9 @@ internal static class FeedBenchmark
         }
 
         foreach (var client in clients) await client.DisposeAsync();
-        var rate = samples.Median(s => s.Ours);
-        Console.Write(Invariant($"{Subscriptions:N0} remote subscriptions: {rate:N0} deliveries per second"));
-        Console.WriteLine(withEtcd
-            ? Invariant($"; etcd {samples.Median(s => s.Etcd):N0}; ratio {samples.Median(s => s.Ours / s.Etcd):F1}")
-            : "");
+        Console.WriteLine(Markdown.FormatTable(
+            ["", "RxRaft", "etcd"],
+            [["deliveries per second", $"{samples.Median(pair => pair.Ours):N0}", $"{samples.Median(pair => pair.Etcd):N0}"]]));
     }
 
     /// <summary>Counts the commands of a feed, and checks that none is missing: the result of each one is its number.</summary>

@@ -17,15 +17,13 @@ internal static class LockComparison
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples (3).");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Duration of a sample (1).");
-    private static readonly Cli.Option<double?> WarmUpOption = CreateNumber<double>("--warm-up", "Seconds of load before (90).");
+    private static readonly Cli.Option<double?> WarmUpOption = CreateNumber<double>("--warm-up", "Seconds of load before (45).");
     private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Only the throughput.");
-    private static readonly Cli.Option<bool> TunedOption = CreateFlag("--tuned", "The garbage collector of `cluster`, not the default.");
-
     private static readonly (int Callers, int Locks)[] Loads = [(1, 1), (64, 64), (8, 1)];
 
     public static Cli.Command CreateCommand() => new Cli.Command("locks", "Compares the locks with those on Redis.")
     {
-        RepsOption, SecsOption, WarmUpOption, QuickOption, TunedOption,
+        RepsOption, SecsOption, WarmUpOption, QuickOption,
     }.RunsAsync(RunAsync);
 
     /// <summary>The command of a child process that holds a lock until it is killed.</summary>
@@ -40,15 +38,8 @@ internal static class LockComparison
 
     private static async Task RunAsync(Cli.ParseResult input)
     {
-        if (!ServiceProcess.HasDefaultCollector && !input.GetValue(TunedOption))
-        {
-            // The voters inherit the collector from that process.
-            Console.WriteLine(await ServiceProcess.Create([.. input.Tokens.Select(token => token.Value)]).RunAsync());
-            return;
-        }
-
         await CompareAsync(
-            input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 90,
+            input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(WarmUpOption) ?? 45,
             input.GetValue(QuickOption));
     }
 
@@ -67,7 +58,6 @@ internal static class LockComparison
                 await MeasureThroughputAsync(provider, callers, locks, warmUpSeconds / Loads.Length / (servers == raft ? 1 : 4));
         }
 
-        Console.WriteLine($"Medians of {repetitions}; expiry {LockServers.Expiry.TotalSeconds} s\n");
         Console.WriteLine($"| | {string.Join(" | ", all.Select(servers => servers.Name))} |\n|---|---|---|---|");
         foreach (var (callers, locks) in Loads)
         {

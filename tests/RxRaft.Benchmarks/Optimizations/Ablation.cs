@@ -16,7 +16,7 @@ internal static class Ablation
 {
     private static readonly Cli.Option<string> OnlyOption = CreateText("--only", "Only these optimizations, by number: 2,5.");
     private static readonly Cli.Option<string> WorkloadsOption =
-        CreateText("--workloads", "Instead of those in optimizations.txt: \"disk 1, bank 64\".");
+        CreateText("--workloads", "Instead of those in optimizations.txt: \"read 1, bank 64\".");
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Pairs of samples for each row (81).");
     private static readonly Cli.Option<double?> SecsOption = CreateNumber<double>("--secs", "Seconds for each sample (0.08).");
     private static readonly Cli.Option<bool> BuildOnlyOption = CreateFlag("--build-only", "Only check that all variants compile.");
@@ -27,14 +27,13 @@ internal static class Ablation
             OnlyOption, WorkloadsOption, RepsOption, SecsOption, BuildOnlyOption,
         }.RunsAsync(RunAsync);
 
-    /// <summary>The command of the patched program. It measures either the workloads with hosts, or the others.</summary>
+    /// <summary>The command of the patched program.</summary>
     public static Cli.Command CreateTurnCommand()
     {
-        var isHosted = new Cli.Argument<bool>("hosted");
-        var command = new Cli.Command("ablation-turn") { isHosted, OnlyOption, WorkloadsOption, RepsOption, SecsOption };
+        var command = new Cli.Command("ablation-turn") { OnlyOption, WorkloadsOption, RepsOption, SecsOption };
         command.Hidden = true;
         return command.RunsAsync(input => RunTurnAsync(
-            ReadOptimizations(input), input.GetValue(isHosted), input.GetValue(RepsOption) ?? 81,
+            ReadOptimizations(input), input.GetValue(RepsOption) ?? 81,
             sampleDuration: TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? 0.08)));
     }
 
@@ -49,8 +48,7 @@ internal static class Ablation
 
             Console.WriteLine("| | optimization | workload | with / without | quartiles |\n|---|---|---|---|---|");
             var options = input.Tokens.Skip(1).Select(token => token.Value).ToList();
-            await PrintAsync(Programs.Dotnet([program, "ablation-turn", "false", .. options]));
-            await PrintAsync(Programs.Dotnet([program, "ablation-turn", "true", .. options]).WithDefaultCollector());
+            await PrintAsync(Programs.Dotnet([program, "ablation-turn", .. options]));
         }
         finally
         {
@@ -103,11 +101,11 @@ internal static class Ablation
         return Path.Combine(project, "bin/Release/net10.0/RxRaft.Benchmarks.dll");
     }
 
-    private static async Task RunTurnAsync(List<Optimization> optimizations, bool isHosted, int pairs, TimeSpan sampleDuration)
+    private static async Task RunTurnAsync(List<Optimization> optimizations, int pairs, TimeSpan sampleDuration)
     {
         var warmUp = ServiceComparison.ProcessWarmUp;
         foreach (var (number, title, workloads, _) in optimizations)
-            foreach (var workload in workloads.Where(workload => workload.IsHosted == isHosted))
+            foreach (var workload in workloads)
             {
                 var gains = await workload.RunAsync(async measure =>
                 {

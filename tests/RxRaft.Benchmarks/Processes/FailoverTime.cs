@@ -11,9 +11,8 @@ namespace RxRaft.Benchmarks;
 /// <remarks>Each round kills the leaders one after the other, and then restarts them together: no start disturbs a measurement.</remarks>
 internal static class FailoverTime
 {
-    private static readonly Cli.Option<bool> QuickOption = CreateFlag("--quick", "Ten kills.");
-    private static readonly Cli.Option<int?> KillsOption = CreateNumber<int>("--kills", "Number of kills (100).");
-    private static readonly Cli.Option<int?> ElectionMsOption = CreateNumber<int>("--election-ms", "Only this minimum election timeout.");
+    private static readonly Cli.Option<int?> KillsOption = CreateNumber<int>("--kills", "Number of kills (15).");
+    private static readonly Cli.Option<int?> ElectionMsOption = CreateNumber<int>("--election-ms", "Minimum election timeout (1000).");
     private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without etcd and DotNext.");
     private static readonly Cli.Option<string> BaselineOption =
         CreateText("--baseline", "The assembly of another build of the key-value sample, to measure too.");
@@ -23,12 +22,12 @@ internal static class FailoverTime
     public static Cli.Command CreateCommand() =>
         new Cli.Command("failover", "Time until the next write after kill -9 of the leader, compared with etcd and DotNext.")
         {
-            QuickOption, KillsOption, ElectionMsOption, OursOption, BaselineOption, OthersEveryOption,
+            KillsOption, ElectionMsOption, OursOption, BaselineOption, OthersEveryOption,
         }.RunsAsync(RunAsync);
 
     private static async Task RunAsync(Cli.ParseResult input)
     {
-        var kills = input.GetValue(KillsOption) ?? (input.GetValue(QuickOption) ? 10 : 100);
+        var kills = input.GetValue(KillsOption) ?? 15;
         var rows = CreateRows(input).ToList();
         try
         {
@@ -41,7 +40,7 @@ internal static class FailoverTime
                 // The order alternates, because at the first kill the restarted processes are still compiling code.
                 foreach (var row in round % 2 == 0 ? due : Enumerable.Reverse(due)) row.Kills.Add(await MeasureAsync(row.Cluster));
                 var times = due.Select(row => $"{row.Cluster.Name} {row.Kills[^1].FromClose:F0}");
-                Console.WriteLine($"{round + 1,3}: {string.Join(", ", times)}");
+                Console.Error.WriteLine($"{round + 1,3}: {string.Join(", ", times)}");
             }
         }
         finally
@@ -49,26 +48,20 @@ internal static class FailoverTime
             foreach (var row in rows) row.Cluster.Dispose();
         }
 
-        Console.WriteLine("Milliseconds until the next acknowledged write: median, 95 %, maximum");
-        Console.WriteLine($"{"",-9}{"timeout",10}{"kills",6}{"from sockets closing",24}{"from the kill",24}");
-        foreach (var row in rows)
-            Console.WriteLine($"{row.Cluster.Name,-9}{$"{row.ElectionMs}-{2 * row.ElectionMs}",10}{row.Kills.Count,6}"
-                + $"{Summarize(row.Kills.Select(kill => kill.FromClose)),24}{Summarize(row.Kills.Select(kill => kill.FromKill)),24}");
+        Console.WriteLine(Markdown.FormatTable(
+            ["ms: median / longest", "kills", "from the sockets closing", "from the kill"], rows.Select(row => row.Cells)));
     }
 
     private static IEnumerable<Row> CreateRows(Cli.ParseResult input)
     {
         var every = input.GetValue(OthersEveryOption) ?? 5;     // waiting for timeouts takes long
-        int[] timeouts = input.GetValue(ElectionMsOption) is { } only ? [only] : [150, 1000];
-        foreach (var timeout in timeouts)
-        {
-            yield return new(new StoreCluster(timeout), timeout, Every: 1);
-            if (input.GetValue(BaselineOption) is { } path) yield return new(new StoreCluster(timeout, path), timeout, every);
-            if (input.GetValue(OursOption)) continue;
+        var timeout = input.GetValue(ElectionMsOption) ?? 1000;
+        yield return new(new StoreCluster(timeout), timeout, Every: 1);
+        if (input.GetValue(BaselineOption) is { } path) yield return new(new StoreCluster(timeout, path), timeout, every);
+        if (input.GetValue(OursOption)) yield break;
 
-            yield return new(new EtcdCluster(timeout), timeout, every);
-            yield return new(new DotNextProcesses(timeout), timeout, every);
-        }
+        yield return new(new EtcdCluster(timeout), timeout, every);
+        yield return new(new DotNextProcesses(timeout), timeout, every);
     }
 
     private static async Task WaitUntilReadyAsync(Row row)
@@ -81,7 +74,7 @@ internal static class FailoverTime
         }
         catch (TimeoutException failure) when (row.Cluster is not StoreCluster)
         {
-            Console.WriteLine($"{failure.Message}; continuing with a new cluster");
+            Console.Error.WriteLine($"{failure.Message}; continuing with a new cluster");
             row.Cluster.Clear();
             row.Cluster.StartNodes();
             await row.Cluster.WaitForLeaderAsync();
@@ -101,14 +94,12 @@ internal static class FailoverTime
     private static async Task<LeaderKill> MeasureAsync(ProcessCluster cluster) =>
         await LeaderKill.MeasureAsync(cluster) ?? await MeasureAsync(cluster);
 
-    private static string Summarize(IEnumerable<double> times)
-    {
-        var sorted = times.Order().ToList();
-        return $"{sorted[sorted.Count / 2],6:F0}{sorted[(int)Math.Ceiling(0.95 * sorted.Count) - 1],6:F0}{sorted[^1],6:F0}";
-    }
-
     private sealed record Row(ProcessCluster Cluster, int ElectionMs, int Every)
     {
         public List<LeaderKill> Kills { get; } = [];
+
+        public string[] Cells => [Cluster.Name, $"{Kills.Count}", Summarize(kill => kill.FromClose), Summarize(kill => kill.FromKill)];
+
+        private string Summarize(Func<LeaderKill, double> getTime) => $"{Kills.Median(getTime):N0} / {Kills.Max(getTime):N0}";
     }
 }

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Linq;
-using System.Text.Json;
-using System.Threading.Tasks;
 
 namespace RxRaft.Benchmarks;
 
@@ -33,20 +31,4 @@ internal static class BankQueries
 {
     public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> Balance =
         new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
-}
-
-/// <summary>A baseline for the bank: its own work at three replicas, with files and sockets, but without Raft.</summary>
-internal static class BankWithoutRaft
-{
-    public static Task<IBenchmarkCluster> StartAsync() => ReplicatedFiles.StartAsync(CreateReplica);
-
-    public static Task CommitAsync(this IBenchmarkCluster cluster, Deposit deposit) =>
-        cluster.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(deposit));
-
-    private static Action<ReadOnlyMemory<byte>> CreateReplica()
-    {
-        var bank = new Bank();
-        var accounts = bank.InitialState;
-        return command => accounts = bank.Apply(accounts, JsonSerializer.Deserialize<Deposit>(command.Span)!, context: default).State;
-    }
 }

@@ -21,19 +21,8 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
 
     public IEnumerable<RaftNode<TState, TCommand, TResult>> Nodes => hosts.Select(GetNode);
 
-    public static async Task<IHost> StartHostAsync(
-        IStateMachine<TState, TCommand, TResult> machine, int id, string directory, string[] addresses, params RaftQuery[] queries)
-    {
-        var builder = ServiceProcess.CreateNodeBuilder(id, directory, addresses);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), machine).ServeClients(queries);
-
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
-
-    public static RaftNode<TState, TCommand, TResult> GetNode(IHost host) =>
-        host.Services.GetRequiredService<RaftNode<TState, TCommand, TResult>>();
+    /// <summary>Whether the nodes record their inputs.</summary>
+    public bool HasJournals { get; init; }
 
     public async Task StartAsync()
     {
@@ -74,5 +63,16 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
 
     private async Task WaitForLeaderAsync() => await Task.WhenAll(Nodes.Select(node => node.ReadAsync(_ => 0)));
 
-    private Task<IHost> StartHostAsync(int id) => StartHostAsync(machine, id, directory.FullName, addresses, queries);
+    private async Task<IHost> StartHostAsync(int id)
+    {
+        var builder = ServiceProcess.CreateNodeBuilder(id, directory.FullName, addresses);
+        if (HasJournals) builder.Configuration["Raft:Journal:Directory"] = Path.Combine(directory.FullName, $"journal-{id}");
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), machine).ServeClients(queries);
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private static RaftNode<TState, TCommand, TResult> GetNode(IHost host) =>
+        host.Services.GetRequiredService<RaftNode<TState, TCommand, TResult>>();
 }

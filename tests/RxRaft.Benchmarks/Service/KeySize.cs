@@ -11,15 +11,13 @@ internal static class KeySize
     /// <summary>Enough to fill the window of the feed and all buffers, which would otherwise grow together with the keys.</summary>
     private const int WarmUpCommands = 600_000;
 
-    private static readonly Cli.Option<int?> KeysOption = CreateNumber<int>("--keys", "Number of keys (1,000,000).");
+    private static readonly Cli.Option<int?> KeysOption = CreateNumber<int>("--keys", "Number of keys (500,000).");
 
     public static Cli.Command CreateCommand() =>
         new Cli.Command("keys", "The bytes of an idempotency key, in memory and in a snapshot.") { KeysOption }.RunsAsync(async input =>
         {
             Console.WriteLine("| deposits | bytes in memory | in a snapshot |\n|---|---|---|");
-            var keys = input.GetValue(KeysOption) ?? 1_000_000;
-            await MeasureAsync("of 0, so all results are the same", keys, () => 0);
-            await MeasureAsync("of 1", keys, () => 1);
+            var keys = input.GetValue(KeysOption) ?? 500_000;
             await MeasureAsync("of 1 to 1,000", keys, () => Random.Shared.Next(1, 1_001));
         });
 
@@ -28,9 +26,10 @@ internal static class KeySize
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
         await bank.StartAsync();
         var leader = bank.Leader;
-        await CallTarget.RepeatAsync(WarmUpCommands, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), 0)));
+        await CommitSample.RepeatAsync(WarmUpCommands, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), 0)));
         var before = await MeasureNodeAsync();
-        await CallTarget.RepeatAsync(keys, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), drawAmount()), $"{Guid.NewGuid()}"));
+        await CommitSample.RepeatAsync(
+            keys, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), drawAmount()), $"{Guid.NewGuid()}"));
         var after = await MeasureNodeAsync();
         Console.WriteLine($"| {name} | {(after.Memory - before.Memory) / keys:0} | {(after.Snapshot - before.Snapshot) / keys:0.0} |");
 

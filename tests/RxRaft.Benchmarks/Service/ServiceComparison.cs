@@ -11,7 +11,7 @@ using static RxRaft.Benchmarks.CommandOptions;
 namespace RxRaft.Benchmarks;
 
 /// <summary>Measures the README's bank with a token and default settings, beside other libraries that do the same work.</summary>
-/// <remarks>Each turn of a side is a new process. Its lines have a name, a number of callers, calls per second, and bytes.</remarks>
+/// <remarks>Each turn of a side is a new process. Its lines have a name, a number of callers, and calls per second.</remarks>
 internal static class ServiceComparison
 {
     private static readonly int[] Callers = [1, 64, 1_024];
@@ -32,7 +32,6 @@ internal static class ServiceComparison
         var (side, seconds) = (new Cli.Argument<string>("side"), new Cli.Argument<double>("seconds"));
         return new Cli.Command("service-turn") { Hidden = true, Arguments = { side, seconds } }.RunsAsync(input =>
         {
-            ServiceProcess.RequireDefaultCollector();
             var duration = TimeSpan.FromSeconds(input.GetValue(seconds));
             return input.GetValue(side) == "dotnext" ? RunDotNextAsync(duration) : RunRxRaftAsync(duration);
         });
@@ -50,13 +49,13 @@ internal static class ServiceComparison
                 var kommander = await BuildKommanderAsync(directory.FullName);
                 sides.Add(() => ServiceProcess.Create("service-turn", "dotnext", length).RunAsync());
                 sides.Add(() => Programs.Dotnet([kommander, length, .. FreePorts.GetPorts(3).Select(port => $"{port}")])
-                    .WithDefaultCollector().RunAsync());
+                    .RunAsync());
                 sides.Add(() => RunEtcdAsync(TimeSpan.FromSeconds(seconds)));
             }
 
             List<string> lines = [];
             for (var turn = 0; turn < repetitions * sides.Count; turn++) lines.AddRange((await sides[turn % sides.Count]()).Split('\n'));
-            Print(lines, repetitions);
+            Print(lines);
         }
         finally
         {
@@ -64,58 +63,48 @@ internal static class ServiceComparison
         }
     }
 
-    private static void Print(List<string> lines, int repetitions)
+    private static void Print(List<string> lines)
     {
-        Console.WriteLine($"Medians of {repetitions}\n");
-        Console.WriteLine("| per second | 1 caller | 64 | 1,024 | bytes allocated, 1,024 |\n|---|---|---|---|---|");
-        foreach (var row in lines.Select(line => line.Split(';')).GroupBy(fields => fields[0]))
-        {
-            var speeds = Callers.Select(callers => GetMedian(row, callers, column: 2));
-            Console.WriteLine($"| {row.Key} | {string.Join(" | ", speeds)} | {GetMedian(row, Callers[^1], column: 3)} |");
-        }
+        var rows = lines.Select(line => line.Split(';')).GroupBy(fields => fields[0]);
+        Console.WriteLine(Markdown.FormatTable(
+            ["per second", "1 caller", "64", "1,024"],
+            rows.Select(string[] (row) => [row.Key, .. Callers.Select(callers => $"{GetMedian(row, callers):N0}")])));
 
-        static string GetMedian(IEnumerable<string[]> row, int callers, int column)
-        {
-            var cells = row.Where(fields => fields[1] == $"{callers}" && fields[column] != "").ToList();
-            return cells is [] ? "" : $"{cells.Median(fields => double.Parse(fields[column], CultureInfo.InvariantCulture)):N0}";
-        }
+        static double GetMedian(IEnumerable<string[]> row, int callers) =>
+            row.Where(fields => fields[1] == $"{callers}").Median(fields => double.Parse(fields[2], CultureInfo.InvariantCulture));
     }
 
     private static async Task RunRxRaftAsync(TimeSpan duration)
     {
         using var stop = new CancellationTokenSource();
         var token = stop.Token;
-        await using (var counter = new HostedCluster<long, ReadOnlyMemory<byte>, long>(new CountingStateMachine()))
-        {
-            await counter.StartAsync();
-            var (node, bytes) = (counter.Leader, new byte[64]);
-            await CommitSample.CommitAsync(new CallTarget(() => node.ProposeAsync(bytes)), callers: 64, ProcessWarmUp);
-            await MeasureAsync("RxRaft, raw bytes, no token", () => node.ProposeAsync(bytes), duration);
-            await MeasureAsync("RxRaft, raw bytes", () => node.ProposeAsync(bytes, token), duration);
-        }
-
-        await using (var limit = await BankWithoutRaft.StartAsync())
-            await MeasureAsync("without Raft, the bank", () => limit.CommitAsync(Deposit.Draw()), duration);
-
         var balance = BankQueries.Balance;
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), balance);
         await bank.StartAsync();
         await using var remote = bank.Connect();
         var leader = bank.Leader;
+        await CommitSample.CallAsync(() => leader.ProposeAsync(Deposit.Draw(), token), callers: 64, ProcessWarmUp);
         await MeasureAsync("RxRaft, the bank", () => leader.ProposeAsync(Deposit.Draw(), token), duration);
         await MeasureAsync("RxRaft, the bank by RemoteClient", () => remote.ProposeAsync(Deposit.Draw(), token), duration);
         await MeasureAsync("RxRaft, a read by RemoteClient", () => remote.ReadAsync(balance, Deposit.DrawAccount(), token), duration);
 
+        await using (var recorded = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank()) { HasJournals = true })
+        {
+            await recorded.StartAsync();
+            var node = recorded.Leader;
+            await MeasureAsync("RxRaft, the bank with a journal", () => node.ProposeAsync(Deposit.Draw(), token), duration);
+        }
+
         // Last, because the keys stay in the state.
-        await MeasureAsync("RxRaft, the bank with keys", () => leader.ProposeAsync(Deposit.Draw(), $"{Guid.NewGuid()}", token), duration);
+        await MeasureAsync("RxRaft, the bank with idempotency keys",
+            () => leader.ProposeAsync(Deposit.Draw(), $"{Guid.NewGuid()}", token), duration);
     }
 
     private static async Task RunDotNextAsync(TimeSpan duration)
     {
         using var stop = new CancellationTokenSource();
-        await using var cluster = await DotNextCluster.StartAsync(StorageKind.Disk, appliesDeposits: true);
-        var dotNext = (DotNextCluster)cluster;
-        await CommitSample.CommitAsync(new CallTarget(DepositAsync), callers: 64, ProcessWarmUp);
+        await using var dotNext = await DotNextCluster.StartAsync();
+        await CommitSample.CallAsync(DepositAsync, callers: 64, ProcessWarmUp);
         await MeasureAsync("DotNext, the bank", DepositAsync, duration);
 
         Task DepositAsync() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(Deposit.Draw()), stop.Token);
@@ -129,7 +118,7 @@ internal static class ServiceComparison
             foreach (var callers in Callers)
             {
                 var sample = await etcd.MeasureAsync(test, callers, duration);
-                lines.Add(FormattableString.Invariant($"etcd, {test};{callers};{sample.PerSecond};"));
+                lines.Add(FormattableString.Invariant($"etcd, {test};{callers};{sample.PerSecond}"));
             }
 
         return string.Join('\n', lines);
@@ -147,24 +136,11 @@ internal static class ServiceComparison
 
     private static async Task MeasureAsync(string name, Func<Task> call, TimeSpan duration)
     {
-        var target = new CallTarget(call);
-        await CommitSample.CommitAsync(target, callers: 64, RowWarmUp);
+        await CommitSample.CallAsync(call, callers: 64, RowWarmUp);
         foreach (var callers in Callers)
         {
-            var sample = await CommitSample.MeasureAsync(target, callers, duration);
-            Console.WriteLine(FormattableString.Invariant($"{name};{callers};{sample.PerSecond};{sample.Bytes}"));
+            var sample = await CommitSample.MeasureAsync(call, callers, duration);
+            Console.WriteLine(FormattableString.Invariant($"{name};{callers};{sample.PerSecond}"));
         }
     }
-}
-
-/// <summary>Lets <see cref="CommitSample"/> measure any call. The call creates its own command.</summary>
-internal sealed class CallTarget(Func<Task> call) : IBenchmarkCluster
-{
-    /// <summary>Makes a call for each number from 0 to below the count, 512 at a time.</summary>
-    public static Task RepeatAsync(int count, Func<int, Task> call) =>
-        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (number, _) => await call(number));
-
-    public Task CommitAsync(byte[] command) => call();
-
-    public ValueTask DisposeAsync() => default;
 }

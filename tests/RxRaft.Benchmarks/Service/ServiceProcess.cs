@@ -1,34 +1,17 @@
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
-using System.Runtime;
 using CliWrap;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>Starts this program again with the garbage collector that a user gets. Other benchmarks use the server collector.</summary>
+/// <summary>Starts this program again in a new process.</summary>
 internal static class ServiceProcess
 {
-    /// <summary><c>dotnet run</c> sets it from launchSettings.json. The new process must not inherit it.</summary>
-    private const string Gen0SizeVariable = "DOTNET_GCgen0size";
-
-    public static bool HasDefaultCollector => !GCSettings.IsServerGC && GCSettings.LatencyMode == GCLatencyMode.Interactive
-        && Environment.GetEnvironmentVariable(Gen0SizeVariable) is null;
-
     public static Command Create(params IEnumerable<string> arguments) =>
-        Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments]).WithDefaultCollector();
-
-    public static Command WithDefaultCollector(this Command program) => program.WithEnvironmentVariables(variables =>
-        variables.Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "1").Set(Gen0SizeVariable, null));
-
-    /// <exception cref="InvalidOperationException">This process was started in another way.</exception>
-    public static void RequireDefaultCollector()
-    {
-        if (!HasDefaultCollector)
-            throw new InvalidOperationException($"This process must have the concurrent workstation collector, and no {Gen0SizeVariable}");
-    }
+        Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments]);
 
     /// <summary>Returns a builder with the settings of a node in its section <c>Raft</c>.</summary>
     public static HostApplicationBuilder CreateNodeBuilder(int id, string directory, string[] addresses)

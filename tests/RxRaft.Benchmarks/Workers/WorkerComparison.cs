@@ -19,7 +19,7 @@ internal static class WorkerComparison
     private static readonly TimeSpan JoinPause = TimeSpan.FromMilliseconds(60);
 
     private static readonly Cli.Option<int?> WorkersOption = CreateNumber<int>("--workers", "The larger number of workers (500).");
-    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Measurements with that number (8).");
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Measurements with that number (2).");
     private static readonly Cli.Option<double?> SecsOption =
         CreateNumber<double>("--secs", "Duration of a measurement, and of the pause before the first (20).");
 
@@ -30,7 +30,8 @@ internal static class WorkerComparison
     {
         var workers = input.GetValue(WorkersOption) ?? 500;
         var duration = TimeSpan.FromSeconds(input.GetValue(SecsOption) ?? 20);
-        if (workers is < FewWorkers or > 1_000) throw new UsageException($"--workers must be from {FewWorkers} to 1000");
+        if (workers is < FewWorkers + HandOvers or > 1_000)      // each hand-over removes one
+            throw new UsageException($"--workers must be from {FewWorkers + HandOvers} to 1000");
 
         using var etcd = await EtcdFleet.StartAsync(usesOnlyLeader: false);
         using var etcdAtLeader = await EtcdFleet.StartAsync(usesOnlyLeader: true);
@@ -41,7 +42,7 @@ internal static class WorkerComparison
 
         Console.WriteLine("| | RxRaft | etcd | etcd, clients only at the leader |");
         Console.WriteLine("|---|---|---|---|");
-        await CompareIdleAsync(fleets, workers, duration, input.GetValue(RepsOption) ?? 8);
+        await CompareIdleAsync(fleets, workers, duration, input.GetValue(RepsOption) ?? 2);
 
         var handOvers = new List<string>();
         foreach (var fleet in fleets) handOvers.Add(await MeasureHandOversAsync(fleet));

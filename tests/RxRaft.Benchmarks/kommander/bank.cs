@@ -120,14 +120,14 @@ async Task PrintAsync(string name, Func<Task<bool>> deposit)
     foreach (var callers in new[] { 1, 64, 1_024 })
     {
         await MeasureAsync(deposit, callers, seconds / 4);
-        var (perSecond, bytes) = await MeasureAsync(deposit, callers, seconds);
-        Console.WriteLine(FormattableString.Invariant($"{name};{callers};{perSecond};{bytes}"));
+        var perSecond = await MeasureAsync(deposit, callers, seconds);
+        Console.WriteLine(FormattableString.Invariant($"{name};{callers};{perSecond}"));
     }
 }
 
-async Task<(double PerSecond, long Bytes)> MeasureAsync(Func<Task<bool>> deposit, int callers, double seconds)
+async Task<double> MeasureAsync(Func<Task<bool>> deposit, int callers, double seconds)
 {
-    var (allocated, clock) = (GC.GetTotalAllocatedBytes(precise: true), Stopwatch.StartNew());
+    var clock = Stopwatch.StartNew();
     var counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(async () =>
     {
         var count = 0;
@@ -135,7 +135,7 @@ async Task<(double PerSecond, long Bytes)> MeasureAsync(Func<Task<bool>> deposit
             if (await deposit()) count++;
         return count;
     })));
-    return (counts.Sum() / clock.Elapsed.TotalSeconds, (GC.GetTotalAllocatedBytes(precise: true) - allocated) / counts.Sum());
+    return counts.Sum() / clock.Elapsed.TotalSeconds;
 }
 
 internal sealed record Deposit(string Account, long Amount);

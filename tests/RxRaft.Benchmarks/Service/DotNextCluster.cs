@@ -14,11 +14,8 @@ using DotNextLogEntry = DotNext.Net.Cluster.Consensus.Raft.StateMachine.LogEntry
 namespace RxRaft.Benchmarks;
 
 /// <summary>DotNext.Net.Cluster with its TCP transport, and its write-ahead log in chunks of 1 MiB.</summary>
-/// <remarks>
-/// "In memory" is a write-ahead log in a file system in memory, because its log in memory does not keep the content of entries. The
-/// state machine does nothing, or is the bank. It takes no snapshots.
-/// </remarks>
-internal sealed class DotNextCluster : IBenchmarkCluster
+/// <remarks>The state machine does nothing, or is the bank. It takes no snapshots.</remarks>
+internal sealed class DotNextCluster : IAsyncDisposable
 {
     private readonly List<RaftCluster> nodes = [];
     private readonly List<WriteAheadLog> logs = [];
@@ -27,20 +24,17 @@ internal sealed class DotNextCluster : IBenchmarkCluster
 
     private DotNextCluster(DirectoryInfo directory) => this.directory = directory;
 
-    public static async Task<IBenchmarkCluster> StartAsync(StorageKind storage, bool appliesDeposits = false)
+    public static async Task<DotNextCluster> StartAsync()
     {
-        var parent  = storage == StorageKind.Memory ? "/dev/shm" : Path.GetTempPath();
-        var cluster = new DotNextCluster(Directory.CreateDirectory(Path.Combine(parent, $"dotnext-benchmark-{Guid.NewGuid():N}")));
+        var cluster = new DotNextCluster(Directory.CreateTempSubdirectory("dotnext-benchmark-"));
         var ports   = FreePorts.GetPorts(3);
-        foreach (var port in ports) cluster.AddNode(port, ports, appliesDeposits);
+        foreach (var port in ports) cluster.AddNode(port, ports);
         foreach (var node in cluster.nodes) await node.StartAsync();
 
         await await Task.WhenAny(cluster.nodes.Select(node => node.WaitForLeadershipAsync()));
         cluster.leader = cluster.nodes.First(node => !node.LeadershipToken.IsCancellationRequested);
         return cluster;
     }
-
-    public Task CommitAsync(byte[] command) => leader!.ReplicateAsync(command).AsTask();
 
     public Task CommitAsync(byte[] command, CancellationToken token) => leader!.ReplicateAsync(command, token: token).AsTask();
 
@@ -56,9 +50,9 @@ internal sealed class DotNextCluster : IBenchmarkCluster
         directory.Delete(recursive: true);
     }
 
-    private void AddNode(int port, Seq<int> ports, bool appliesDeposits)
+    private void AddNode(int port, Seq<int> ports)
     {
-        var (node, log) = CreateNode(port, ports, Path.Combine(directory.FullName, $"{port}"), electionMs: 1000, appliesDeposits);
+        var (node, log) = CreateNode(port, ports, Path.Combine(directory.FullName, $"{port}"), electionMs: 1000, appliesDeposits: true);
         logs.Add(log);
         nodes.Add(node);
     }

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using System.Reactive.Linq;
+using RxRaft.Client;
+using RxRaft.Transport;
+using Values = System.Collections.Immutable.ImmutableDictionary<string, string>;
+
+namespace RxRaft.Benchmarks.Deployed;
+
+internal sealed class Store : JsonStateMachine<Values, Put, int>
+{
+    public override Values InitialState => Values.Empty;
+
+    public override (Values State, int Result) Apply(Values values, Put put, ApplyContext context) =>
+        (values.SetItem(put.Key, put.Value), values.Count);
+}
+
+/// <summary>Three hosts with a node each, with default settings.</summary>
+internal sealed class RaftDeployment : Deployment
+{
+    private readonly List<RemoteClient<Values, Put, int>> clients = [];
+
+    public static void AddNode(HostApplicationBuilder builder) =>
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Store()).ServeClients();
+
+    public override Task WriteAsync(Put put) => clients[0].ProposeAsync(put);
+
+    public override async Task AddSubscribersAsync(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            await ConnectAsync();
+            await clients[^1].Changes().Publish().AutoConnect().FirstAsync();       // the subscription ends with its client
+        }
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        foreach (var client in clients) await client.DisposeAsync();
+        await base.DisposeAsync();
+    }
+
+    protected override ProcessStartInfo DescribeServer(int id, string dataDirectory) => DescribeHost([
+        "rxraft", $"--Raft:Cluster={Certificates.Cluster}", $"--Raft:Id={id}", $"--Raft:Listen={GetAddress(id)}",
+        $"--Raft:DataDirectory={dataDirectory}", .. Ids.Select(peer => $"--Raft:Peers:{peer}={GetAddress(peer)}"),
+        $"--Raft:Tls:CertificatePath={Certificates.GetCertificate($"{id}")}", $"--Raft:Tls:PrivateKeyPath={Certificates.GetKey($"{id}")}",
+        $"--Raft:Tls:CertificateAuthorityPath={Certificates.Authority}"]);
+
+    protected override Task ConnectAsync()
+    {
+        var tls = TlsOptions.FromPemFiles(
+            Certificates.GetCertificate(Certificates.Client), Certificates.GetKey(Certificates.Client), Certificates.Authority);
+        clients.Add(RemoteClient.Connect(
+            new() { Cluster = new(Certificates.Cluster), Addresses = [.. Ids.Select(GetAddress)], Tls = tls }, new Store()));
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,57 @@
+using System.IO;
+using System.Linq;
+using System.Runtime.InteropServices;
+using System.Threading.Tasks;
+using RxRaft.Benchmarks.Deployed;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>Measures all that is published, and writes it to the benchmark page and the README.</summary>
+internal static class PublishedFigures
+{
+    private const string Folder = "tests/RxRaft.Benchmarks", Page = $"{Folder}/README.md", FrontPage = "README.md";
+
+    /// <summary>Each prints the section with its name.</summary>
+    private static readonly string[] Benchmarks = ["service", "state", "keys", "failover", "feed", "locks", "workers"];
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("all", "Measures all published figures, and writes the tables and plots.") { DeployedCost.BaselineOption }
+            .RunsAsync(input => RunAsync(input.GetValue(DeployedCost.BaselineOption)));
+
+    private static async Task RunAsync(string? baseline)
+    {
+        if (!File.Exists(Page)) throw new UsageException("Run this in the root of the repository");
+
+        var setup = await DescribeSetupAsync();
+        var deployed = await DeployedCost.MeasureAsync(turns: 3, baseline);
+        Markdown.ReplaceSection(Page, "setup", "**The last run has not ended, so these tables are from different builds.**");
+        Markdown.ReplaceSection(Page, "deployed", deployed.Table);
+        Markdown.ReplaceSection(Page, "subscribers", deployed.SubscriberTable);
+        Markdown.ReplaceSection(FrontPage, "deployed", deployed.Summary);
+        File.WriteAllText($"{Folder}/latency.svg", deployed.LatencyPlot);
+        File.WriteAllText($"{Folder}/size.svg", deployed.SizePlot);
+        foreach (var name in Benchmarks)
+        {
+            var text = await ServiceProcess.Create(name).RunAsync();
+            Console.WriteLine($"\n{text}");
+            Markdown.ReplaceSection(Page, name, text);
+            if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);
+        }
+
+        Markdown.ReplaceSection(Page, "setup", setup);
+    }
+
+    /// <summary>Also finds a missing program, before much time is spent.</summary>
+    private static async Task<string> DescribeSetupAsync()
+    {
+        var commit = await Programs.Create("git", "describe", "--always", "--dirty").RunAsync();
+        var etcd = await Programs.Create("etcd", "--version").RunAsync(package: "etcd-server");
+        var redis = await Programs.Create("redis-server", "--version").RunAsync(package: "redis-server");
+        await Programs.Create("go", "version").RunAsync(package: "golang-go golang-etcd-server-dev");
+        return $"Measured on {DateTime.UtcNow:yyyy-MM-dd} at commit {commit}, on {Environment.ProcessorCount} cores with "
+            + $"{RuntimeInformation.OSDescription},\n{RuntimeInformation.FrameworkDescription}, etcd {GetVersion(etcd)} "
+            + $"and Redis {GetVersion(redis)}.";
+
+        static string GetVersion(string output) => output.Split(' ', '=', '\n').First(word => word is [>= '0' and <= '9', ..]);
+    }
+}
