@@ -233,7 +233,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// </returns>
     /// <remarks>
     /// All items arrive outside the node, on a thread of RxRaft, one at a time; under load in batches, about every 5 ms. In virtual time
-    /// they arrive at the instant of their step. An observer may block: it delays neither the node nor other observers, and skips nothing.
+    /// they arrive at the instant of their step. An observer may block: it delays only other observers, and briefly, and skips nothing.
     /// If it falls behind by more than <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>, it gets a reset.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <summary>A running node of a Raft cluster: publishes its status as observables, and runs work while it is the leader.</summary>
 /// <remarks>
 /// A new observer gets the current value within <c>Subscribe</c>. Later values arrive outside the node, on a thread of RxRaft, in order and
-/// one at a time. An observer may block: that delays neither the node nor other observers, and it then skips to the latest value. In
+/// one at a time. An observer may block: that delays only other observers, and briefly, and it then skips to the latest value. In
 /// virtual time it gets every value, at the same instant. The last value is that of a stopped node; then a disposal completes the stream,
 /// and a halt fails it with the reason. An observer that throws is unsubscribed. A host logs its exception; without a host, it is written
 /// to standard error.

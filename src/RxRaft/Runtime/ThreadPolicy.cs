@@ -30,7 +30,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     /// <summary>No reader is borrowed for this many checks after one has stalled.</summary>
     private const int ReaderPauseChecks = 20;
 
-    /// <summary>So many checks follow a stall of the clients, because code that blocks tends to do so again.</summary>
+    /// <summary>This many checks follow a stall of the clients, because code that blocks tends to do so again.</summary>
     private const int QuickChecks = 20;
 
     private static readonly TimeSpan StepTimeSlice = TimeSpan.FromMicroseconds(200);

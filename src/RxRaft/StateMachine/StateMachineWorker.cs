@@ -23,7 +23,7 @@ internal sealed class StateMachineWorker(
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private int queuedReads;
 
-    /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests and benchmarks.</summary>
+    /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests.</summary>
     /// <param name="states">Gets every state with the index of its entry, and completes when the work ends.</param>
     public static StateMachineWorker Create<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,

@@ -11,7 +11,8 @@ internal sealed class DeployedCost
     public static readonly Cli.Option<string> BaselineOption =
         CreateText("--baseline", "The program RxRaft.Benchmarks.Deployed of another build, to compare with.");
 
-    private const string Ours = "RxRaft", Published = "ReadyToRun", Floor = "floor", Etcd = "etcd", Host = "host", Baseline = "baseline";
+    private const string Ours = "RxRaft", Floor = "floor", Etcd = "etcd";
+    private const string ReadyToRun = "ReadyToRun", Host = "host", Baseline = "baseline";
 
     private static readonly string[] Systems = [Ours, Floor, Etcd];
 
@@ -40,7 +41,7 @@ internal sealed class DeployedCost
     public string Summary => FormatTable([Idle, Slow, Fast, Latency, Start, Memory], [Ours, Etcd]);
 
     public string Table => FormatTable(Rows, Systems)
-        + $"\n\nPublished with ReadyToRun, as the template is, RxRaft starts with {Format(Published, Start)} ms. "
+        + $"\n\nPublished with ReadyToRun, as the template is, the start needs {Format(ReadyToRun, Start)} ms. "
         + $"Three empty hosts need {Format(Host, Start)} ms,\nand each has {Format(Host, Memory with { Load = "start" })} MiB "
         + $"and {Format(Host, Threads with { Load = "start" })} threads.";
 
@@ -73,7 +74,7 @@ internal sealed class DeployedCost
         for (var turn = 0; turn < turns; turn++)
         {
             await cost.AddAsync(Host, plain.Program, "host", []);
-            await cost.AddAsync(Published, published.Program, "rxraft", []);
+            await cost.AddAsync(ReadyToRun, published.Program, "rxraft", []);
             if (baseline is not null) await cost.AddAsync(Baseline, baseline, "rxraft", ListLoads(restSeconds: 20));
             await cost.AddAsync(Ours, plain.Program, "rxraft", ListLoads(restSeconds: 20));
             await cost.AddAsync(Floor, plain.Program, "floor", ListLoads(restSeconds: 2));
@@ -122,7 +123,7 @@ internal sealed class DeployedCost
     {
         return Markdown.FormatTable(
             ["", "baseline", "ratio in each turn"],
-            [Compare(Published, Start with { Title = "start with ReadyToRun" }), .. Rows.Select(row => Compare(Ours, row))]);
+            [Compare(ReadyToRun, Start with { Title = "start with ReadyToRun" }), .. Rows.Select(row => Compare(Ours, row))]);
 
         string[] Compare(string system, Row row)
         {

@@ -25,17 +25,16 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
         return cluster;
     }
 
-    /// <summary>Measures requests to the leader.</summary>
+    /// <summary>Measures the requests per second at the leader.</summary>
     /// <param name="test">put or get.</param>
     /// <param name="callers">Number of callers that each wait for their reply.</param>
     /// <param name="duration">Duration of the measurement.</param>
-    public async Task<Throughput> MeasureAsync(string test, int callers, TimeSpan duration)
+    public async Task<double> MeasureAsync(string test, int callers, TimeSpan duration)
     {
         var leader    = await FindLeaderAsync();
         var length    = FormattableString.Invariant($"{duration.TotalSeconds}s");
-        var result    = (await RunDriverAsync("-endpoints", leader, "-test", test, "-callers", $"{callers}", "-length", length))
-            .Split(' ').Select(number => double.Parse(number, CultureInfo.InvariantCulture)).ToList();
-        return new(result[0], result[1], result[2]);
+        var result    = await RunDriverAsync("-endpoints", leader, "-test", test, "-callers", $"{callers}", "-length", length);
+        return double.Parse(result.Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Puts a number of values while watchers at the leader watch all keys.</summary>

@@ -9,7 +9,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>Three processes of the key-value sample.</summary>
 /// <param name="electionMs">The minimum election timeout. The maximum is twice as long.</param>
 /// <param name="assembly">The path of another build of the sample; null for this one.</param>
-internal sealed class StoreCluster(int electionMs = 1000, string? assembly = null)
+internal sealed class StoreCluster(int electionMs, string? assembly = null)
     : ProcessCluster(assembly is null ? "RxRaft" : "baseline")
 {
     protected override TestProcess StartProcess(int id, string dataDirectory) => StartServer(Programs.Dotnet([

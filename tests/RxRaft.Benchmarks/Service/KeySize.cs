@@ -14,14 +14,10 @@ internal static class KeySize
     private static readonly Cli.Option<int?> KeysOption = CreateNumber<int>("--keys", "Number of keys (500,000).");
 
     public static Cli.Command CreateCommand() =>
-        new Cli.Command("keys", "The bytes of an idempotency key, in memory and in a snapshot.") { KeysOption }.RunsAsync(async input =>
-        {
-            Console.WriteLine("| deposits | bytes in memory | in a snapshot |\n|---|---|---|");
-            var keys = input.GetValue(KeysOption) ?? 500_000;
-            await MeasureAsync("of 1 to 1,000", keys, () => Random.Shared.Next(1, 1_001));
-        });
+        new Cli.Command("keys", "The bytes of an idempotency key, in memory and in a snapshot.") { KeysOption }
+            .RunsAsync(input => MeasureAsync(input.GetValue(KeysOption) ?? 500_000));
 
-    private static async Task MeasureAsync(string name, int keys, Func<long> drawAmount)
+    private static async Task MeasureAsync(int keys)
     {
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
         await bank.StartAsync();
@@ -29,9 +25,10 @@ internal static class KeySize
         await CommitSample.RepeatAsync(WarmUpCommands, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), 0)));
         var before = await MeasureNodeAsync();
         await CommitSample.RepeatAsync(
-            keys, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), drawAmount()), $"{Guid.NewGuid()}"));
+            keys, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), Random.Shared.Next(1, 1_001)), $"{Guid.NewGuid()}"));
         var after = await MeasureNodeAsync();
-        Console.WriteLine($"| {name} | {(after.Memory - before.Memory) / keys:0} | {(after.Snapshot - before.Snapshot) / keys:0.0} |");
+        Console.WriteLine("| bytes in memory | in a snapshot |\n|---|---|");
+        Console.WriteLine($"| {(after.Memory - before.Memory) / keys:0} | {(after.Snapshot - before.Snapshot) / keys:0.0} |");
 
         // After a snapshot at each node, so that the logs are short.
         async Task<(double Memory, double Snapshot)> MeasureNodeAsync()

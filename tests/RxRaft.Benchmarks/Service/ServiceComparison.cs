@@ -117,8 +117,8 @@ internal static class ServiceComparison
         foreach (var test in new[] { "put", "get" })
             foreach (var callers in Callers)
             {
-                var sample = await etcd.MeasureAsync(test, callers, duration);
-                lines.Add(FormattableString.Invariant($"etcd, {test};{callers};{sample.PerSecond}"));
+                var perSecond = await etcd.MeasureAsync(test, callers, duration);
+                lines.Add(FormattableString.Invariant($"etcd, {test};{callers};{perSecond}"));
             }
 
         return string.Join('\n', lines);

@@ -27,7 +27,7 @@ internal sealed record PeerConnection(PeerWelcome Welcome, MonotonicTime OpenedA
     /// <summary>Each recent replacement doubles it, at most three times, so that a large frame passes a link that often stalls.</summary>
     public TimeSpan OverdueTime => AnswerTime * (1 << Math.Min(RecentReplacements, 3));
 
-    /// <summary>For how long a write had got no Pong, at the latest sample.</summary>
+    /// <summary>For how long a write had waited for a Pong, at the latest sample.</summary>
     public TimeSpan Unanswered { get; private init; }
 
     public bool IsOverdue => Unanswered >= OverdueTime;

@@ -127,7 +127,7 @@ internal static class Compaction
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait also for a follower that is slow or has not
-        // answered yet, but only until four times the usual amount has been applied, or as many bytes as a log should hold.
+        // answered yet, but only until four times the usual amount has been applied, or 64 MiB if the usual amount is below that.
         if (IsSendingSnapshot(state) && !SnapshotSchedule.IsDue(state, multiple: 4) && !state.Space.IsShort && !isNewLevel)
             return state.ToTransition();
 

@@ -48,7 +48,7 @@ internal static class SnapshotSchedule
         ? MonotonicTime.Zero
         : state.Now + (state.Now - state.Compaction.StartTime) * (PauseFactor / GetShare(state));
 
-    /// <summary>The policy's limits keep snapshots rare at high rates. At lower ones, so long a log would only take memory.</summary>
+    /// <summary>The policy's limits keep snapshots rare at high rates. At lower ones, a long log would only take memory.</summary>
     private static bool IsDueEarly(NodeState state, long entries, long bytes)
     {
         var policy = state.Settings.Snapshots;

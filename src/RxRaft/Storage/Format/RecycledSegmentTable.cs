@@ -40,7 +40,7 @@ internal static class RecycledSegmentTable
     /// <summary>Replaces each sector that still has its old content with zeros.</summary>
     /// <param name="sectors">Whole sectors, after the table.</param>
     /// <param name="start">Their offset in the file.</param>
-    /// <param name="table">That of the file.</param>
+    /// <param name="table">The file's old fingerprints.</param>
     public static void ClearUnwrittenSectors(Span<byte> sectors, long start, ReadOnlySpan<byte> table)
     {
         for (var offset = 0; offset < sectors.Length; offset += SegmentHeader.SectorSize)

@@ -25,7 +25,7 @@ namespace RxRaft.Storage;
 internal sealed class SegmentAllocator(
     IFileSystem files, uint cluster, NodeId self, long size, Action<Action> runInBackground, Func<ulong> createSalt)
 {
-    /// <summary>With the defaults, a snapshot makes up to so many segments obsolete at once.</summary>
+    /// <summary>With the defaults, a snapshot makes up to this many segments obsolete at once.</summary>
     private const int MaxSpares = 4;
 
     /// <summary>With less free space, only one spare file is kept.</summary>

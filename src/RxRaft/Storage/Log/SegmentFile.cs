@@ -41,7 +41,7 @@ internal sealed class SegmentFile : IDisposable
     /// <summary>Whether the next segment has a durable frame.</summary>
     public bool IsMarkedComplete { get; }
 
-    /// <summary>That of the file. Lower it to leave out a part that is being written.</summary>
+    /// <summary>The length of the file. Lower it to leave out a part that is being written.</summary>
     public long Length { get; set; }
 
     /// <summary>Returns bytes at or after <see cref="SegmentHeader.FirstFrameOffset"/>. They are valid until the next call.</summary>

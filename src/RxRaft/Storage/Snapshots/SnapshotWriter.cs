@@ -7,7 +7,7 @@ namespace RxRaft.Storage;
 internal sealed class SnapshotWriter : IBufferWriter<byte>, IDisposable
 {
     private const int BufferSize = 1 << 16;                 // below the large object heap, which only a full collection frees
-    private const long MaxUnsyncedBytes = 1 << 20;          // an fsync of the log may have to wait for so many
+    private const long MaxUnsyncedBytes = 1 << 20;          // an fsync of the log may have to wait for this many
 
     private readonly IFileSystem files;
     private readonly Action<string> delete;

@@ -96,7 +96,7 @@ internal sealed class ClientAdmission(TransportContext context)
         foreach (var client in connected) Remove(client, reason);
     }
 
-    /// <summary>Selects the loop with the fewest clients, or starts one of the first few.</summary>
+    /// <summary>Selects the loop with the fewest clients, or starts a new one, up to the limit.</summary>
     private IEventLoop SelectLoop()
     {
         var loads = connected.CountBy(client => client.Connection.Loop).OrderBy(load => load.Value).ToList();

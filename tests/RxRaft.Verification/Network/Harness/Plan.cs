@@ -11,7 +11,7 @@ internal sealed record Plan(
     /// <summary>The time for TCP, TLS, the Hello and the first frame.</summary>
     public double Connect => 4 * RoundTrip + 10;
 
-    /// <summary>See <see cref="TcpConnectionOptions.KeepAliveInterval"/>.</summary>
+    /// <summary>The time between two Pongs. See <see cref="TcpConnectionOptions.KeepAliveInterval"/>.</summary>
     public double Pong => 4 * KeepAlive;
 
     /// <summary>The time between two Pings on an idle link.</summary>
