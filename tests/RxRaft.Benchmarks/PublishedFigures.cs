@@ -14,16 +14,19 @@ internal static class PublishedFigures
     /// <summary>Each prints the section with its name.</summary>
     private static readonly string[] Benchmarks = ["service", "state", "keys", "failover", "feed", "locks", "workers"];
 
-    public static Cli.Command CreateCommand() =>
-        new Cli.Command("all", "Measures all published figures, and writes the tables and plots.") { DeployedCost.BaselineOption }
-            .RunsAsync(input => RunAsync(input.GetValue(DeployedCost.BaselineOption)));
+    private static readonly Cli.Option<int?> RepsOption =
+        CommandOptions.CreateNumber<int>("--reps", "Runs of each system, as deployed and at full speed (3).");
 
-    private static async Task RunAsync(string? baseline)
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("all", "Measures all published figures, and writes the pages.") { RepsOption, DeployedCost.BaselineOption }
+            .RunsAsync(input => RunAsync(input.GetValue(RepsOption) ?? 3, input.GetValue(DeployedCost.BaselineOption)));
+
+    private static async Task RunAsync(int turns, string? baseline)
     {
         if (!File.Exists(Page)) throw new UsageException("Run this in the root of the repository");
 
         var setup = await DescribeSetupAsync();
-        var deployed = await DeployedCost.MeasureAsync(turns: 3, baseline);
+        var deployed = await DeployedCost.MeasureAsync(turns, baseline);
         Markdown.ReplaceSection(Page, "setup", "**The last run has not ended, so these tables are from different builds.**");
         Markdown.ReplaceSection(Page, "deployed", deployed.Table);
         Markdown.ReplaceSection(Page, "subscribers", deployed.SubscriberTable);
@@ -32,13 +35,13 @@ internal static class PublishedFigures
         File.WriteAllText($"{Folder}/size.svg", deployed.SizePlot);
         foreach (var name in Benchmarks)
         {
-            var text = await ServiceProcess.Create(name).RunAsync();
+            var text = await ServiceProcess.Create(name == "service" ? [name, "--reps", $"{turns}"] : [name]).RunAsync();
             Console.WriteLine($"\n{text}");
             Markdown.ReplaceSection(Page, name, text);
             if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);
         }
 
-        Markdown.ReplaceSection(Page, "setup", setup);
+        Markdown.ReplaceSection(Page, "setup", $"{setup} Runs of each system, as deployed and at full speed: **{turns}**.");
     }
 
     /// <summary>Also finds a missing program, before much time is spent.</summary>
