@@ -17,7 +17,7 @@ internal sealed class PagedQueue<T>(int pageBits)
     /// <summary>The position of the next item that is added.</summary>
     public long End { get; private set; }
 
-    public ref T this[long position] => ref GetPage(position)[GetOffsetInPage(position)];
+    public T this[long position] => GetPage(position)[GetOffsetInPage(position)];
 
     public void Add(ReadOnlySpan<T> items)
     {

@@ -150,15 +150,15 @@ internal sealed class Connection : IDisposable
         Volatile.Write(ref isWaitingForBytes, false);
         var count = Socket.Read(Frames.GetFreeSpace());
         Frames.Advance(count);
-        if (count > 0) OnAnswered();
-        if (count > 0) reader.OnBytes();
+        if (count > 0) OnReceived();
         else WaitForBytes();
     }
 
-    /// <remarks>A write that still waits for room needs an answer of its own.</remarks>
-    private void OnAnswered()
+    private void OnReceived()
     {
+        // A write that still waits for room needs an answer of its own.
         lock (gate) unansweredSince = writes.Count > 0 ? Loop.Time : MonotonicTime.Never;
+        reader.OnBytes();
     }
 
     private bool Enqueue(ReadOnlyMemory<byte> frames, Action? onWritten)

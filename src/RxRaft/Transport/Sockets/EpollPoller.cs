@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 namespace RxRaft.Transport;
 
 /// <summary>Waits with epoll(7) of Linux, where idle sockets cost nothing. So one thread can serve any number of clients.</summary>
-/// <remarks>A socket stays registered after its wait, because another usually follows. An event that nobody awaits ends that.</remarks>
+/// <remarks>A socket stays registered after its wait, because another usually follows. An event without a wait ends that.</remarks>
 internal sealed class EpollPoller : ISocketPoller
 {
     private const uint Readable = 0x1, Writable = 0x4, Ended = 0x8 | 0x10;      // EPOLLIN, EPOLLOUT, EPOLLERR and EPOLLHUP

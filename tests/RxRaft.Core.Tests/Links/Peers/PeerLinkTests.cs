@@ -85,7 +85,7 @@ public sealed class PeerLinkTests
     {
         run.WaitUntil(450);
 
-        Assert.True(run.When(new Welcomed(Welcome with { PreviousSilence = Ms(600) }, Lively)) is [Close, UseNew]);
+        Assert.True(run.When(new Welcomed(Welcome with { PreviousSilence = Ms(450) }, Lively)) is [Close, UseNew]);
     }
 
     [Fact]
