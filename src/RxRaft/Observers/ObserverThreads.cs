@@ -9,7 +9,7 @@ namespace RxRaft;
 /// Code after <c>await observable</c> runs within an observer, and may block for ever. So before a thread runs an action, it makes sure
 /// that another thread is on its way to the remaining ones. The thread pool cannot do this: it adds threads slowly, and a blocked
 /// pool is a common cause of a lost lease. Quick actions share a few threads, however many subscribers there are. If those threads are
-/// all slow or blocked, their number doubles after each pause, as long as the process has threads to spare.
+/// all slow or blocked for several pauses, their number doubles after each further one, as long as the process has threads to spare.
 /// </remarks>
 internal sealed class ObserverThreads : ObserverScheduler
 {
@@ -18,6 +18,9 @@ internal sealed class ObserverThreads : ObserverScheduler
 
     /// <summary>Threads that start fewer actions than this in a pause are slow or blocked.</summary>
     private const int MinActionsPerPause = 5;
+
+    /// <summary>On a busy machine, quick actions look blocked for a pause or two, while their threads wait for a processor.</summary>
+    private const int SlowPausesBeforeGrowth = 5;
 
     /// <summary>More threads would not finish quick actions sooner.</summary>
     private static readonly int ThreadsForQuickActions = Math.Max(ReservedThreads, Environment.ProcessorCount);
@@ -38,6 +41,7 @@ internal sealed class ObserverThreads : ObserverScheduler
     private int threadCount;
     private int maxBusyThreads = ThreadsForQuickActions;
     private long actionsInPause;
+    private long slowPauses;
     private bool isThreadOnItsWay;
     private bool isTimerSet;
 
@@ -103,9 +107,12 @@ internal sealed class ObserverThreads : ObserverScheduler
             isTimerSet = false;
             while (paused.TryDequeue(out var late)) urgent.Enqueue(late);       // or a steady flow of urgent actions would starve them
             while (pausing.TryDequeue(out var action)) paused.Enqueue(action);
-            if (paused.Count == 0 && urgent.Count == 0) return;
+            var hasWaitingActions = paused.Count > 0 || urgent.Count > 0;
+            var wasSlow = hasWaitingActions && actionsInPause < MinActionsPerPause * BusyThreads;
+            slowPauses = wasSlow ? slowPauses + 1 : 0;
+            if (!hasWaitingActions) return;
 
-            if (BusyThreads >= maxBusyThreads && actionsInPause < MinActionsPerPause * BusyThreads) maxBusyThreads = 2 * BusyThreads;
+            if (BusyThreads >= maxBusyThreads && slowPauses >= SlowPausesBeforeGrowth) maxBusyThreads = 2 * BusyThreads;
 
             SetTimer();
             CallThread();

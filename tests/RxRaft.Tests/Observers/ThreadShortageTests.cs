@@ -60,7 +60,7 @@ public sealed class ThreadShortageTests
     }
 
     [Fact]
-    public void Burst_of_observers_gets_more_threads_only_while_all_are_blocked()
+    public void Burst_of_observers_gets_more_threads_only_when_all_have_been_blocked_for_25_ms()
     {
         var (timer, first, threads) = (new HistoricalScheduler(), Math.Max(4, Environment.ProcessorCount), 0);
         var (started, released) = (new SemaphoreSlim(0), new TaskCompletionSource());
@@ -69,7 +69,10 @@ public sealed class ThreadShortageTests
         for (var i = 0; i < 10 * first; i++) observers.Run(Block);
         AssertThreads(added: first, total: first);
 
-        timer.AdvanceBy(TimeSpan.FromMilliseconds(5));
+        timer.AdvanceBy(TimeSpan.FromMilliseconds(24));
+        AssertThreads(added: 0, total: first);
+
+        timer.AdvanceBy(TimeSpan.FromMilliseconds(1));
         AssertThreads(added: first, total: 2 * first);
         released.SetResult();
 
