@@ -15,7 +15,7 @@ internal static class Plot
     public static string Draw(string xTitle, string yTitle, string[] systems, int[] xs, Func<string, int, double> getY)
     {
         var model = new PlotModel { Background = OxyColors.White, DefaultFont = "Arial", DefaultFontSize = 14, Padding = new(32) };
-        model.Legends.Add(new Legend { LegendPlacement = LegendPlacement.Outside, LegendLineSpacing = 8 });
+        model.Legends.Add(new Legend { LegendPlacement = LegendPlacement.Outside, LegendLineSpacing = 8, LegendPadding = 16 });
         model.Axes.Add(CreateAxis(AxisPosition.Bottom, xTitle, [.. xs]));
         model.Axes.Add(CreateAxis(AxisPosition.Left, yTitle, [.. systems.SelectMany(_ => xs, getY)]));
         foreach (var (system, style) in Enumerable.Zip(systems, Styles))
