@@ -45,7 +45,7 @@ public class RaftNode : IAsyncDisposable
     /// the leader. If a member has lost its storage, remove it first with <see cref="RemoveMemberAsync"/>: as long as it counts as a
     /// member, adding it has no effect.
     /// </summary>
-    /// <inheritdoc cref="Start(RaftNodeOptions)"/>
+    /// <inheritdoc cref="Start(RaftNodeOptions)" path="/*[not(self::param)]"/>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is ignored.</param>
     public static RaftNode Join(RaftNodeOptions options) => Run(WithoutConfiguration(options));
 
@@ -53,7 +53,8 @@ public class RaftNode : IAsyncDisposable
     /// Starts a node with a replicated state machine that joins an existing cluster. On blank storage it waits until
     /// <see cref="AddMemberAsync"/> is called at the leader.
     /// </summary>
-    /// <inheritdoc cref="Start{TState, TCommand, TResult}(RaftNodeOptions, IStateMachine{TState, TCommand, TResult})"/>
+    /// <inheritdoc cref="Start{TState, TCommand, TResult}(RaftNodeOptions, IStateMachine{TState, TCommand, TResult})"
+    ///     path="/*[not(self::param)]"/>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is ignored.</param>
     /// <param name="stateMachine">The same at every node.</param>
     public static RaftNode<TState, TCommand, TResult> Join<TState, TCommand, TResult>(
@@ -296,9 +297,9 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="ArgumentNullException">The work is null.</exception>
     /// <remarks>
     /// §6.4.1. The work starts and ends like that of <see cref="RunWhileLeaderAsync"/>. Each value is checked against the lease and the
-    /// clock, so forwarding stops before another node can get the lease. The node never waits for your code: a call of the observer that
-    /// has passed the check continues, and the subscription to the work is disposed a moment later, on another thread. The next run starts
-    /// when that disposal has returned.
+    /// clock, so forwarding stops before another node can get the lease. A call of the observer that has passed the check continues. The
+    /// observer is part of the work: the next run and <see cref="DisposeAsync"/> wait until it has returned, and the work is unsubscribed.
+    /// An election waits for neither.
     /// </remarks>
     public IObservable<T> WhileLeader<T>(Func<Term, IObservable<T>> work)
     {
@@ -312,9 +313,9 @@ public class RaftNode : IAsyncDisposable
     /// commands or writes a snapshot. The transport and storage can then be used again: the node can restart on its storage.
     /// </summary>
     /// <remarks>
-    /// Does not wait for observers, which may get their last values later, for leader's work that disposes its own node, for callers' code
-    /// after an <c>await</c>, or for a step on a scheduler that was given in the options. Observers of the node's steps, and code that runs
-    /// as a synchronous continuation, must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this
+    /// The observer of <see cref="WhileLeader"/> is part of the leader's work. This method does not wait for other observers, for work that
+    /// disposes its own node, for callers' code after an <c>await</c>, or for a step on a scheduler that was given in the options.
+    /// Observers of the node's steps must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this
     /// also closes its transport and storage, and waits no longer than <c>LeadershipTransferTimeout</c>.
     /// </remarks>
     public async ValueTask DisposeAsync()

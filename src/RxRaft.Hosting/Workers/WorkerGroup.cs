@@ -94,19 +94,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
                 added.Dispose();
             };
 
-            async Task RunAsync(OwnedPartition partition, Func<bool> isHeld, CancellationToken stop)
-            {
-                await forwarder.Run(() => work(partition), isHeld, stop).ContinueInline();
-
-                // On another thread, because this one may be within the observer, which has just unsubscribed.
-                var hasReturned = new TaskCompletionSource();
-                services.Threads.Run(() =>
-                {
-                    forwarder.WaitForObserver();
-                    hasReturned.SetResult();
-                });
-                await hasReturned.Task.ContinueInline();
-            }
+            Task RunAsync(OwnedPartition partition, Func<bool> isHeld, CancellationToken stop) =>
+                forwarder.Run(() => work(partition), isHeld, stop);
         }));
     }
 

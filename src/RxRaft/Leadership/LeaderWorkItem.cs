@@ -31,6 +31,12 @@ internal sealed class LeaderWorkItem(
     /// <summary>For work that catches its own failures: whether they have lasted too long.</summary>
     public required Func<bool> KeepsFailing { get; init; }
 
+    /// <summary>For work that is an observable: whether the caller is its observer.</summary>
+    public required Func<bool> IsObserverCalling { get; init; }
+
+    /// <summary>Whether this work has called for the end of its node, and so may be waiting for other work.</summary>
+    public bool IsStoppingNode { get; set; }
+
     /// <summary>The oldest run that is cancelled and has not returned; null if there is none. Later runs wait for it.</summary>
     public Task? CancelledRun => cancelledRun is { IsCompleted: false } run ? run : null;
 
@@ -39,7 +45,7 @@ internal sealed class LeaderWorkItem(
 
     /// <summary>Whether the calling code is part of this work. It must then not wait for <see cref="Completion"/>.</summary>
     /// <remarks>The code of a user who awaits a value of the work has a context of its own, so the thread counts, too.</remarks>
-    public bool IsCaller => Current.Value == this || startingThread == Thread.CurrentThread;
+    public bool IsCaller => Current.Value == this || startingThread == Thread.CurrentThread || IsObserverCalling();
 
     /// <summary>Called when a lease begins, and with null when it ends.</summary>
     public void OnLeaseChanged(Lease? lease)

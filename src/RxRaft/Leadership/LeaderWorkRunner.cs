@@ -39,7 +39,7 @@ internal sealed class LeaderWorkRunner(
         string name, Func<Term, CancellationToken, Task> work, Func<bool> keepsFailing, CancellationToken cancellationToken)
     {
         var workItem = Add(
-            name, work.Method, keepsFailing,
+            name, work.Method, keepsFailing, isObserverCalling: static () => false,
             (lease, leaseLost) => work(lease.Term, leaseLost), run => scheduler.Schedule(run), _ => { }, cancellationToken);
         using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
         await workItem.Completion.ConfigureAwait(false);
@@ -51,7 +51,7 @@ internal sealed class LeaderWorkRunner(
     {
         var forwarder = new WorkForwarder<T>("WhileLeader", observer, observers);
         var workItem = Add(
-            "WhileLeader", work.Method, static () => false,
+            "WhileLeader", work.Method, keepsFailing: static () => false, () => forwarder.IsObserverCalling,
             (lease, leaseLost) => forwarder.Run(() => work(lease.Term), () => leases.IsHeld(lease), leaseLost),
             observers.Run, forwarder.End, CancellationToken.None);
         return () =>
@@ -82,15 +82,19 @@ internal sealed class LeaderWorkRunner(
             if (!isStopped) haltReason = error;
             isStopped = true;
             all = workItems;
+            foreach (var workItem in all) workItem.IsStoppingNode |= workItem.IsCaller;
         }
 
         using (observers.EnterNode())
             foreach (var workItem in all) workItem.Stop(error);
-        return Task.WhenAll(all.Filter(workItem => !workItem.IsCaller).Map(workItem => workItem.Completion).Strict());
+
+        // Work that stops the node must wait neither for itself, nor for other work that does the same.
+        var awaited = all.Exists(workItem => workItem.IsCaller) ? all.Filter(workItem => !workItem.IsStoppingNode) : all;
+        return Task.WhenAll(awaited.Map(workItem => workItem.Completion).Strict());
     }
 
     private LeaderWorkItem Add(
-        string name, MethodInfo code, Func<bool> keepsFailing,
+        string name, MethodInfo code, Func<bool> keepsFailing, Func<bool> isObserverCalling,
         Func<Lease, CancellationToken, Task> work, Action<Action> start, Action<Exception?> onEnded, CancellationToken cancellationToken)
     {
         var watch = new SingleAssignmentDisposable();
@@ -111,6 +115,7 @@ internal sealed class LeaderWorkRunner(
         {
             Name = name,
             KeepsFailing = keepsFailing,
+            IsObserverCalling = isObserverCalling,
         };
 
         bool isTooLate;

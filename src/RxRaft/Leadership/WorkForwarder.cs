@@ -17,12 +17,17 @@ namespace RxRaft;
 internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, ObserverScheduler observers)
 {
     private readonly Lock gate = new();         // held while the observer runs, so the node never takes it
+    private readonly AsyncLocal<bool> isWithinObserver = new();
     private volatile TaskCompletionSource<Exception?>? runEnded;
     private volatile bool isClosed;
     private bool isForwarding;
     private Action? deferredEnd;
 
-    /// <summary>Subscribes to the work. Completes when it has ended or the token is cancelled, and the subscription is disposed.</summary>
+    /// <summary>Whether the caller is the observer, or code that the observer has started and may wait for.</summary>
+    public bool IsObserverCalling => gate.IsHeldByCurrentThread || isWithinObserver.Value;
+
+    /// <summary>Subscribes to the work, until it ends or the token is cancelled.</summary>
+    /// <returns>Completes when the subscription is disposed, and the observer has returned.</returns>
     public Task Run(Func<IObservable<T>> work, Func<bool> isHeld, CancellationToken leaseLost)
     {
         var (subscribed, ended) = (new TaskCompletionSource<IDisposable>(), new TaskCompletionSource<Exception?>());
@@ -48,15 +53,38 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         runEnded?.TrySetResult(null);
     }
 
-    /// <summary>Blocks until a call of the observer on another thread has returned.</summary>
-    public void WaitForObserver() => gate.EnterScope().Dispose();
-
-    private static async Task UnsubscribeAtEnd(Task<IDisposable> subscribed, Task<Exception?> ended)
+    private async Task UnsubscribeAtEnd(Task<IDisposable> subscribed, Task<Exception?> ended)
     {
         var failure = await ended.ContinueInline();
         var subscription = await subscribed.ContinueInline();
-        subscription.Dispose();
+        try
+        {
+            subscription.Dispose();
+        }
+        finally
+        {
+            await WaitForObserver().ContinueInline();
+        }
+
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
+    }
+
+    /// <remarks>It waits on another thread, because this one may be within the observer, which has just unsubscribed.</remarks>
+    private Task WaitForObserver()
+    {
+        if (!gate.IsHeldByCurrentThread && gate.TryEnter())
+        {
+            gate.Exit();
+            return Task.CompletedTask;
+        }
+
+        var hasReturned = new TaskCompletionSource();
+        observers.Run(() =>
+        {
+            gate.EnterScope().Dispose();
+            hasReturned.SetResult();
+        });
+        return hasReturned.Task;
     }
 
     private IDisposable Subscribe(
@@ -84,9 +112,9 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
             if (!isHeld() || leaseLost.IsCancellationRequested || isClosed) return;
 
             var wasForwarding = isForwarding;
-            isForwarding = true;
+            isForwarding = isWithinObserver.Value = true;
             observer.OnNext(value);
-            isForwarding = wasForwarding;
+            isForwarding = isWithinObserver.Value = wasForwarding;
             if (deferredEnd is { } end) DeliverEnd(end);
         }
     }

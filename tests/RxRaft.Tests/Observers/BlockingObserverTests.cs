@@ -159,6 +159,58 @@ public sealed class BlockingObserverTests : IDisposable
     }
 
     [Fact]
+    public async Task Observer_of_a_later_value_of_leader_work_can_wait_for_the_disposal_too()
+    {
+        var (node, isDisposed) = (await StartLeader(), false);
+        using var values = new Subject<int>();
+        using var subscription = node.WhileLeader(_ => values).Subscribe(_ => isDisposed = node.DisposeAsync().AsTask().Wait(MaxWait));
+        Assert.True(SpinWait.SpinUntil(() => values.HasObservers, MaxWait));
+
+        await Task.Run(() => values.OnNext(1));
+
+        Assert.True(isDisposed);
+    }
+
+    [Fact]
+    public async Task Two_observers_of_leader_work_can_wait_for_disposals_on_other_threads()
+    {
+        var node = await StartLeader();
+        using var bothAreCalled = new Barrier(2);
+
+        Assert.All(await Task.WhenAll(Task.Run(DisposeFromObserver), Task.Run(DisposeFromObserver)), Assert.True);
+
+        bool DisposeFromObserver()
+        {
+            var isDisposed = false;
+            using var values = new Subject<int>();
+            using var subscription = node.WhileLeader(_ => values).Subscribe(_ =>
+                isDisposed = bothAreCalled.SignalAndWait(MaxWait) && Task.Run(() => node.DisposeAsync().AsTask()).Wait(MaxWait));
+            Assert.True(SpinWait.SpinUntil(() => values.HasObservers, MaxWait));
+            values.OnNext(1);
+            return isDisposed;
+        }
+    }
+
+    [Fact]
+    public async Task Disposal_waits_for_the_observer_of_leader_work_while_the_node_still_serves()
+    {
+        var node = await StartLeader();
+        using var values = new Subject<int>();
+        using var subscription = node.WhileLeader(_ => values).Subscribe(_ => work.Run());
+        Assert.True(SpinWait.SpinUntil(() => values.HasObservers, MaxWait));
+        _ = Task.Run(() => values.OnNext(1));
+        await Task.Run(work.WaitUntilStarted);
+
+        var disposal = node.DisposeAsync().AsTask();
+        Assert.True(SpinWait.SpinUntil(() => !values.HasObservers, MaxWait));
+        for (var i = 0; i < 100; i++) await node.ProposeAsync(1).WaitAsync(MaxWait);
+
+        Assert.False(disposal.IsCompleted);
+        work.Release();
+        await disposal.WaitAsync(MaxWait);
+    }
+
+    [Fact]
     public async Task Observer_of_steps_that_blocks_is_named_as_the_cause_of_the_delay()
     {
         await using var node = await StartLeader();
