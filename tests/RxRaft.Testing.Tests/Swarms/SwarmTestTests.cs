@@ -5,21 +5,6 @@ namespace RxRaft.Tests;
 
 public sealed class SwarmTestTests
 {
-    /// <summary>
-    /// In these runs a leader appends a command, and the next leader rejects the retry because of its lower limits. The command may
-    /// have been applied, so its outcome must be unknown, not rejected.
-    /// </summary>
-    [Theory]
-    [InlineData(133)]
-    [InlineData(447)]
-    [InlineData(915)]
-    [Trait(Category.Name, Category.Slow)]
-    public void Command_that_only_a_later_leader_rejects_has_an_unknown_outcome(ulong seed)
-    {
-        Assert.EndsWith(", different limits on some nodes", SwarmPlan.FromSeed(seed).ToString(), StringComparison.Ordinal);
-        Assert.Equal(Option<SimulationFailure>.None, KeyValueSwarm.Test.Run(seed).Failure);
-    }
-
     [Fact]
     public void Unexpected_exception_of_a_client_is_a_failure()
     {

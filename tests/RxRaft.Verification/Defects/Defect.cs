@@ -20,6 +20,8 @@ internal sealed record Defect(
 
     public bool IsInNetwork => File.Split('/') is [_, "RxRaft.Client", ..] or [_, _, "Links" or "Transport", ..];
 
+    public bool IsInSimulator => Project == "src/RxRaft.Testing";
+
     public bool IsInParts => File.Split('/') is [_, "RxRaft.DistributedLock", ..] or [_, _, "Leases" or "Workers" or "Settings", ..];
 
     /// <summary>The folder of the library with the defect, such as <c>src/RxRaft.Core</c>.</summary>

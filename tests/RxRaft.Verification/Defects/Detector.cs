@@ -18,9 +18,9 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
     /// <summary>All detectors, the fast ones first.</summary>
     public static readonly Seq<Detector> All = Seq(
         new Detector("core", "RxRaft.Core.Tests", TimeSpan.FromMinutes(10)),
+        new Detector("swarm", Program, TimeSpan.FromMinutes(10), Seq1("swarm --first --seeds 1..300")),
         new Detector("simulation", "RxRaft.Testing.Tests", TimeSpan.FromMinutes(20)),
         new Detector("runtime", "RxRaft.Tests", TimeSpan.FromMinutes(20)),
-        new Detector("swarm", Program, TimeSpan.FromMinutes(10), Seq1("swarm --first --seeds 1..300")),
         new Detector("network", Program, TimeSpan.FromMinutes(10), Seq1("network --first --seeds 1..500")),
         new Detector("workers", Program, TimeSpan.FromMinutes(10), Seq1("workers --first --seeds 1..1000")),
         new Detector("checker", Program, TimeSpan.FromMinutes(10), Seq(
@@ -39,9 +39,12 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
     public bool IsTestProject => Searches.IsEmpty;
 
     /// <summary>Orders the detectors for a defect: the lower, the likelier this one detects it.</summary>
-    public int GetRank(Defect defect) =>
-        (Name == "network" && defect.IsInNetwork) || (Name == "workers" && defect.IsInParts) ? 0
-        : RunsRuntime == defect.IsInRuntime ? 1 : 2;
+    public int GetRank(Defect defect) => (Name, defect) switch
+    {
+        ("network", { IsInNetwork: true }) or ("workers", { IsInParts: true }) or ("simulation", { IsInSimulator: true }) => 0,
+        _ when RunsRuntime == defect.IsInRuntime => 1,
+        _ => 2,
+    };
 
     /// <summary>Returns the letter of a search, for detectors with several searches.</summary>
     public static char GetLetter(int searchIndex) => (char)('a' + searchIndex);
@@ -73,22 +76,29 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         + Seq("--", "xUnit.StopOnFail=true");
 
     /// <summary>
-    /// Divides all tests into runs, so that those that probably fail come first. The tests mirror the sources: first the classes that
-    /// are named after the file of the defect, then those in the same top folder, then the others.
+    /// Divides all tests into runs, so that those that probably fail come first. These are the class that detected the defect last time,
+    /// or else those that are named after its file. Then come those in the same top folder, and then the others.
     /// </summary>
     private Seq<string> GetTestFilters(string root, Option<Defect> defect)
     {
         const string Test = "FullyQualifiedName";
-        if (!RunsRuntime || defect.Filter(some => some.IsInRuntime).Case is not Defect planted) return Seq1($"{Test}~.");
+        if (defect.Case is not Defect planted) return Seq1($"{Test}~.");
 
         var tests   = Path.Combine(root, "tests", Project);
-        var named   = FindTestClasses(tests, Path.GetFileNameWithoutExtension(planted.File));
+        var named   = FindTestClasses(tests, GuessTestPrefix(root, planted));
         var related = FindTestClasses(Path.Combine(tests, planted.File.Split('/')[2]), prefix: "").Except(named).ToList();
         return Seq(
                 string.Join('|', named.Select(name => $"{Test}~.{name}.")),
                 string.Join('|', related.Select(name => $"{Test}~.{name}.")),
                 string.Join('&', named.Concat(related).Select(name => $"{Test}!~.{name}.").Append($"{Test}~.")))
             .Filter(filter => filter.Length > 0);
+    }
+
+    private static string GuessTestPrefix(string root, Defect defect)
+    {
+        var report = File.ReadAllText(Path.Combine(root, "tests", Program, "Defects", "README.md"));
+        var lastFailure = Regex.Match(report, $@"^- {defect.Number}: (\w+)Tests\.", RegexOptions.Multiline);
+        return lastFailure.Success ? lastFailure.Groups[1].Value : Path.GetFileNameWithoutExtension(defect.File);
     }
 
     private static string[] FindTestClasses(string folder, string prefix) => !Directory.Exists(folder)

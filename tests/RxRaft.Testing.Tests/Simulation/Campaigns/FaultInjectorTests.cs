@@ -1,11 +1,25 @@
+using System.Reactive.Concurrency;
+
 namespace RxRaft.Tests;
 
 public sealed class FaultInjectorTests
 {
-    /// <summary>In these runs a node is paused during a write when the faults end, and the end of the write is its crash point.</summary>
-    [Theory]
-    [InlineData(20784096422)]
-    [InlineData(20784130867)]
-    public void Paused_node_with_a_pending_crash_restarts_after_the_last_fault(ulong seed) =>
-        Assert.Equal(Option<SimulationFailure>.None, KeyValueSwarm.Test.Run(seed).Failure);
+    [Fact]
+    public void Paused_node_with_a_pending_crash_restarts_after_the_last_fault()
+    {
+        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 1), new HistoricalScheduler()).Start();
+        var (node, hasCrashed) = (cluster.Nodes[0], false);
+        cluster.Pause(node, TimeSpan.FromSeconds(1));
+        cluster.GetStorage(node).CrashOnNextWrite(completed: false, () =>
+        {
+            hasCrashed = true;
+            cluster.Crash(node);
+        });
+
+        new FaultInjector(cluster, new(1), new()).StopFaults();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.True(hasCrashed);
+        Assert.True(cluster.IsRunning(node));
+    }
 }

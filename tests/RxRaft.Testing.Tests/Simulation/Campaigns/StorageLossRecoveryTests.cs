@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
 
@@ -21,14 +22,32 @@ public sealed class StorageLossRecoveryTests
         Assert.True(rejectedVotes > 0 && exclusions > 0, $"runs with rejected votes: {rejectedVotes}, with exclusions: {exclusions}");
     }
 
-    /// <summary>
-    /// In the first run, a delayed snapshot chunk reaches the node after the loss, so it has a configuration again. In the others,
-    /// the leader has just started and has not committed the configuration without the node yet.
-    /// </summary>
-    [Theory]
-    [InlineData(20784137688)]
-    [InlineData(30000021305)]
-    [InlineData(30000038166)]
-    public void Node_with_a_lost_disk_is_removed_although_it_has_entries_again(ulong seed) =>
-        Assert.Equal(Option<SimulationFailure>.None, KeyValueSwarm.Test.Run(seed).Failure);
+    /// <summary>The node is a voter before its removal and after its return, so the members alone do not show the progress.</summary>
+    [Fact]
+    public void Node_with_a_lost_disk_is_not_recovered_before_its_removal_has_succeeded()
+    {
+        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 1), new HistoricalScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        var followers = cluster.Nodes.Except(cluster.Leaders).ToList();
+        var recovery = new StorageLossRecovery(cluster);
+        recovery.LoseStorage(followers[0]);
+
+        cluster.Network.IsolateNode(followers[1]);
+        ContinueForFiveSeconds();
+        Assert.False(recovery.IsRecovered);
+
+        cluster.Network.HealAll();
+        ContinueForFiveSeconds();
+        Assert.True(recovery.IsRecovered);
+        Assert.Equal(cluster.GetState(followers[1]).LastLog, cluster.GetState(followers[0]).LastLog);
+
+        void ContinueForFiveSeconds()
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                recovery.ContinueRecovery();
+                cluster.RunFor(TimeSpan.FromMilliseconds(50));
+            }
+        }
+    }
 }
