@@ -51,7 +51,6 @@ internal sealed class NodeFactory(
                 Settings                      = resolved.Settings,
                 RequestTimeout                = resolved.RequestTimeout,
                 Journal                       = resources.Journal,
-                AllowSynchronousContinuations = resolved.AllowSynchronousContinuations,
                 ChecksDeterminism             = options.ChecksDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
                 Host                          = hooks,
             });

@@ -29,7 +29,7 @@ public static class CommandStreamExtensions
     /// No matter how the stream ends, even by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
     /// (1,024 at a remote client) or 4 MiB are in flight at a time. When the buffer is full too, <paramref name="commands"/> is blocked
     /// in <c>OnNext</c> until there is room. Where it cannot wait, the stream fails after the commands that it has accepted: in virtual
-    /// time, in a browser, with <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>, within the observer of the results, before a
+    /// time, in a browser, within the observer of the results, before a
     /// hosted node has started, with your own implementation of the client, and after a minute without a result.
     /// </para>
     /// <para>

@@ -50,8 +50,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <inheritdoc/>
     public IObservable<(LogIndex Index, TState State)> States => Runtime.Observers.Guard(ObserveCurrentStates());
 
-    // With synchronous continuations the source may run on the thread that applies commands, which would wait for itself.
-    bool IStreamContext.CanBlock => Runtime.Threads is ThreadPolicy { AllowSynchronousContinuations: false };
+    bool IStreamContext.CanBlock => Runtime.Threads is ThreadPolicy;
 
     /// <summary>The latest state at once, and later ones, whether or not the node is current. For the outbox.</summary>
     internal IObservable<(LogIndex Index, TState State)> LocalStates => Runtime.Observers.Guard(Feed.States);
@@ -114,8 +113,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// </para>
     /// <para>
     /// Code after the <c>await</c> usually runs on a thread of the node. If it takes long, other threads take over the other work of that
-    /// thread. In virtual time it runs at once, on the scheduler. See also
-    /// <see cref="RaftNodeOptions.AllowSynchronousContinuations"/>.
+    /// thread. In virtual time it runs at once, on the scheduler.
     /// </para>
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
@@ -131,7 +129,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>
     /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
-    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
+    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)" path="/*[not(self::param)]"/>
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         CommandKey.ThrowIfInvalid(idempotencyKey);

@@ -23,7 +23,7 @@ public sealed class JournalTests : IDisposable
     {
         foreach (var run in new[] { 1, 2 })
         {
-            await using var hosts = Create(("Journal:DigestInterval", "00:00:00.001"), ("DataDirectory", DataDirectory));
+            await using var hosts = Create(("DataDirectory", DataDirectory));
             await hosts.First.StartAsync();
             var node = hosts.GetNode();
             await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);

@@ -63,7 +63,7 @@ internal static class ReasonText
         Reason.CatchUpAbandoned r => TextFormat.Invariant($"Snapshot and {r.NeededBytes} bytes of log no longer kept for {r.Follower}: ")
             + (r.IsOverBudget
                 ? "raise Snapshots.MaxCatchUpBytes, or write less until it has caught up"
-                : "it is down, or slower than Snapshots.MinCatchUpBytesPerSecond"),
+                : "it is down, or too slow for Snapshots.CatchUpGracePeriod"),
         Reason.SnapshotStarted r => $"Snapshot up to {r.LastIncluded} started",
         Reason.LogCompacted r => TextFormat.Invariant(
             $"Snapshot up to {r.LastIncluded} taken, {r.Size} bytes; {TextFormat.EntryCount(r.DroppedEntries)} dropped from the log"),

@@ -17,7 +17,7 @@ public sealed record Limits
     public int MaxAppendBytes { get; init; } = 256 << 10;
 
     /// <summary>The maximum number of unacknowledged appends with entries per follower. Default: 64.</summary>
-    public int MaxInflightAppends { get; init; } = 64;
+    internal int MaxInflightAppends { get; init; } = 64;
 
     /// <summary>
     /// The maximum size of the unacknowledged entries per follower, in bytes. One append may exceed it. Default: 4 MiB.
@@ -53,7 +53,7 @@ public sealed record Limits
     /// The maximum number of unacknowledged snapshot chunks per follower. A transfer begins with two, and uses more as far as the link
     /// and <see cref="MaxInflightBytes"/> allow. Default: 256.
     /// </summary>
-    public int MaxInflightChunks { get; init; } = 256;
+    internal int MaxInflightChunks { get; init; } = 256;
 
     /// <summary>
     /// The maximum number of client sessions. Above it, the least recently used session expires. Default: 1,024.
@@ -82,7 +82,7 @@ public sealed record Limits
     /// The maximum number of committed entries that a learner may lack to become a voter at once. If it lacks more, it must first show that
     /// it stores committed entries within an election timeout. Default: 128.
     /// </summary>
-    public int MaxPromotionLag { get; init; } = 128;
+    internal int MaxPromotionLag { get; init; } = 128;
 
     /// <summary>
     /// The maximum number of applied commands that a node keeps in memory for its feed, with their results. A subscriber that is further

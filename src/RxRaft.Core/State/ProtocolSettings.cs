@@ -54,7 +54,7 @@ public sealed record ProtocolSettings(
     /// <summary>
     /// How long the cluster keeps an unused session that is opened at this node, with the results of its last commands. A client that was
     /// idle opens a new one by itself. A command that is retried for longer than half this time may end with an unknown outcome.
-    /// Above 0, at most one day. Default: 1 hour.
+    /// At least twice the <c>RequestTimeout</c>, at most one day. Default: 1 hour.
     /// </summary>
     /// <remarks>§6.3. It is measured in <see cref="ApplyContext.ElapsedTime"/>, so all nodes drop a session at the same entry.</remarks>
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);

@@ -4,7 +4,7 @@ namespace RxRaft;
 /// <remarks>
 /// §5.1.2. A snapshot is taken when either <see cref="Entries"/> or <see cref="Bytes"/> is reached. The log is in memory, so 10 s after
 /// the last snapshot a tenth of either is enough, but not less than 5,000 entries or 4 MiB. After a snapshot of more than 1 MiB, the log
-/// must also have grown in proportion to it: see <see cref="ExpansionFactor"/>. So that the snapshots of members do not coincide, some
+/// must also have grown to between 0.75 and 3 times its size. So that the snapshots of members do not coincide, some
 /// wait up to 17 s instead of 10, and take large snapshots from 60 % of these sizes.
 /// </remarks>
 public sealed record SnapshotPolicy
@@ -26,7 +26,7 @@ public sealed record SnapshotPolicy
     /// is taken as soon as snapshots then use at most a tenth of the time. A higher value costs less work, but more memory and a longer
     /// restart. 0 ignores the size of the snapshot. Default: 3.
     /// </summary>
-    public double ExpansionFactor { get; init; } = 3;
+    internal double ExpansionFactor { get; init; } = 3;
 
     /// <summary>
     /// The size of the log that a node may keep in memory, in bytes as counted by <see cref="LogEntry.Size"/>. At three quarters
@@ -58,11 +58,11 @@ public sealed record SnapshotPolicy
     public long MaxCatchUpBytes { get; init; } = 256 << 20;
 
     /// <summary>The rate at which a follower must catch up, so that the leader keeps its entries. Above 0; default: 64 KiB.</summary>
-    public long MinCatchUpBytesPerSecond { get; init; } = 64 << 10;
+    internal long MinCatchUpBytesPerSecond { get; init; } = 64 << 10;
 
     /// <summary>
-    /// The maximum delay of a follower compared with <see cref="MinCatchUpBytesPerSecond"/>, for example while it restores its state
-    /// machine. Above 0; default: 30 s.
+    /// How far a follower that is catching up may fall behind a rate of 64 KiB per second, before the leader stops keeping entries for it.
+    /// It must cover the time that the follower needs to restore its state. Above 0; default: 30 s.
     /// </summary>
     public TimeSpan CatchUpGracePeriod { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -53,7 +53,7 @@ public sealed class RaftOptions
     public bool AllowInMemoryStorage { get; set; }
 
     /// <summary>
-    /// Records all inputs of the node for a later replay; see <see cref="RxRaft.Recording.Journal"/>. By default nothing is
+    /// Records all inputs of the node in a <see cref="RxRaft.Recording.Journal"/>, for a later replay. By default nothing is
     /// recorded.
     /// </summary>
     public RaftJournalOptions? Journal { get; set; }
@@ -83,19 +83,15 @@ public sealed class RaftOptions
     } = StrictOptionsBinder.CopyForBinding(ProtocolSettings.Default);
 
     /// <summary>
-    /// Time after which a proposal or read ends with an unknown outcome that names the cause; see
-    /// <see cref="RaftNodeOptions.RequestTimeout"/>. By default 10 s. 0 turns it off.
+    /// Time after which a proposal or read ends with an unknown outcome that names the cause. By default 10 s. 0 turns it off.
     /// </summary>
     public TimeSpan RequestTimeout { get; set; } = RequestTimeouts.Default;
 
     /// <summary>
-    /// Whether the node checks that its state machine is deterministic, see <see cref="RaftNodeOptions.ChecksDeterminism"/>. By default
+    /// Whether the node checks that its state machine is deterministic, by applying commands several times. By default
     /// null, which means only in the host's environment Development.
     /// </summary>
     public bool? ChecksDeterminism { get; set; }
-
-    /// <inheritdoc cref="RaftNodeOptions.AllowSynchronousContinuations"/>
-    public bool AllowSynchronousContinuations { get; set; }
 
     /// <summary>
     /// Whether a leader transfers leadership before it stops with its host. By default on. Turn it off if all nodes stop at the same
@@ -118,7 +114,7 @@ public sealed class RaftOptions
     /// </summary>
     public int OutboxConcurrency { get; set; } = OutboxSettings.Default.Concurrency;
 
-    /// <summary>The most of these that are for one <see cref="OutboxItem{T}.Receiver"/>; at least 1. By default 16.</summary>
+    /// <summary>The most items of an outbox that are done at the same time for one receiver; at least 1. By default 16.</summary>
     /// <remarks>Items without a receiver get this many first attempts and this many retries, not counting those older than 1 s.</remarks>
     public int OutboxReceiverConcurrency { get; set; } = OutboxSettings.Default.ReceiverConcurrency;
 
@@ -131,7 +127,7 @@ public sealed class RaftOptions
     /// <summary>The pause after the first failure of an outbox item. It doubles with each further one. By default 1 s.</summary>
     public TimeSpan OutboxRetryDelay { get; set; } = OutboxSettings.Default.RetryDelay;
 
-    /// <summary>The longest such pause. By default 1 min.</summary>
+    /// <summary>The longest pause between two attempts of an outbox item. By default 1 min.</summary>
     public TimeSpan OutboxMaxRetryDelay { get; set; } = OutboxSettings.Default.MaxRetryDelay;
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace RxRaft.Hosting;
 /// <param name="InitialConfiguration">The listed members; none for a node that waits until an operator adds it.</param>
 internal sealed record ResolvedRaftOptions(
     TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
-    bool AllowSynchronousContinuations, TimeSpan? RequestTimeout)
+    TimeSpan? RequestTimeout)
 {
     public NodeId NodeId => Transport.NodeId;
 
@@ -35,7 +35,7 @@ internal sealed record ResolvedRaftOptions(
                     AllowPlaintext = options.AllowPlaintext,
                 },
                 options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(peers.Keys))),
-                settings, options.AllowSynchronousContinuations,
+                settings,
                 options.RequestTimeout == TimeSpan.Zero ? null : options.RequestTimeout));
         var problems = resolved.Match(valid => valid.Problems, failures => failures + settings.FindProblems())
             + HostingOptionsValidation.FindProblems(options);

@@ -19,6 +19,6 @@ internal interface IRequestThreads
     /// <summary>Runs the code of a client that got its answer.</summary>
     void RunContinuation(IThreadPoolWorkItem continuation);
 
-    /// <summary>Runs code soon, but never within the caller's step or work item of the state machine, whatever the options say.</summary>
+    /// <summary>Runs code soon, but never within the caller's step or work item of the state machine, even in virtual time.</summary>
     void QueueContinuation(IThreadPoolWorkItem continuation);
 }

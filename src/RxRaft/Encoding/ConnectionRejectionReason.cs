@@ -39,12 +39,12 @@ public enum ConnectionRejectionReason
 
     /// <summary>
     /// The handshake was not complete within <see cref="TcpConnectionOptions.HandshakeTimeout"/>, or a frame made no
-    /// progress for <see cref="TcpConnectionOptions.FrameTimeout"/>.
+    /// progress for 30 s.
     /// </summary>
     TimedOut = 8,
 
     /// <summary>
-    /// More than <see cref="TcpConnectionOptions.MaxConcurrentHandshakes"/> connections needed a handshake, and this
+    /// More than 64 connections needed a handshake, and this
     /// one was closed to make room: its handshake was slow, or too many were waiting.
     /// </summary>
     TooManyHandshakes = 9,

@@ -27,7 +27,7 @@ public record JournalOptions
     /// The interval, on the node's clock, at which a digest of its state is recorded. A replay compares its state with it. By
     /// default 1 s.
     /// </summary>
-    public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>A message for each option that is out of range, with its value.</summary>
     internal Seq<string> Problems => Seq<(bool IsWrong, string Message)>(

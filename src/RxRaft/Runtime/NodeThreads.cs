@@ -13,10 +13,7 @@ internal static class NodeThreads
         if (options.Scheduler is { } virtualTime and not LocalScheduler) return new VirtualThreads(virtualTime, requests);
         if (OperatingSystem.IsBrowser()) return CreateForBrowser(options.Scheduler ?? TaskPoolScheduler.Default, requests);
 
-        return new ThreadPolicy(options.Id, requests, options.Scheduler)
-        {
-            AllowSynchronousContinuations = options.AllowSynchronousContinuations,
-        };
+        return new ThreadPolicy(options.Id, requests, options.Scheduler);
     }
 
     /// <remarks>

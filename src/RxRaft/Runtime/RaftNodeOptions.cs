@@ -45,12 +45,6 @@ public sealed record RaftNodeOptions
     public Journal? Journal { get; init; }
 
     /// <summary>
-    /// Whether code after <c>await ProposeAsync</c> runs synchronously on the thread that completes the request, which may be the
-    /// node's own. That saves a thread switch, but blocks the node until the code awaits something else or returns. By default off.
-    /// </summary>
-    public bool AllowSynchronousContinuations { get; init; }
-
-    /// <summary>
     /// Whether the node runs the simulator's checks of its state machine: it applies a command several times, also with another order of
     /// hash collections, to a restored state and under another culture. At a difference it stops applying, with
     /// <see cref="AlarmKind.ApplyStopped"/>. By default on if <c>DOTNET_ENVIRONMENT</c> or <c>ASPNETCORE_ENVIRONMENT</c> is Development.

@@ -70,9 +70,6 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         InputQueue = stepScheduler is null ? new InputQueue(StepTimeSlice, nodeThread) : new SchedulerInputQueue(stepScheduler);
     }
 
-    /// <inheritdoc cref="RaftNodeOptions.AllowSynchronousContinuations"/>
-    public bool AllowSynchronousContinuations { get; init; }
-
     public IInputQueue InputQueue { get; }
 
     public IScheduler Node { get; }
@@ -101,11 +98,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         watch.Start();
     }
 
-    public void RunContinuation(IThreadPoolWorkItem continuation)
-    {
-        if (AllowSynchronousContinuations) continuation.Execute();
-        else QueueContinuation(continuation);
-    }
+    public void RunContinuation(IThreadPoolWorkItem continuation) => QueueContinuation(continuation);
 
     public void QueueContinuation(IThreadPoolWorkItem continuation)
     {

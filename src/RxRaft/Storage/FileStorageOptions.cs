@@ -1,12 +1,12 @@
 namespace RxRaft.Storage;
 
-/// <summary>File and batch sizes of a <see cref="FileStorage"/>. They may change from one start to the next.</summary>
+/// <summary>The sizes and checks of a <see cref="FileStorage"/>. They may change from one start to the next.</summary>
 public sealed record FileStorageOptions
 {
     /// <summary>The minimum of <see cref="SegmentBytes"/>: 4 KiB.</summary>
     public const int MinSegmentBytes = 4096;
 
-    /// <summary>The maximum of <see cref="SegmentBytes"/> and of <see cref="MaxBatchBytes"/>: 1 GiB.</summary>
+    /// <summary>The maximum of <see cref="SegmentBytes"/>: 1 GiB.</summary>
     public const int MaxSegmentBytes = 1 << 30;
 
     /// <summary>The options with their default values.</summary>
@@ -16,9 +16,8 @@ public sealed record FileStorageOptions
     /// The size of a log segment file, in bytes, rounded up to a multiple of 512. From 4 KiB to 1 GiB, by default 16 MiB.
     /// </summary>
     /// <remarks>
-    /// One segment is created before it is needed, and one that the log no longer needs is kept for reuse. So the files
-    /// can take up to three times this size more than the log needs. A change that is larger than a segment gets a file of
-    /// its own size.
+    /// Segments are created before they are needed, and a few are kept for reuse. So the files can take up to six times this size more than
+    /// the log needs. A change that is larger than a segment gets a file of its own size.
     /// </remarks>
     public int SegmentBytes { get; init; } = 16 << 20;
 
@@ -27,7 +26,7 @@ public sealed record FileStorageOptions
     /// change at a time, to 1 GiB, by default 4 MiB. A larger change is written alone.
     /// </summary>
     /// <remarks>A node merges its changes only up to 1/16 of <see cref="Limits.MaxBacklogBytes"/>, or 1 MiB if that is more.</remarks>
-    public int MaxBatchBytes { get; init; } = 4 << 20;
+    internal int MaxBatchBytes { get; init; } = 4 << 20;
 
     /// <summary>
     /// The free space that commands leave on the disk, in bytes, in addition to the size of the current snapshot. At least 0, by

@@ -95,7 +95,7 @@ public class ReasonTextTests
         },
         {
             new CatchUpAbandoned(S2, 9, IsOverBudget: false),
-            "Snapshot and 9 bytes of log no longer kept for S2: it is down, or slower than Snapshots.MinCatchUpBytesPerSecond"
+            "Snapshot and 9 bytes of log no longer kept for S2: it is down, or too slow for Snapshots.CatchUpGracePeriod"
         },
         { new SnapshotStarted(At(3, 7)), "Snapshot up to T3#7 started" },
         { new LogCompacted(At(3, 7), 1_500, 6), "Snapshot up to T3#7 taken, 1500 bytes; 6 entries dropped from the log" },

@@ -52,7 +52,7 @@ public sealed class RaftOptionsValidatorTests
     [InlineData("Journal:MaxBytes", "65536", "Journal:Directory is '': the journal needs its own directory")]
     [InlineData("Journal:MaxBytes", "65535", "Journal:MaxBytes is 65535: it must be at least 65536")]
     [InlineData("Journal:MaxQueuedInputs", "0", "Journal:MaxQueuedInputs is 0: it must be above 0")]
-    [InlineData("Journal:DigestInterval", "0", "Journal:DigestInterval is 0.0 ms: it must be above 0 ms")]
+    [InlineData("Limits:MaxInflightChunks", "8", "Limits:MaxInflightChunks is not a known option")]
     [InlineData("Journal:Dir", "here", "Journal:Dir is not a known option")]
     [InlineData("Listne", "127.0.0.1:7000", "Listne is not a known option")]
     [InlineData("MinElectionTimeout", "150", "MinElectionTimeout is '150', which would mean days: write 150 ms as 00:00:00.150")]
@@ -75,11 +75,11 @@ public sealed class RaftOptionsValidatorTests
     public async Task All_invalid_options_are_reported_together()
     {
         using var host = CreateHost(TestOptions.CreateSection(
-            ("Cluster", ""), ("Storage:MaxBatchBytes", "0"), ("ClockDriftBound", "2"), ("Listne", "")));
+            ("Cluster", ""), ("Storage:SegmentBytes", "0"), ("ClockDriftBound", "2"), ("Listne", "")));
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
 
-        foreach (var name in new[] { "Cluster", "Id", "Listen", "Peers", "Storage:MaxBatchBytes", "ClockDriftBound", "Listne" })
+        foreach (var name in new[] { "Cluster", "Id", "Listen", "Peers", "Storage:SegmentBytes", "ClockDriftBound", "Listne" })
             Assert.Single(failure.Failures, problem => problem.StartsWith($"Raft: {name} ", StringComparison.Ordinal));
         Assert.Equal(8, failure.Failures.Count());      // seven problems, and the hint at Development
     }

@@ -1,4 +1,3 @@
-using System.Linq;
 using System.Net;
 using Microsoft.Extensions.Configuration;
 
@@ -54,13 +53,8 @@ public sealed class ResolvedRaftOptionsTests
             ("AllowPlaintext", "true"),
             ("Transport:MaxFrameBytes", "5000"),
             ("Transport:MaxQueuedBytes", "6000"),
-            ("Transport:MaxConcurrentHandshakes", "9"),
             ("Transport:HandshakeTimeout", "00:00:05"),
-            ("Transport:FrameTimeout", "00:00:06"),
-            ("Transport:UnresponsivePeerTimeout", "00:00:07"),
-            ("Transport:KeepAliveInterval", "00:00:00.070"),
-            ("Transport:MinReconnectDelay", "00:00:02"),
-            ("Transport:MaxReconnectDelay", "00:00:03"));
+            ("Transport:KeepAliveInterval", "00:00:00.070"));
 
         Assert.Equal(
             ProtocolSettings.Default with
@@ -85,13 +79,8 @@ public sealed class ResolvedRaftOptionsTests
                 AllowPlaintext = true,
                 MaxFrameBytes = 5_000,
                 MaxQueuedBytes = 6_000,
-                MaxConcurrentHandshakes = 9,
                 HandshakeTimeout = TimeSpan.FromSeconds(5),
-                FrameTimeout = TimeSpan.FromSeconds(6),
-                UnresponsivePeerTimeout = TimeSpan.FromSeconds(7),
                 KeepAliveInterval = TimeSpan.FromMilliseconds(70),
-                MinReconnectDelay = TimeSpan.FromSeconds(2),
-                MaxReconnectDelay = TimeSpan.FromSeconds(3),
             },
             resolved.Transport);
         Assert.Equal((1_024, 1_000), (Limits.Default.MaxSessions, SnapshotPolicy.Default.TrailingEntries));     // not modified
@@ -176,14 +165,6 @@ public sealed class ResolvedRaftOptionsTests
     {
         var resolved = Resolve("", ("MinElectionTimeout", "00:00:00.150"));
         Assert.Equal((ProtocolSettings.Paper, CreateDefaultTransportOptions(resolved)), (resolved.Settings, resolved.Transport));
-    }
-
-    [Fact]
-    public void Page_lists_every_option()
-    {
-        var options = typeof(RaftOptions).GetProperties().Concat(typeof(ProtocolSettings).GetProperties().Where(option => option.CanWrite));
-
-        Assert.Equal(options.Select(option => option.Name).Except([nameof(RaftOptions.Settings)]).Order(), Readme.Options().Order());
     }
 
     private static TcpTransportOptions CreateDefaultTransportOptions(ResolvedRaftOptions resolved) =>

@@ -11,20 +11,11 @@ public sealed class NodeThreadOptionsTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Callers_do_not_continue_on_threads_of_the_node_by_default()
+    public async Task Callers_do_not_continue_on_threads_of_the_node()
     {
-        var continuations = await ObserveContinuations(allowSynchronousContinuations: false);
+        var continuations = await ObserveContinuations();
 
-        Assert.DoesNotContain(continuations, continuation => continuation.Thread.Name is "raft S1" or "raft S1 state machine");
-    }
-
-    [Fact]
-    public async Task Callers_continue_on_the_answering_thread_if_the_user_allows_it()
-    {
-        var continuations = await ObserveContinuations(allowSynchronousContinuations: true);
-
-        Assert.All(continuations, continuation => Assert.Equal(continuation.AnsweringThread, continuation.Thread));
-        Assert.Contains(continuations, continuation => continuation.Thread != continuation.CallingThread);
+        Assert.DoesNotContain(continuations, thread => thread.Name is "raft S1" or "raft S1 state machine");
     }
 
     /// <remarks>The node runs on a real scheduler that belongs to the test.</remarks>
@@ -78,10 +69,8 @@ public sealed class NodeThreadOptionsTests
         if (reply is not null) network.Connect(new NodeId(2)).Send(new NodeId(1), reply with { Sender = sender });
     }
 
-    /// <summary>The threads on which a caller has proposed a command, its answer became known, and the caller continued.</summary>
-    private sealed record Continuation(Thread CallingThread, Thread AnsweringThread, Thread Thread);
-
-    private static async Task<Seq<Continuation>> ObserveContinuations(bool allowSynchronousContinuations)
+    /// <returns>The threads on which a caller has continued.</returns>
+    private static async Task<Seq<Thread>> ObserveContinuations()
     {
         var (nodeId, configuration) = (new NodeId(1), ClusterConfiguration.Of(1));
         await using var node = RaftNode.Start(new()
@@ -91,16 +80,13 @@ public sealed class NodeThreadOptionsTests
             Transport = new InMemoryNetwork(configuration).Connect(nodeId),
             Storage = new InMemoryStorage(),
             Settings = ProtocolSettings.Paper,
-            AllowSynchronousContinuations = allowSynchronousContinuations,
         }, ListStateMachine.Instance);
         await node.ProposeAsync("opens the session");
 
-        var (continuations, done) = (Seq<Continuation>(), new TaskCompletionSource());
+        var (continuations, done) = (Seq<Thread>(), new TaskCompletionSource());
         using var callerIsWaiting = new ManualResetEventSlim(initialState: true);
-        Thread? answeringThread = null;
         var caller = new Thread(() =>
         {
-            var callingThread = Thread.CurrentThread;
             for (var n = 0; n < 500; n++)
             {
                 using var continued = new ManualResetEventSlim();
@@ -109,7 +95,7 @@ public sealed class NodeThreadOptionsTests
                 result.ContinueWith(
                     _ =>
                     {
-                        continuations = continuations.Add(new(callingThread, answeringThread!, Thread.CurrentThread));
+                        continuations = continuations.Add(Thread.CurrentThread);
                         continued.Set();
                     },
                     CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -123,8 +109,7 @@ public sealed class NodeThreadOptionsTests
         // Another thread answers only when the caller waits. Otherwise the caller would find the answer and continue on its own thread.
         using var subscription = node.UnguardedAppliedStates.Subscribe(_ =>
         {
-            answeringThread = Thread.CurrentThread;
-            if (answeringThread != caller) callerIsWaiting.Wait();
+            if (Thread.CurrentThread != caller) callerIsWaiting.Wait();
         });
         caller.IsBackground = true;
         caller.Start();

@@ -68,11 +68,15 @@ internal sealed class RecordCodec : TreeCodec
     /// <remarks>Reflection guarantees no order, but a digest must be the same in every process, also in a browser.</remarks>
     private static PropertyInfo[] GetFields(Type type) =>
     [
-        .. type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+        .. type.GetProperties(GetVisibility(type) | BindingFlags.Instance)
             .Where(property => property.CanWrite)
             .OrderBy(property => property.DeclaringType != type)
             .ThenBy(property => property.MetadataToken),
     ];
+
+    /// <summary>Simulations also vary the limits that users cannot set, and a replay needs the same ones.</summary>
+    private static BindingFlags GetVisibility(Type type) =>
+        type == typeof(Limits) || type == typeof(SnapshotPolicy) ? BindingFlags.Public | BindingFlags.NonPublic : BindingFlags.Public;
 
     private PropertyInfo FindField(ParameterInfo parameter) =>
         System.Array.Find(fields, field => field.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))

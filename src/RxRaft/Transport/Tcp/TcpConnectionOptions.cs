@@ -33,7 +33,7 @@ public record TcpConnectionOptions
     /// <see cref="HandshakeTimeout"/> is closed. If more than <see cref="MaxClients"/> plus this number wait, the host with the most
     /// loses its oldest one.
     /// </remarks>
-    public int MaxConcurrentHandshakes { get; init; } = 64;
+    internal int MaxConcurrentHandshakes { get; init; } = 64;
 
     /// <summary>Maximum number of remote clients (RxRaft.Client) that are connected at once. Above 0. Default: 1,000.</summary>
     public int MaxClients { get; init; } = 1_000;
@@ -48,13 +48,13 @@ public record TcpConnectionOptions
     /// Maximum time without progress within a received frame or a write, and without bytes from a remote client. Above 0, at most one
     /// hour; default: 30 s.
     /// </summary>
-    public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    internal TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Time without an answer of a peer after which its connection is closed, even if no new one can be opened. Rounded to whole seconds
     /// where the operating system requires it. Above 0, at most one hour; default: 10 s.
     /// </summary>
-    public TimeSpan UnresponsivePeerTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    internal TimeSpan UnresponsivePeerTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Time between two attempts to connect to an unreachable peer, and between two confirmations that a long message is arriving. Should
@@ -72,12 +72,12 @@ public record TcpConnectionOptions
     /// at most one hour; default: 50 ms.
     /// </summary>
     /// <remarks>There is no delay after the end of a connection, unless another ended within <see cref="MaxReconnectDelay"/>.</remarks>
-    public TimeSpan MinReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(50);
+    internal TimeSpan MinReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// Maximum delay before the next attempt to connect. <see cref="MinReconnectDelay"/> to one hour; default: 1 s.
     /// </summary>
-    public TimeSpan MaxReconnectDelay { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan MaxReconnectDelay { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>An error message for each of these options that is invalid, with its value.</summary>
     private protected Seq<string> ConnectionProblems =>
