@@ -85,5 +85,6 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
 
     private ToolException CreateFailure() =>
         all.Select(answer => answer.Failure!).FirstOrDefault(failure => failure.Code != ExitCode.Unavailable) ?? new(ExitCode.Unavailable,
-            string.Concat(all.Select(answer => $"{answer.Failure!.Message}. ")) + "Give the HTTP address of a running node with --url");
+            string.Concat(all.Select(answer => $"{answer.Failure!.Message}. "))
+            + "Try again if the nodes are starting, or give the HTTP address of a running node with --url");
 }
