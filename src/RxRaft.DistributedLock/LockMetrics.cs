@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>The metrics and log messages of the locks of one process. PACKAGE.md lists the metrics. Thread-safe.</summary>
+/// <summary>The metrics and log messages of the locks of one process. Thread-safe.</summary>
 internal sealed partial class LockMetrics
 {
     private readonly ILogger logger;
@@ -17,7 +17,8 @@ internal sealed partial class LockMetrics
         if (meterFactory?.Create("RxRaft") is not { } meter) return;
 
         acquireDuration = meter.CreateHistogram<double>(
-            "rxraft.lock.acquire.duration", "s", "Time of attempts to acquire a lock, by outcome", tags: null,
+            "rxraft.lock.acquire.duration", "s",
+            "Time of attempts to acquire a lock, by rxraft.lock.outcome: acquired, timed_out, cancelled or failed", tags: null,
             new() { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60] });
         meter.CreateObservableUpDownCounter("rxraft.lock.held", () => Volatile.Read(ref held), "{handle}", "Handles that are not disposed");
         meter.CreateObservableUpDownCounter("rxraft.lock.waiting", () => Volatile.Read(ref waiting), "{call}", "Attempts in progress");

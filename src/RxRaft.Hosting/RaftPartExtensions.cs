@@ -29,7 +29,7 @@ public static class RaftPartExtensions
     /// <summary>Adds a part that is created from other services.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="createPart">Called once, before the node starts or the client of the part is first used.</param>
-    /// <inheritdoc cref="AddPart{B,S,C,R}(B, RaftPart{S,C,R})"/>
+    /// <inheritdoc cref="AddPart{B,S,C,R}(B, RaftPart{S,C,R})" path="/*[not(self::param)]"/>
     public static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(
         this TBuilder builder, Func<IServiceProvider, RaftPart<TState, TCommand, TResult>> createPart)
         where TBuilder : RaftClusterBuilder

@@ -31,7 +31,7 @@ public static class RaftServiceCollectionExtensions
     /// <summary>Adds a node for leader election and parts, with options that are set in code.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="configure">Sets the options. Called once.</param>
-    /// <inheritdoc cref="AddRaft(IServiceCollection, IConfiguration)"/>
+    /// <inheritdoc cref="AddRaft(IServiceCollection, IConfiguration)" path="/*[not(self::param)]"/>
     public static RaftBuilder AddRaft(this IServiceCollection services, Action<RaftOptions> configure) =>
         services.AddNode(ConfigureFrom(configure));
 
@@ -70,7 +70,7 @@ public static class RaftServiceCollectionExtensions
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="configure">Sets the options. Called once.</param>
     /// <param name="stateMachine">Must behave the same on every node.</param>
-    /// <inheritdoc cref="AddRaft{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})"/>
+    /// <inheritdoc cref="AddRaft{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})" path="/*[not(self::param)]"/>
     public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
         this IServiceCollection services, Action<RaftOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
@@ -100,7 +100,7 @@ public static class RaftServiceCollectionExtensions
     /// <param name="services">Services of the application. They can contain clients of several state machines.</param>
     /// <param name="configure">Sets the options. Called once.</param>
     /// <param name="stateMachine">That of the nodes, in any version.</param>
-    /// <inheritdoc cref="AddRaftClient{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})"/>
+    /// <inheritdoc cref="AddRaftClient{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})" path="/*[not(self::param)]"/>
     public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
         this IServiceCollection services, Action<RaftClientOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
@@ -122,7 +122,7 @@ public static class RaftServiceCollectionExtensions
     /// <summary>Adds a client that uses only parts of a cluster, with options that are set in code.</summary>
     /// <param name="services">Services of the application. They can contain one such client.</param>
     /// <param name="configure">Sets the options. Called once.</param>
-    /// <inheritdoc cref="AddRaftClient(IServiceCollection, IConfiguration)"/>
+    /// <inheritdoc cref="AddRaftClient(IServiceCollection, IConfiguration)" path="/*[not(self::param)]"/>
     public static RaftClusterBuilder AddRaftClient(this IServiceCollection services, Action<RaftClientOptions> configure) =>
         services.AddRaftClient(configure, NoStateMachine.Instance);
 

@@ -12,7 +12,7 @@ public static class StartedNodeExtensions
     /// for each lease.
     /// </param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
-    /// <inheritdoc cref="RaftNode.WhileLeader"/>
+    /// <inheritdoc cref="RaftNode.WhileLeader" path="/*[not(self::param)]"/>
     public static IObservable<T> WhileLeader<T>(this IObservable<RaftNode> startedNode, Func<Term, IObservable<T>> work)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -25,7 +25,7 @@ public static class StartedNodeExtensions
     /// <param name="startedNode">Emits the node.</param>
     /// <param name="work">Gets the node and the term, and returns the work. Called outside the node, for each lease.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
-    /// <inheritdoc cref="RaftNode.WhileLeader"/>
+    /// <inheritdoc cref="RaftNode.WhileLeader" path="/*[not(self::param or self::typeparam)]"/>
     public static IObservable<T> WhileLeader<TNode, T>(this IObservable<TNode> startedNode, Func<TNode, Term, IObservable<T>> work)
         where TNode : RaftNode
     {

@@ -88,7 +88,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
 
     /// <remarks>
     /// To reload appsettings.json, a default host of .NET 10 watches its content root with all subdirectories (PhysicalFileProvider). So
-    /// each write below it wakes a thread. operations/running.md has the cost.
+    /// each write below it wakes a thread. operations/deploying.md has the cost.
     /// </remarks>
     private void LogIfWatched(NodeId node, string directory)
     {

@@ -1,6 +1,6 @@
 namespace RxRaft.Tool;
 
-/// <summary>How a command has ended. Scripts rely on the numbers, which src/operations/running.md explains.</summary>
+/// <summary>How a command has ended. Scripts rely on the numbers, which src/docs/reference/tool.md explains.</summary>
 internal enum ExitCode
 {
     Success = 0,

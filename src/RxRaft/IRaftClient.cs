@@ -46,7 +46,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
-    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)"/>
+    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)" path="/*[not(self::param)]"/>
     Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default);
 
     /// <summary>Implements <c>commands.ProposeTo(client)</c>; <see cref="CommandStreamExtensions"/> has the rules.</summary>
@@ -133,7 +133,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
-    /// <inheritdoc cref="Changes(FeedPosition?, bool)"/>
+    /// <inheritdoc cref="Changes(FeedPosition?, bool)" path="/*[not(self::param)]"/>
     IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true);
@@ -153,7 +153,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
-    /// <inheritdoc cref="ReadChangesAsync(FeedPosition?, bool, CancellationToken)"/>
+    /// <inheritdoc cref="ReadChangesAsync(FeedPosition?, bool, CancellationToken)" path="/*[not(self::param)]"/>
     IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
         CancellationToken cancellationToken = default);

@@ -9,7 +9,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RxRaft.Architecture;
 
-/// <summary>A folder names only folders to its left, in the order that src/README.md gives for its project.</summary>
+/// <summary>A folder names only folders to its left, in the order that architecture.md gives for its project.</summary>
 /// <remarks>The compiler says what each name means. Comments may refer to anything.</remarks>
 public sealed class LayerTests
 {
@@ -92,7 +92,8 @@ public sealed class LayerTests
     /// <summary>Reads a line such as <c>RxRaft.Core/  Primitives &lt; State</c>, which may continue in the next lines.</summary>
     private static List<string> GetLayers(string project)
     {
-        var order = Regex.Match(Repository.Read("src/README.md"), $@"^{Regex.Escape(project)}/ +(\S+(\s+< \S+)+)", RegexOptions.Multiline);
+        var page = Repository.Read("src/docs/internals/architecture.md");
+        var order = Regex.Match(page, $@"^{Regex.Escape(project)}/ +(\S+(\s+< \S+)+)", RegexOptions.Multiline);
         return [.. order.Groups[1].Value.Split('<', StringSplitOptions.TrimEntries)];
     }
 

@@ -58,9 +58,9 @@ public sealed class PublicApiTests
     [InlineData(".ci")]
     public void Ordinary_use_does_not_suppress_the_diagnostic(string folder)
     {
-        // Two examples show the core, and the script compiles it.
-        var files = Repository.Files("*", folder)
-            .Where(file => file.Path.Split('/')[^1] is not ("CoreExample.cs" or "ScanExample.cs" or "closed-check")).ToList();
+        // These examples show the core or a storage, and the script compiles the core.
+        string[] exempt = ["CoreExample.cs", "ScanExample.cs", "ExtensionExample.cs", "ReportingStorage.cs", "closed-check"];
+        var files = Repository.Files("*", folder).Where(file => !exempt.Contains(file.Path.Split('/')[^1])).ToList();
 
         Assert.NotEmpty(files);
         Findings.None(files.Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));

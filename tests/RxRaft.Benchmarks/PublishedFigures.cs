@@ -9,7 +9,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>Measures all that is published, and writes it to the benchmark page and the README.</summary>
 internal static class PublishedFigures
 {
-    private const string Folder = "tests/RxRaft.Benchmarks", Page = $"{Folder}/README.md", FrontPage = "README.md";
+    private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md", FrontPage = "README.md";
 
     /// <summary>Each prints the section with its name.</summary>
     private static readonly string[] Benchmarks = ["service", "state", "keys", "failover", "feed", "locks", "workers"];

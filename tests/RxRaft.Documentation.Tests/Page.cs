@@ -9,11 +9,14 @@ internal sealed record Page(string Path, string Text)
     public static readonly string Root = FindRoot(AppContext.BaseDirectory);
 
     /// <summary>All pages, except what builds and tools leave behind.</summary>
-    public static IReadOnlyList<Page> All { get; } = [.. ReadFiles("*.md")];
+    public static IReadOnlyList<Page> All { get; } = [.. ReadFiles("*.md").OrderBy(page => page.Path, StringComparer.Ordinal)];
 
     /// <summary>The sources of the examples.</summary>
     public static IReadOnlyList<Page> ExampleFiles { get; } =
         [.. ReadFiles("*.cs").Where(file => file.Path.StartsWith("tests/", StringComparison.Ordinal))];
+
+    /// <summary>The heading in the first line.</summary>
+    public string Title => Text.Split('\n')[0].TrimStart('#', ' ');
 
     /// <summary>The C# blocks, each with its indentation and line breaks.</summary>
     public IEnumerable<string> CSharpBlocks =>
@@ -40,8 +43,7 @@ internal sealed record Page(string Path, string Text)
     private static IEnumerable<Page> ReadFiles(string pattern) =>
         from file in Directory.EnumerateFiles(Root, pattern, SearchOption.AllDirectories)
         let path = System.IO.Path.GetRelativePath(Root, file).Replace('\\', '/')
-        where !Regex.IsMatch(path, "(^|/)(bin|obj|\\.git|StrykerOutput|nightly-[^/]*)/")
-        orderby path
+        where !Regex.IsMatch(path, "(^|/)(bin|obj|\\.git|artifacts|StrykerOutput|nightly-[^/]*)/")
         select new Page(path, File.ReadAllText(file));
 
     private static string FindRoot(string folder) =>

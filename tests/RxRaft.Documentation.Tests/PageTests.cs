@@ -5,12 +5,17 @@ namespace RxRaft.Documentation;
 /// <summary>Pages are true: their examples compile and run, and their links lead somewhere.</summary>
 public sealed class PageTests
 {
+    /// <summary>All pages but the steps of the tutorial, which <c>.ci/tutorial</c> compiles and runs.</summary>
+    private static readonly Page[] PagesWithTests = [.. Page.All.Where(page => !Regex.IsMatch(page.Path, @"^src/docs/start/\d"))];
+
+    private static readonly Page[] Manual = [.. Page.All.Where(page => page.Path.StartsWith("src/docs/", StringComparison.Ordinal))];
+
     [Fact]
     public void Every_CSharp_example_is_compiled_and_run_by_a_test()
     {
         var compiled = Page.ExampleFiles.SelectMany(FindExamples).ToHashSet();
 
-        var unknown = from page in Page.All
+        var unknown = from page in PagesWithTests
                       from block in page.CSharpBlocks
                       where !compiled.Contains(Normalize(block))
                       select $"{page.Path}:\n{block}";
@@ -31,7 +36,7 @@ public sealed class PageTests
     public void Examples_need_only_the_usings_that_they_show()
     {
         var checkedBlocks = 0;
-        foreach (var block in Page.All.SelectMany(page => page.CSharpBlocks).Where(block => FindUsings(block).Any()))
+        foreach (var block in PagesWithTests.SelectMany(page => page.CSharpBlocks).Where(block => FindUsings(block).Any()))
         {
             var file = Page.ExampleFiles.First(file => FindExamples(file).Contains(Normalize(block)));
             Assert.Equal(FindUsings(block), FindUsings(file.Text));
@@ -53,15 +58,32 @@ public sealed class PageTests
         AssertNone(broken);
     }
 
-    /// <remarks>Package pages are read on a package feed, where relative links lead nowhere.</remarks>
+    /// <remarks>Relative links lead nowhere on a package feed. Packing makes those absolute that begin at the root.</remarks>
     [Fact]
-    public void Package_pages_have_no_relative_links()
+    public void Package_pages_link_to_the_manual_by_way_of_the_root()
     {
         var packagePages = Page.All.Where(page => page.Path.EndsWith("/PACKAGE.md", StringComparison.Ordinal)).ToList();
 
         Assert.Equal(13, packagePages.Count);
-        Assert.Equal([], packagePages.SelectMany(page => page.Links).Where(link => !link.StartsWith("https://", StringComparison.Ordinal)));
+        Assert.All(packagePages, page => Assert.Contains("](../../src/docs/", page.Text, StringComparison.Ordinal));
+        AssertNone(packagePages.SelectMany(page => page.Links).Where(link => !Regex.IsMatch(link, @"^(https://|\.\./\.\./)")));
     }
+
+    [Fact]
+    public void Every_page_of_the_manual_is_in_a_table_of_contents() => AssertNone(
+        from page in Manual
+        let contents = Path.Combine(Page.Root, page.Resolve("toc.yml"))
+        where Path.GetFileName(page.Path) != "index.md"
+        where !File.ReadAllText(contents).Contains($"href: {Path.GetFileName(page.Path)}", StringComparison.Ordinal)
+        select page.Path);
+
+    [Fact]
+    public void No_cell_of_a_table_in_the_manual_has_more_than_200_characters() => AssertNone(
+        from page in Manual
+        from row in page.Text.Split('\n').Where(line => line.StartsWith('|'))
+        from cell in Regex.Replace(row, @"\]\([^)]*\)|[\[`*]", "").Split('|')
+        where cell.Trim().Length > 200
+        select $"{page.Path}: {cell}");
 
     [Fact]
     public void No_page_has_the_markers_of_a_merge_conflict() =>

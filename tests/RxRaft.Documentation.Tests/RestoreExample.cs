@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace RxRaft.Documentation;
 
-/// <summary>The example of "After a restore" in STATE-MACHINES.md.</summary>
+/// <summary>The example of "After a restore" in state-machines.md.</summary>
 public sealed class RestoreExample
 {
     [Fact]

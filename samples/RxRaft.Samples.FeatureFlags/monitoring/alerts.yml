@@ -48,7 +48,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.rxraft_alarm_kind }}"
-          description: rxraft status shows the message. See Alarms in src/operations/monitoring.md of RxRaft.
+          description: rxraft status shows the message. See src/docs/reference/alarms.md of RxRaft.
 
       - alert: RaftFrequentElections
         expr: sum by (job) (increase(rxraft_elections_total{rxraft_election_reason!="transfer"}[15m])) > 5

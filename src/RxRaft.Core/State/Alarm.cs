@@ -16,73 +16,138 @@ public sealed record Alarm(AlarmKind Kind, string Message)
 /// <remarks>The numbers are part of the journal format and must not change.</remarks>
 public enum AlarmKind
 {
-    /// <summary>Another node rejects this one, for example because of its cluster, its disk or its address.</summary>
+    /// <summary>
+    /// Another node rejects this one. Its directory was wiped, restored or copied, or belongs to another cluster; or the node was
+    /// removed, or announces the address of another member.
+    /// </summary>
+    /// <remarks>
+    /// Correct <c>Peers</c>, or mount the right disk. If the data is lost, start the node with an empty directory and run <c>rxraft
+    /// replace</c>. If there are two clusters, first find out which one has your data: it may be that of the rejected node.
+    /// </remarks>
     IdentityRejected = 0,
 
-    /// <summary>A snapshot could not be stored or read back, or is too slow for a full log. The log grows until one succeeds.</summary>
+    /// <summary>
+    /// A snapshot did not fit on the disk, could not be serialized, was read back differently, had no memory for that check, has taken 10
+    /// minutes, or is too slow for a full log. Nothing is lost, but the log grows until a snapshot succeeds.
+    /// </summary>
+    /// <remarks>
+    /// Free disk space, add memory, or correct the serializer for the property that the message names. The node tries again after 1 s,
+    /// and doubles that delay up to a minute.
+    /// </remarks>
     SnapshotFailed = 1,
 
-    /// <summary>The state of this node differs from that of another member after the same commands.</summary>
+    /// <summary>This node and the named ones have different states after the same commands, so they answer reads differently.</summary>
+    /// <remarks>
+    /// Correct the cause, and find the right state by reading it, because the majority can be wrong. Make a node with that state the
+    /// leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at a time. The alarm
+    /// ends at the first check at which the nodes agree.
+    /// </remarks>
     StateDiverged = 5,
 
     /// <summary>
-    /// The state machine has stopped at an entry or snapshot that this node cannot apply. The node still votes and replicates, but rejects
-    /// requests. It tries again after a restart.
+    /// The program is too old for the named entry or snapshot, cannot read it, has run out of memory, or has failed a check of its
+    /// determinism. The node still votes and replicates, but it rejects requests, and its log grows.
     /// </summary>
+    /// <remarks>
+    /// Restart the node with more memory, or with a program that is corrected as the message says. If the node also has the alarm
+    /// <c>SnapshotDamaged</c>, both end with the repair.
+    /// </remarks>
     ApplyStopped = 6,
 
-    /// <summary>The state machine, or the function of a read, does not return.</summary>
+    /// <summary>The named command or read has not returned for 2 s.</summary>
+    /// <remarks>Take a stack dump with <c>dotnet-stack report</c>, and then restart the node.</remarks>
     StateMachineStalled = 7,
 
     /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>
+    /// <remarks>Free some space or enlarge the disk. If only the leader is short of space, run <c>rxraft transfer</c>.</remarks>
     LowDiskSpace = 10,
 
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
+    /// <remarks>Free some space or enlarge the disk.</remarks>
     IncomingSnapshotDropped = 11,
 
     /// <summary>The leader's next timer is 5 s late, for example because its command fails. The later ones wait behind it.</summary>
+    /// <remarks>
+    /// If its command fails, remove that item with another command, or deploy a corrected program. Otherwise correct the clocks, or look
+    /// for other alarms and for overload. The leader tries again at least every 10 s.
+    /// </remarks>
     TimerStuck = 12,
 
-    /// <summary>This node's wall clock differs from that of the majority, which is used instead, or no majority agrees.</summary>
+    /// <summary>
+    /// This node's wall clock differs by more than 2 s from that of the majority, which is used instead, or no majority agrees.
+    /// </summary>
+    /// <remarks>Correct the clocks that the message names, for example with NTP.</remarks>
     WallClockDisagrees = 13,
 
     /// <summary>An item of the leader's outbox has waited for longer than the option <c>OutboxAlarmAge</c>.</summary>
+    /// <remarks>
+    /// The message names the receiver, and why the item waits. Repair the receiver or the handler, or remove the item with a command. If
+    /// a handler hangs, restart its node.
+    /// </remarks>
     OutboxStuck = 14,
 
     /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>
+    /// <remarks>Do nothing in a copy for tests. Otherwise run <c>rxraft start-outbox</c>.</remarks>
     OutboxPaused = 15,
 
     /// <summary>
     /// The cluster was restored or recovered, and serves nothing until a majority of the node's peers has joined, or an operator confirms.
     /// </summary>
+    /// <remarks>
+    /// Start the named nodes with empty directories. To serve without them, make sure that no other cluster serves this data, and run
+    /// <c>rxraft confirm</c>.
+    /// </remarks>
     RestoreUnconfirmed = 16,
 
     /// <summary>New certificates cannot be used, so the node keeps the previous ones. A restart would lose those.</summary>
+    /// <remarks>Correct the files as the message says, or put the previous ones back. The alarm ends about 2 s later.</remarks>
     CertificateRefused = 20,
 
-    /// <summary>The node's certificate or one of its authorities expires soon, or is not valid now.</summary>
+    /// <summary>
+    /// The certificate of the node or of its authority is not valid now, or is in the last fifth of its lifetime and has at most 30 days
+    /// left.
+    /// </summary>
+    /// <remarks>Renew the certificate, or correct the clock.</remarks>
     CertificateExpiring = 21,
 
     /// <summary>The node has had no connection to another member for a minute, or has no address for it.</summary>
+    /// <remarks>
+    /// Start that member, or repair the network. <c>rxraft add ID ADDRESS</c> corrects its address. If it is gone for good, run <c>rxraft
+    /// remove ID</c>.
+    /// </remarks>
     MemberUnreachable = 24,
 
-    /// <summary>A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 remains the leader, so no node runs leader work.</summary>
+    /// <summary>A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 remains the leader, so leader work and outboxes wait.</summary>
+    /// <remarks>
+    /// Start or repair a voter with a higher priority. If an operator has chosen this leader, run <c>rxraft transfer</c>.
+    /// </remarks>
     NoLeaderWork = 25,
 
     /// <summary>
     /// Leader work has failed and was not started again, has kept failing for a minute, or still runs 10 s after its cancellation.
     /// </summary>
+    /// <remarks>
+    /// Remove the cause and restart the process, because no other node does that work while this one leads. A leader service that keeps
+    /// failing needs no restart: its alarm ends when it has run for 2 minutes.
+    /// </remarks>
     LeaderWorkStuck = 26,
 
-    /// <summary>Writes, or the answers of other nodes, usually take too long for the election timeout. The message has the times.</summary>
+    /// <summary>Three of the last five writes, or answers of other nodes, took too long for the election timeout.</summary>
+    /// <remarks>Repair the disk or the network, or restart all voters with the <c>MinElectionTimeout</c> that the message names.</remarks>
     TimeoutsTooShort = 29,
 
-    /// <summary>A write to this node's disk does not end, or this node is the leader of a quorum that answers but stores nothing.</summary>
+    /// <summary>
+    /// A write to this node's disk has not ended for five <c>MaxElectionTimeout</c> (10 s). Or this node leads a quorum that answers, but
+    /// has stored nothing for that time.
+    /// </summary>
+    /// <remarks>Check the disks and the logs of the named nodes, and replace a broken disk.</remarks>
     WritesStalled = 30,
 
     /// <summary>The file of the snapshot is damaged. The node replaces it by itself, from its memory or from the leader.</summary>
+    /// <remarks>Check the disk. If the alarm stays, start any missing voters and run <c>rxraft transfer</c>.</remarks>
     SnapshotDamaged = 31,
 
-    /// <summary>A file of the log is damaged. The node still works, but could not start again: replace it.</summary>
+    /// <summary>A file of the log is damaged. The node still works from its memory, but could not start again.</summary>
+    /// <remarks>Replace this node like one with a lost disk, before you restart any other.</remarks>
     LogDamaged = 32,
 }

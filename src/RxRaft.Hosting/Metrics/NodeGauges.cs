@@ -30,7 +30,7 @@ internal static class NodeGauges
             "rxraft.role", () => Measure(MeasureRole), "{node}", "1 for the current role of the node, 0 for the others");
         meter.CreateObservableGauge(
             "rxraft.follower.lag", () => Measure(MeasureFollowerLag), "{entry}",
-            "On the leader: entries that a follower is not known to have");
+            "On the leader: entries that a follower is not known to have, by rxraft.peer.id");
         meter.CreateObservableGauge(
             "rxraft.cluster.failure_tolerance", () => Measure(state => MeasureTolerance(state, tolerance => tolerance.Current)), "{node}",
             "With a leader: voters that may still fail before the cluster stops working");

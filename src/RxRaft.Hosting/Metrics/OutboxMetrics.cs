@@ -11,11 +11,14 @@ internal static class OutboxMetrics
     {
         // Every node has the same items, so these two are gauges: a sum over the nodes would be wrong.
         meter.CreateObservableGauge(
-            "rxraft.outbox.backlog", () => Measure(outbox => (long)outbox.Backlog), "{item}", "Items that wait in an outbox");
+            "rxraft.outbox.backlog", () => Measure(outbox => (long)outbox.Backlog), "{item}",
+            "Items that wait in the state of this node, by rxraft.outbox.name");
         meter.CreateObservableGauge(
-            "rxraft.outbox.age", () => Measure(outbox => outbox.Age.TotalSeconds), "s", "Time since the oldest of them was added");
+            "rxraft.outbox.age", () => Measure(outbox => outbox.Age.TotalSeconds), "s",
+            "Age of the oldest waiting item, or 0 without one, by rxraft.outbox.name");
         meter.CreateObservableCounter(
-            "rxraft.outbox.failures", () => Measure(outbox => outbox.Failures), "{attempt}", "Attempts that failed at this node");
+            "rxraft.outbox.failures", () => Measure(outbox => outbox.Failures), "{attempt}",
+            "Attempts that failed at this node, by rxraft.outbox.name");
 
         IEnumerable<Measurement<T>> Measure<T>(Func<OutboxMeasurement, T> getValue) where T : struct =>
             getOutboxes().Select(outbox => new Measurement<T>(getValue(outbox), RaftMetrics.Tag("rxraft.outbox.name", outbox.Name)));

@@ -4,7 +4,7 @@ using System.Threading;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The metrics of one node. src/operations/monitoring.md lists them. They follow the conventions of OpenTelemetry.</summary>
+/// <summary>The metrics of one node. They follow the conventions of OpenTelemetry.</summary>
 /// <remarks>Gauges and totals are read only when they are collected, and cost nothing before.</remarks>
 internal sealed class RaftMetrics
 {
@@ -40,7 +40,8 @@ internal sealed class RaftMetrics
         proposals            = new(meter, "rxraft.proposals", "{proposal}", "Proposals at this node, by outcome",
             ("rxraft.proposal.outcome", MetricTagValues.Outcomes));
         proposalDuration     = meter.CreateHistogram(
-            "rxraft.proposal.duration", "s", "Time from a proposal to its outcome", tags: null, DurationBuckets);
+            "rxraft.proposal.duration", "s", "Time of a proposal with all its attempts, by rxraft.proposal.outcome",
+            tags: null, DurationBuckets);
         StorageWriteDuration = meter.CreateHistogram(
             "rxraft.storage.write.duration", "s", "Time until a write to the storage is durable", tags: null, DurationBuckets);
 

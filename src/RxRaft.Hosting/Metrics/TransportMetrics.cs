@@ -10,8 +10,8 @@ internal static class TransportMetrics
     /// <param name="getQueueSizes">Returns the size of the send queue to each peer.</param>
     public static void Add(Meter meter, Func<TransportCounters> getCounters, Func<KeyValuePair<NodeId, SendQueueSize>[]> getQueueSizes)
     {
-        AddQueueSize("rxraft.transport.queue.size", "By", "Bytes queued for a peer", queue => queue.Bytes);
-        AddQueueSize("rxraft.transport.queue.length", "{message}", "Messages queued for a peer", queue => queue.Messages);
+        AddQueueSize("rxraft.transport.queue.size", "By", "Bytes queued, by rxraft.peer.id", queue => queue.Bytes);
+        AddQueueSize("rxraft.transport.queue.length", "{message}", "Messages queued, by rxraft.peer.id", queue => queue.Messages);
 
         AddTotal("rxraft.transport.io", "By", "Bytes sent and received",
             counters => MeasureDirections(counters.BytesSent, counters.BytesReceived));

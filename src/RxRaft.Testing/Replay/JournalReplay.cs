@@ -25,7 +25,7 @@ public static class JournalReplay
     /// <param name="first">One version, such as <see cref="Raft.Step"/>.</param>
     /// <param name="second">The other version.</param>
     /// <returns>The first difference; none if there is no difference.</returns>
-    /// <inheritdoc cref="Run(string, Func{NodeState, Input, Transition})"/>
+    /// <inheritdoc cref="Run(string, Func{NodeState, Input, Transition})" path="/*[not(self::param)]"/>
     public static Option<JournalDifference> Compare(
         string path, Func<NodeState, Input, Transition> first, Func<NodeState, Input, Transition> second)
     {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RxRaft.Storage;
 
-/// <summary>Everything in a backup except the bytes of its snapshot. Storage/README.md describes the format.</summary>
+/// <summary>Everything in a backup except the bytes of its snapshot. formats.md describes the format.</summary>
 /// <param name="Term">The current term of the node.</param>
 /// <param name="Log">Has no entries that are also in its snapshot.</param>
 internal sealed record BackupContents(ClusterId Cluster, NodeId Node, DateTimeOffset CreatedAt, bool MayBeStale, Term Term, RaftLog Log)

@@ -6,7 +6,7 @@ using System.Threading;
 
 namespace RxRaft.Storage;
 
-/// <summary>Reads the files that <see cref="Backup"/> writes. Storage/README.md, beside the source code, describes the format.</summary>
+/// <summary>Reads the files that <see cref="Backup"/> writes. The manual's page about formats describes the format.</summary>
 internal static class BackupFile
 {
     internal const int HeaderLength = 24;

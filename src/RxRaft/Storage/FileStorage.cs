@@ -16,7 +16,7 @@ namespace RxRaft.Storage;
 /// <para>
 /// A write completes after an fsync; waiting writes share one. A write that a crash interrupted is removed at the next
 /// start. Any other damage prevents the start, except in a snapshot that another member can replace. The files of a running node are
-/// checked in the background. Only one process at a time can open the directory. Storage/README.md, beside the source code, describes
+/// checked in the background. Only one process at a time can open the directory. The manual's page about formats describes
 /// the file format.
 /// </para>
 /// <para>

@@ -1,11 +1,9 @@
-using System.Linq;
-
 namespace RxRaft.Hosting;
 
 public sealed class MetricTagValuesTests
 {
     [Fact]
-    public void Page_lists_the_tag_of_every_outcome_of_a_proposal()
+    public void Every_outcome_of_a_proposal_has_a_listed_tag()
     {
         string[] tags =
         [
@@ -21,9 +19,6 @@ public sealed class MetricTagValuesTests
             MetricTagValues.ForOutcome(new RequestOutcome<int>.ResultLost("")),
         ];
 
-        var row = Readme.MonitoringPage.Split('\n').Single(line => line.StartsWith("| `rxraft.proposals` ", StringComparison.Ordinal));
-        Assert.EndsWith(
-            $"by `rxraft.proposal.outcome`: {string.Join(", ", tags.Select(tag => $"`{tag}`"))} |", row, StringComparison.Ordinal);
         Assert.Equal(tags, MetricTagValues.Outcomes);
     }
 

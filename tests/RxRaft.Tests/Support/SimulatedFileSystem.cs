@@ -31,7 +31,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
     private bool ScansObsoleteFiles { get; init; }
 
     /// <summary>Creates a directory. On Windows, a virus scanner has the file open at two of three opens, renames and deletions.</summary>
-    /// <remarks>Names become durable as on Unix, which Windows does not promise: see Storage/README.md.</remarks>
+    /// <remarks>Names become durable as on Unix, which Windows does not promise: see formats.md.</remarks>
     public static SimulatedFileSystem CreateFor(bool isWindows) =>
         new() { CanSyncDirectory = !isWindows, HasScanner = isWindows, ScansObsoleteFiles = isWindows };
 

@@ -2,7 +2,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>running.md, "The first start": two of three silos wait for a quorum, until an operator begins without the third.</summary>
+/// <summary>deploying.md, "The first start": two of three silos wait for a quorum, until an operator begins without the third.</summary>
 internal sealed class SiloBootstrapDrill(DrillSite site) : Drill(site, size: 3)
 {
     protected override async Task RehearseAsync()

@@ -48,7 +48,7 @@ internal interface IFileSystem
     /// <summary>Makes all creations, renames and deletions durable, if <see cref="CanSyncDirectory"/>.</summary>
     void SyncDirectory();
 
-    /// <summary>Whether names can be made durable. On Windows they cannot, see Storage/README.md.</summary>
+    /// <summary>Whether names can be made durable. On Windows they cannot, see formats.md.</summary>
     bool CanSyncDirectory { get; }
 
     /// <summary>Locks the directory until disposed; null if it is already locked, by this process or another one.</summary>

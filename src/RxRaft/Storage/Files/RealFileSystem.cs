@@ -153,7 +153,7 @@ internal sealed class RealFileSystem : IFileSystem
 
     private static void SyncNamesIn(string directory)
     {
-        if (IsUnix) Libc.SyncDirectory(directory);          // Windows has no such call, see Storage/README.md
+        if (IsUnix) Libc.SyncDirectory(directory);          // Windows has no such call, see formats.md
     }
 
     private RealFile OpenHandle(string name, FileMode mode, FileAccess access)

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace RxRaft.Storage;
 
-/// <summary>Writes the records of the log. Storage/README.md describes the format.</summary>
+/// <summary>Writes the records of the log. formats.md describes the format.</summary>
 internal static class LogEncoding
 {
     /// <summary>The first byte of a record: its kind.</summary>

@@ -8,7 +8,7 @@ namespace RxRaft.Storage;
 internal readonly record struct SegmentEnd(long Offset, long TornLength, int LastFrameLength, ulong NextSequence);
 
 /// <summary>
-/// Reads the frames of a segment. Storage/README.md explains how torn writes are distinguished from damage.
+/// Reads the frames of a segment. formats.md explains how torn writes are distinguished from damage.
 /// </summary>
 /// <param name="mayBeTorn">Whether this is the last segment with any frames.</param>
 internal sealed class SegmentReader(SegmentFile file, bool mayBeTorn)

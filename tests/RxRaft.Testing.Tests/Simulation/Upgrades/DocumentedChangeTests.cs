@@ -9,7 +9,7 @@ using static RxRaft.Tests.Deployments;
 
 namespace RxRaft.Tests;
 
-/// <summary>Every change that STATE-MACHINES.md describes, through all its releases, with rollbacks, keys and new members.</summary>
+/// <summary>Every change that upgrades.md describes, through all its releases, with rollbacks, keys and new members.</summary>
 public sealed class DocumentedChangeTests
 {
     private static readonly DocumentedChange[] All = [.. DocumentedChanges.Table, .. DocumentedChanges.Paragraph];
@@ -19,7 +19,7 @@ public sealed class DocumentedChangeTests
     [Fact]
     public void Every_change_on_the_page_has_a_test()
     {
-        var section = File.ReadAllText(Path.Combine(DefectsCommand.FindRepository(), "src", "STATE-MACHINES.md")).Split("| Change |")[1];
+        var section = File.ReadAllText(Path.Combine(DefectsCommand.FindRepository(), "src/docs/guides/upgrades.md")).Split("| Change |")[1];
         var rows = section.Split('\n').Skip(2).TakeWhile(line => line.StartsWith('|')).Select(row => row.Split('|')[1].Trim());
 
         Assert.Equal(rows, DocumentedChanges.Table.Select(change => change.Quote).Distinct());

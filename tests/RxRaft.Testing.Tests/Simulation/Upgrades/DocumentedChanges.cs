@@ -4,7 +4,7 @@ using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace RxRaft.Tests;
 
-/// <summary>A change of a state machine, as the releases that STATE-MACHINES.md asks for.</summary>
+/// <summary>A change of a state machine, as the releases that upgrades.md asks for.</summary>
 /// <param name="Name">Names the test.</param>
 /// <param name="Quote">The first cell of its row in the table, or words of the paragraph below the table.</param>
 /// <param name="Releases">In their order.</param>

@@ -10,7 +10,7 @@ public sealed class RealFileSystemTests
     [Fact]
     public void Directory_sync_calls_the_operating_system_and_reports_its_error()
     {
-        if (OperatingSystem.IsWindows()) return;                // has no such call, see Storage/README.md
+        if (OperatingSystem.IsWindows()) return;                // has no such call, see formats.md
 
         using var temporary = new TemporaryDirectory();
         var files = RealFileSystem.OpenOrCreate(temporary.Path);

@@ -59,7 +59,7 @@ public sealed class ConfigurationDecodingTests
                 Configuration = ToProto(voters, newVoters, learners),
             })))).Snapshot.Configuration;
 
-    /// <summary>Decodes a stored change with one entry, see Storage/README.md.</summary>
+    /// <summary>Decodes a stored change with one entry, see formats.md.</summary>
     private static ClusterConfiguration DecodeFromStorage(ulong[] voters, ulong[] newVoters, ulong[] learners)
     {
         var buffer = new StorageByteWriter();

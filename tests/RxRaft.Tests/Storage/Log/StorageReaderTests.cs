@@ -122,7 +122,7 @@ public sealed class StorageReaderTests
         }
     }
 
-    /// <summary>All frames in the sector are lost, see Storage/README.md.</summary>
+    /// <summary>All frames in the sector are lost, see formats.md.</summary>
     [Fact]
     public void Blank_sector_with_a_part_of_the_last_frame_looks_like_a_crash()
     {

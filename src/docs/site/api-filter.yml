@@ -1,0 +1,5 @@
+apiRules:
+- exclude:
+    uidRegex: ^RxRaft\.Protocol(\.|$)
+- exclude:
+    uidRegex: ^System\.(Object|ValueType|Exception)\.

@@ -1,0 +1,6 @@
+apiRules:
+- include:
+    uidRegex: ^RxRaft\.Protocol(\.|$)
+- exclude:
+    uidRegex: .*
+    type: Type

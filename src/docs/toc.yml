@@ -1,0 +1,14 @@
+- name: Start
+  href: start/
+- name: Guides
+  href: guides/
+- name: Concepts
+  href: concepts/
+- name: Operations
+  href: operations/
+- name: Reference
+  href: reference/
+- name: Internals
+  href: internals/
+- name: Playground
+  href: playground/index.md

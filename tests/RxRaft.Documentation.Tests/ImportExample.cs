@@ -1,0 +1,52 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Reactive.Testing;
+using RxRaft;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+
+namespace Examples;
+
+// example
+public sealed class Importer(
+    RaftWorkers workers, IRaftClient<Stock, StockCommand, StockResult> warehouse, DeliveryFiles files) : BackgroundService
+{
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        workers.Join("importers", partitions: 4).RunWhileOwnerAsync(ImportAsync, stoppingToken);
+
+    private async Task ImportAsync(OwnedPartition partition, CancellationToken stop)
+    {
+        var name = $"deliveries-{partition.Number}.csv";
+        var results = warehouse.ProposeStream(name, applied => files.ReadAsync(name, skip: applied));
+        await foreach (var result in results.WithCancellation(stop))
+            if (!result.IsAccepted) Console.WriteLine($"{name} has an invalid line");
+    }
+}
+// end
+
+public sealed class DeliveryFiles(TimeProvider time)
+{
+    public async IAsyncEnumerable<StockCommand> ReadAsync(string name, long skip)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), time);
+        for (var line = (int)skip + 1; line <= 10 && await timer.WaitForNextTickAsync(); line++) yield return new Receive(name, line);
+    }
+}
+
+public sealed class ImportExample
+{
+    [Fact]
+    public void Each_line_is_imported_once_although_a_worker_crashes()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
+            services.AddSingleton<DeliveryFiles>().AddHostedService<Importer>().AddRaft(_ => { }, new Warehouse()).AddWorkers());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(7));
+
+        cluster.Crash(cluster.Leaders[0]);
+        cluster.RunFor(TimeSpan.FromSeconds(40));
+
+        var stock = cluster.GetNode<Stock, StockCommand, StockResult>(cluster.Leaders[0]).ReadStale().State;
+        Assert.Equal([55, 55, 55, 55], stock.Quantities.Values);
+    }
+}
