@@ -29,6 +29,7 @@ public sealed class SdkTests
     [InlineData("ci.yml")]
     [InlineData("nightly.yml")]
     [InlineData("release.yml")]
+    [InlineData("site.yml")]
     public void Workflow_uses_the_pinned_SDK(string workflow)
     {
         var pinned = Regex.Match(Repository.Read("Directory.Build.targets"), "<PinnedSdkVersion>(.+)<").Groups[1].Value;
