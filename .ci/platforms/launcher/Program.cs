@@ -22,8 +22,11 @@ if (OperatingSystem.IsWindows()) Environment.SetEnvironmentVariable("DOTNET_HOST
 var resolver = new AssemblyDependencyResolver(path);
 AssemblyLoadContext.Default.Resolving += (context, name) =>
     resolver.ResolveAssemblyToPath(name) is { } file ? context.LoadFromAssemblyPath(file) : null;
+
+// On musl, the resolver was seen to choose the SQLite for glibc.
+string ForThisPlatform(string file) => file.Replace("/runtimes/linux-x64/", $"/runtimes/{RuntimeInformation.RuntimeIdentifier}/");
 AssemblyLoadContext.Default.ResolvingUnmanagedDll += (_, name) =>
-    resolver.ResolveUnmanagedDllToPath(name) is { } file ? NativeLibrary.Load(file) : 0;
+    resolver.ResolveUnmanagedDllToPath(name) is { } file ? NativeLibrary.Load(ForThisPlatform(file)) : 0;
 var assembly = AssemblyLoadContext.Default.LoadFromAssemblyPath(path);
 Assembly.SetEntryAssembly(assembly);
 if (path.EndsWith(".Tests.dll")) Environment.Exit(new TestRun(assembly).Run(args.ElementAtOrDefault(1) ?? ""));
