@@ -93,7 +93,9 @@ public sealed class KeepAliveTests
     {
         await using var link = await Link.Connect();
         link.Relay.BreakAllConnections();
-        await WaitUntil(() => link.Relay.AcceptedConnections > 6);
+
+        // The peer samples its connection, so it may underestimate the silence by 400 ms. That is the time of eight attempts.
+        await WaitUntil(() => link.Relay.AcceptedConnections > 14);
         link.Relay.FirstClient!.Write(KeepAlive.Pong.Span);
         using var pongs = Observable.Interval(TimeSpan.FromMilliseconds(20))
             .Select(_ => link.Relay.FirstClient.Socket.Send(KeepAlive.Pong.Span)).Subscribe(_ => { }, onError: _ => { });
