@@ -33,4 +33,17 @@ public class LeaderDrainTests
 
         Assert.Equal([(Samples.Request(80), new RequestOutcome.Unknown())], step.Answers());
     }
+
+    [Fact]
+    public void Leader_removes_itself_when_the_work_has_ended_or_its_time_is_up()
+    {
+        var draining = working.ChangeMembership(new MembershipChange.Remove(S1)).State.RunHeartbeats(10);
+        var drained = draining.Process(new Input.LeaderWorkChanged(TimeSpan.Zero)).State;
+
+        Assert.False(HasBegunRemoval(draining.RunHeartbeats(9)));
+        Assert.True(HasBegunRemoval(draining.RunHeartbeats(11)));
+        Assert.True(HasBegunRemoval(drained));
+
+        static bool HasBegunRemoval(NodeState leader) => leader.PassReachabilityCheck().Configuration is ClusterConfiguration.Joint;
+    }
 }

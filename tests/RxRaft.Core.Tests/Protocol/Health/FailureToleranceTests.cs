@@ -48,6 +48,15 @@ public sealed class FailureToleranceTests
         Assert.Equal(1, all.WithProblem(s3, VoterProblem.Silent).WithMissingLinks(s2, NodeSet.Of(s3)).Current);
     }
 
+    [Theory]
+    [InlineData("", VoterProblem.Silent, "can take 2 more failures")]
+    [InlineData("5", VoterProblem.Behind, "can take 1 more failure, although its size allows 2: S5 is behind")]
+    [InlineData("45", VoterProblem.Behind, "can take no more failures, although its size allows 2: S4 is behind, S5 is behind")]
+    [InlineData("5", VoterProblem.Silent, "run 'rxraft remove': taking it out of Peers does not remove it")]
+    [InlineData("5", VoterProblem.Rejected, "Run 'rxraft replace' for a voter with another disk")]
+    public void Description_has_the_number_the_causes_and_the_remedy(string unavailable, VoterProblem problem, string ending) =>
+        Assert.EndsWith(ending, Create("12345", unavailable, problem).Describe());
+
     private static FailureTolerance Create(string groups, string unavailable, VoterProblem problem) => Parse(unavailable).Fold(
         new FailureTolerance(toSeq(groups.Split(' ')).Map(Parse).Strict(), []), (tolerance, node) => tolerance.WithProblem(node, problem));
 

@@ -55,4 +55,44 @@ public class SnapshotRepairTests
         Assert.Equal((new AppendResult.Success(Index(2)), Index(1)), (reply.Result, reply.AwaitedSnapshotIndex));
         Assert.Equal(LogIndex.Zero, step.State.CommitIndex);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Leader_sends_an_awaited_snapshot_unless_its_own_is_damaged(bool isDamaged)
+    {
+        var leader = AskForSnapshot(Given.EstablishedLeader().Applied().State, 1).State.SnapshotTaken().State;
+        if (isDamaged) leader = leader.Process(new Input.DamageChanged(new((leader.LastLog, "damaged"), None))).State;
+
+        Assert.Equal(!isDamaged, AskForSnapshot(leader, 1).State.GetProgress(S2) is FollowerProgress.Install);
+    }
+
+    [Fact]
+    public void Leader_takes_an_awaited_snapshot_when_it_has_applied_the_entry()
+    {
+        var leader = Given.EstablishedLeader();
+
+        Assert.DoesNotContain(AskForSnapshot(leader, 1).Effects, effect => effect is Effect.TakeSnapshot);
+        Assert.Contains(AskForSnapshot(leader.Applied().State, 1).Effects, effect => effect is Effect.TakeSnapshot);
+    }
+
+    [Fact]
+    public void Idle_leader_appends_an_entry_for_an_awaited_snapshot() =>
+        Assert.Equal(Index(2), AskForSnapshot(Given.EstablishedLeader().Applied().State, 2).State.Log.LastIndex);
+
+    [Fact]
+    public void Damage_is_the_same_only_if_both_files_have_the_same_problems()
+    {
+        var damage = new DamagedFiles((At(1, 1), "too short"), "wrong checksum");
+
+        Assert.True(damage == damage with { });
+        Assert.False(damage == damage with { Snapshot = None });
+        Assert.False(damage == damage with { Log = None });
+    }
+
+    private static Transition AskForSnapshot(NodeState leader, ulong index)
+    {
+        var sent = leader.TickAtDeadline().State;
+        return sent.Receive(S2, Messages.AppendSucceeded(sent) with { AwaitedSnapshotIndex = Index(index) });
+    }
 }
