@@ -27,7 +27,7 @@ internal static class PublishedFigures
 
         var setup = await DescribeSetupAsync();
         var deployed = await DeployedCost.MeasureAsync(turns, baseline);
-        Markdown.ReplaceSection(Page, "setup", "**The last run has not ended, so these tables are from different builds.**");
+        WriteSetup("**The last run has not ended, so these tables are from different builds.**");
         Markdown.ReplaceSection(Page, "deployed", deployed.Table);
         Markdown.ReplaceSection(Page, "subscribers", deployed.SubscriberTable);
         Markdown.ReplaceSection(FrontPage, "deployed", deployed.Summary);
@@ -41,7 +41,13 @@ internal static class PublishedFigures
             if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);
         }
 
-        Markdown.ReplaceSection(Page, "setup", $"{setup} Runs of each system, as deployed and at full speed: **{turns}**.");
+        WriteSetup($"{setup} Runs of each system, as deployed and at full speed: **{turns}**.");
+    }
+
+    private static void WriteSetup(string text)
+    {
+        Markdown.ReplaceSection(Page, "setup", text);
+        Markdown.ReplaceSection(FrontPage, "setup", text);
     }
 
     /// <summary>Also finds a missing program, before much time is spent.</summary>

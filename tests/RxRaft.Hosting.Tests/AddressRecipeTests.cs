@@ -3,7 +3,7 @@ using static RxRaft.Hosting.MovableHosts;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The recipes of src/operations for adding, moving and replacing nodes, over TCP. Old nodes keep their first Peers.</summary>
+/// <summary>The recipes of the manual for adding, moving and replacing nodes, over TCP. Old nodes keep their first Peers.</summary>
 [Trait(Category.Name, Category.Slow)]
 public sealed class AddressRecipeTests : IDisposable
 {

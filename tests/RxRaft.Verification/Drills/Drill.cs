@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>A procedure of src/operations, done as its page says: with the tool, and by starting and stopping processes.</summary>
+/// <summary>A procedure of the manual, done as its page says: with the tool, and by starting and stopping processes.</summary>
 internal abstract class Drill : LedgerScenario
 {
     /// <summary>The exit codes of the tool.</summary>

@@ -9,7 +9,7 @@ namespace RxRaft.Verification;
 internal static class DrillsCommand
 {
     private const string Description = """
-        Rehearses the procedures of src/operations with real processes and the tool rxraft. A drill fails if a command does not do what
+        Rehearses the procedures of the manual with real processes and the tool rxraft. A drill fails if a command does not do what
         its page says, an acknowledged write is lost, or a node raises an alarm that no step explains. Takes several minutes.
         """;
 
