@@ -297,17 +297,8 @@ public class IdentityTests
     }
 
     /// <summary>Both followers answer two heartbeats, and have applied the whole log.</summary>
-    private static NodeState AnswerHeartbeats(NodeState leader, NodeInfo s2, NodeInfo s3)
-    {
-        for (var heartbeats = 0; heartbeats < 2; heartbeats++)
-        {
-            var reply = Messages.AppendSucceeded(leader) with { Applied = new(leader.CommitIndex, StateMachineLoad.Low) };
-            leader = leader.Receive(S2, reply with { Sender = s2 }).State.Receive(S3, reply with { Sender = s3 }).State;
-            leader = leader.TickAtDeadline().State;
-        }
-
-        return leader;
-    }
+    private static NodeState AnswerHeartbeats(NodeState leader, NodeInfo s2, NodeInfo s3) =>
+        leader.WithMember(S2, _ => s2).WithMember(S3, _ => s3).RunHeartbeats(2);
 
     private static NodeState Commit(NodeState leader) =>
         leader.Persisted().State.Receive(S2, Messages.AppendSucceeded(leader) with { Sender = InfoOf(S2) }).State;
