@@ -53,4 +53,12 @@ public class ValueTypeTests
         Assert.Equal((true, false), (Some(S1).Is(S1), Some(S1).Is(S2)));
         Assert.Equal((true, false, false), (Some(S1).IsSameAs(S1), Some(S1).IsSameAs(S2), Some(S1).IsSameAs(None)));
     }
+
+    [Fact]
+    public void Session_id_holds_its_part_and_its_index()
+    {
+        var id = SessionId.Create(partNumber: 2, Index(17));
+
+        Assert.Equal((2, Index(17), "P2:C17"), (id.PartNumber, id.OpenedAt, id.ToString()));
+    }
 }

@@ -36,6 +36,16 @@ public sealed class LogEntriesTests
         Assert.True(entries != LogEntries.Create([CreateEntry(1), CreateEntry(3)]));
     }
 
+    [Fact]
+    public void Size_of_an_entry_includes_its_time_and_its_key()
+    {
+        var plain = TextStateMachine.CreateCommand(SessionId.None, 1, "a");
+        var timed = plain with { TimeSincePrevious = Ms(1) };
+        var keyed = timed with { Key = new(Hash: 7, Ms(1), MaxKeys: 1) };
+
+        Assert.Equal((33, 43, 81), (LogEntry.SizeOf(plain), LogEntry.SizeOf(timed), LogEntry.SizeOf(keyed)));
+    }
+
     /// <summary>The number is the index, the sequence number and the only byte of the command.</summary>
     private static LogEntry CreateEntry(int number) =>
         new(At(1, (ulong)number), new Payload.Command(Samples.Request((ulong)number), 1, new[] { (byte)number }));

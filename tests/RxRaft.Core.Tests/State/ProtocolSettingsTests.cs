@@ -235,6 +235,14 @@ public class ProtocolSettingsTests
         }
     }
 
+    [Fact]
+    public void Memory_limits_that_are_set_replace_the_defaults()
+    {
+        var limits = new Limits { MaxBacklogBytes = 1, MaxFeedBytes = 2, MaxIdempotencyBytes = 3 };
+
+        Assert.Equal((1, 2, 3), (limits.BacklogLimit, limits.FeedLimit, limits.IdempotencyLimit));
+    }
+
     private static ClusterConfiguration.Simple Simple(NodeId[] voters, NodeId[] learners) =>
         new(NodeSet.From(voters), NodeSet.From(learners));
 }

@@ -115,6 +115,14 @@ public sealed class DialingTests
         Assert.Empty(run.WaitUntil(9_000));
     }
 
+    [Fact]
+    public void Late_tick_still_ends_an_attempt()
+    {
+        var (_, effects) = Dial(Client, V4).State.Step(new Tick(), Time(2_001));
+
+        Assert.Contains(new Close(FirstV4), effects.ToArray());
+    }
+
     private static Answered Answer(HostAddress found) => new(new(Name with { Family = found.Family }, Seq1(found), ""));
 
     private static Failed Refuse(SocketId socket) => new(socket, new(ConnectStep.Tcp, socket.Target, ConnectError.Refused, "refused"));

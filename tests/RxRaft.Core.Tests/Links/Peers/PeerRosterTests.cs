@@ -30,4 +30,8 @@ public sealed class PeerRosterTests
 
         Assert.Equal([S2], roster.FindUnneeded(Time(101)).ToArray());
     }
+
+    [Fact]
+    public void Removed_peer_frees_its_place() =>
+        Assert.Equal(Some(S2), Full.Remove(S1).Add(new(50), Time(1)).FindToEvict(Newcomer, _ => false));
 }

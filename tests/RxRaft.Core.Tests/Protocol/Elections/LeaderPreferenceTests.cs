@@ -104,6 +104,18 @@ public sealed class LeaderPreferenceTests
     public void Slower_disk_of_the_voter_restarts_the_delay() =>
         AssertTransferAfter(Delay, CreateLeader(1, 1, 2).RunHeartbeats(2, reply => reply with { Result = new AppendResult.Received() }));
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void Leader_with_priority_zero_transfers_unless_the_target_itself_is_stalled(ulong target, bool transfers)
+    {
+        var leader = CreateLeader(0, 0, 0).WithMember(new(target), info => info with { LeaderPriority = 1 });
+
+        var after = leader.RunHeartbeats(1, reply => reply.WithLoad(StateMachineLoad.Blocked));
+
+        Assert.Equal(transfers, after.Preference.Target.IsSome);
+    }
+
     /// <summary>S1 at its first assessment of the others. The numbers are priorities.</summary>
     private static NodeState CreateLeader(int own, int ofS2, int ofS3, ClusterConfiguration? cluster = null) =>
         Given.EstablishedLeader(cluster: cluster, settings: Settings with { LeaderPriority = own })

@@ -156,6 +156,18 @@ public class SpaceShortageTests
         Assert.Equal(Index(0), next.State.Process(Stored).State.CommitIndex);
     }
 
+    [Fact]
+    public void Leader_whose_snapshots_fail_rejects_commands_when_its_log_is_full()
+    {
+        var settings = Given.Settings with { Snapshots = new() { MaxLogBytes = 1_000 } };
+        var failing = ClientScenario.CreateLeader(settings: settings).RaiseAlarm(AlarmKind.SnapshotFailed, "a problem").State;
+
+        var full = failing.Propose(1_000).State.Propose(250);
+
+        Assert.Empty(full.Answers());
+        Assert.Equal(RejectionCause.LogFull, full.State.Propose(1).Answer<RequestOutcome.Rejected>().Cause);
+    }
+
     private void SetSpace(DiskSpace space, params NodeId[] nodes)
     {
         foreach (var node in nodes) cluster.Process(node, new Input.DiskSpaceChanged(space));

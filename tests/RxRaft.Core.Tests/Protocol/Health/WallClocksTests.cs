@@ -103,6 +103,13 @@ public sealed class WallClocksTests
         Assert.False(WallClocks.MustCommandsWait(leader.Receive(S2, CreateReading(leader, 0)).State));
     }
 
+    [Fact]
+    public void Reading_counts_for_15_seconds() => Assert.Equal(2, Wait(ReadBoth(0, 0), 15_000).State.Clock.Peers.Count);
+
+    [Fact]
+    public void Node_that_is_no_member_asks_for_no_clocks() =>
+        Assert.Empty(SetClock(Given.FollowerOf(S2, cluster: ClusterConfiguration.Of(2, 3)), 0).ReceiversOf<ReadClock>());
+
     private NodeState ReadBoth(int ofS2, int ofS3) =>
         node.Receive(S2, CreateReading(node, ofS2), afterMs: 0).State.Receive(S3, CreateReading(node, ofS3), afterMs: 0).State;
 

@@ -265,6 +265,34 @@ public class IdentityTests
         Assert.True(restarted.ElectionDeadline.SinceStart >= Ms(1_000));
     }
 
+    [Theory]
+    [InlineData(0, 0, true)]
+    [InlineData(1, 0, false)]
+    [InlineData(0, 1, false)]
+    public void Lost_entries_cost_the_vote_only_if_this_start_of_this_disk_lost_them(ulong diskOffset, ulong startsAgo, bool isProof)
+    {
+        var member = Boot(S1, Given.StorageOf(Member()), startId: 7).State;
+        var own = member.Identity.Info;
+        var subject = own with { Disk = new(own.Disk.Value + diskOffset), StartCount = own.StartCount - startsAgo };
+
+        var after = member.Receive(S2, new SenderRejected(T(0), SenderRejectionCause.LostEntries, subject)).State;
+
+        Assert.Equal(!isProof, after.IsVoter);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Node_that_follows_a_leader_takes_only_the_first_configuration_of_that_cluster(bool isSameCluster)
+    {
+        var leader = isSameCluster ? InfoOf(S3) : InfoOf(S3) with { Cluster = new(99) };
+        var follower = Boot(S2).State.Receive(S3, Messages.Heartbeat(1) with { Sender = leader }).State;
+
+        var after = Bootstrap.OnNodeDiscovered(follower, InfoOf(S1), Member().Configuration).State;
+
+        Assert.Equal(isSameCluster, after.IsVoter);
+    }
+
     private static NodeState SawFounderReplaced() => Boot(S2).State
         .Receive(S1, Boot(S1).SentTo<Discover>(S2)).State
         .Receive(S1, Boot(S1, startId: 99).SentTo<Discover>(S2)).State;

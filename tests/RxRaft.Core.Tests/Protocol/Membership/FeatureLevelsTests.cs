@@ -110,6 +110,17 @@ public sealed class FeatureLevelsTests
     public void Name_of_a_part_has_up_to_24_lowercase_letters_digits_and_hyphens(string name, bool isValid) =>
         Assert.Equal(isValid, PartLevel.IsValidName(name));
 
+    [Theory]
+    [InlineData(1, "held back by the FeatureLevelLimit of S3")]
+    [InlineData(2, "it will be when all members run")]
+    public void Limit_is_named_for_a_part_only_if_the_main_level_has_reached_it(int limitOfS3, string text)
+    {
+        var upgraded = AddParts(leader, Locks with { FeatureLevel = 3 })
+            .WithMember(S3, info => info with { FeatureLevelLimit = limitOfS3 });
+
+        Assert.Contains(text, FeatureLevels.DescribeInactive(upgraded, 3, Locks.Name));
+    }
+
     private static NodeState AddParts(NodeState state, params PartLevel[] parts) => ChangeAll(state, info => info with { Parts = parts });
 
     private static NodeState ChangeAll(NodeState state, Func<NodeInfo, NodeInfo> change) =>

@@ -232,4 +232,17 @@ public class NewMemberTests
         Transition Reply(Round round, AppendResult result) =>
             leader.Receive(S4, new RaftMessage.AppendEntriesReply(T(4), round, result)).Into(out leader);
     }
+
+    [Fact]
+    public void Blank_learner_that_answers_the_probe_itself_gets_the_log_at_once()
+    {
+        var leader = Given.Leader(cluster: WithLearners(3, S4));
+        var refusal = new AppendEntriesReply(T(4), leader.Round, new AppendResult.Overloaded(Index(0)));
+        leader = leader.Receive(S4, refusal).State.TickAtDeadline().State;
+        var probe = Assert.IsType<FollowerProgress.Probe>(leader.GetProgress(S4));
+
+        var step = leader.Receive(S4, new AppendEntriesReply(T(4), probe.ProbeRound, new AppendResult.NeverJoined()));
+
+        Assert.NotEmpty(step.MessageTo<AppendEntries>(S4).Entries);
+    }
 }
