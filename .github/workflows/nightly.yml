@@ -36,6 +36,7 @@ jobs:
         with:
           name: nightly
           path: |
+            artifacts/mutants
             artifacts/nightly
             artifacts/swarm
           retention-days: 30
