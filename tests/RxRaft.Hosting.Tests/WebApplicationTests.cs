@@ -79,6 +79,7 @@ public sealed class WebApplicationTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Wiped_voter_is_not_ready_until_it_is_removed_and_added_again()
     {
         await using var hosts = CreateHosts();

@@ -7,6 +7,7 @@ namespace RxRaft.Tests;
 public sealed class NetworkSwarmTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Every_scenario_passes_with_one_seed() => Run(1, (ulong)NetworkSwarm.ScenarioCount);
 
     [Fact]

@@ -21,6 +21,7 @@ public sealed class SwarmTestTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Unreliable_serializer_loses_data_only_if_snapshots_are_not_read_back()
     {
         var seed = FindSeeds(plan => plan is { SerializerLossProbability: > 0.2, Options.Settings.Snapshots.Entries: < 25 })
