@@ -345,6 +345,14 @@ public class CompactionTests
         Assert.Equal(warnings, follower.SnapshotTaken().Reasons.OfType<Reason.SettingsWarning>().Count());
     }
 
+    [Fact]
+    public void Late_report_does_not_lower_the_applied_index()
+    {
+        var leader = ClientScenario.CreateLeader(log: Logs.Of(1, 1));
+
+        Assert.Equal(leader, Compaction.RecordApplied(leader, Index(1)));
+    }
+
     /// <summary>A follower with ten entries, some of them committed and none applied.</summary>
     private static NodeState CreateFollower(ulong commit, ProtocolSettings? settings = null) =>
         (Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Settings = settings ?? EveryFourEntries })
