@@ -80,7 +80,7 @@ public static class SimulatedClients
     /// <param name="cluster">The cluster of the client.</param>
     /// <param name="client">The client.</param>
     /// <param name="call">Gets the root services of the client. What it starts belongs to the client, and dies with it.</param>
-    /// <returns>The result of the call. If it is a task, advance time until it has completed before you await it.</returns>
+    /// <returns>The result of the call. If it is a task, pass it to <c>cluster.Await</c>, which lets time pass.</returns>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
     public static T Invoke<T>(this SimulatedCluster cluster, SimulatedClient client, Func<IServiceProvider, T> call)
     {

@@ -43,7 +43,7 @@ public static class SimulatedServices
     /// <param name="cluster">A cluster with services.</param>
     /// <param name="node">The node.</param>
     /// <param name="call">Gets the root services of the node. What it starts belongs to the node, and dies with it.</param>
-    /// <returns>The result of the call. If it is a task, advance time until it has completed before you await it.</returns>
+    /// <returns>The result of the call. If it is a task, pass it to <c>cluster.Await</c>, which lets time pass.</returns>
     /// <exception cref="InvalidOperationException">The cluster has no services, or the node is not running.</exception>
     public static T Invoke<T>(this SimulatedCluster cluster, NodeId node, Func<IServiceProvider, T> call)
     {

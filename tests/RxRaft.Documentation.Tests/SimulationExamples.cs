@@ -27,7 +27,7 @@ public sealed class SimulationExamples
     }
 
     [Fact]
-    public async Task Deposit_is_applied_once_although_the_leader_crashes()
+    public void Deposit_is_applied_once_although_the_leader_crashes()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new Bank());
         using var cluster = new SimulatedCluster(options, new TestScheduler());
@@ -37,11 +37,10 @@ public sealed class SimulationExamples
         var follower = cluster.RunningNodes.First(node => node != leader);
 
         var balance = cluster.GetNode<ImmutableDictionary<string, long>, Deposit, long>(follower)
-            .ProposeAsync(new Deposit("ada", 100));                             // not awaited yet: time stands still until it is run
+            .ProposeAsync(new Deposit("ada", 100));                             // time stands still until Await
         cluster.Crash(leader);
-        Assert.True(cluster.RunUntil(_ => balance.IsCompleted, TimeSpan.FromSeconds(5)));
 
-        Assert.Equal(100, await balance);
+        Assert.Equal(100, cluster.Await(balance));
     }
     // end
 

@@ -3,6 +3,7 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
+using System.Threading.Tasks;
 
 namespace RxRaft.Testing;
 
@@ -10,12 +11,15 @@ namespace RxRaft.Testing;
 /// A whole cluster of real nodes in one process, with simulated network, storage and clocks that can fail.
 /// </summary>
 /// <remarks>
-/// On a virtual-time scheduler, such as <c>TestScheduler</c>, time passes only in <see cref="RunFor"/> and <see cref="RunUntil"/>, or
-/// when the test advances the scheduler. Everything runs on the calling thread, and the same seed gives the same run in every process.
+/// On a virtual-time scheduler, such as <c>TestScheduler</c>, time passes only in <see cref="RunFor"/> and <see cref="RunUntil"/>, in
+/// <see cref="Await(Task, TimeSpan?)"/>, or when the test advances the scheduler.
+/// Everything runs on the calling thread, and the same seed gives the same run in every process.
 /// On a real-time scheduler the cluster runs by itself; use it only on the thread of that scheduler.
 /// </remarks>
 public sealed class SimulatedCluster : IDisposable, IClusterView
 {
+    private static readonly TimeSpan DefaultAwaitLimit = TimeSpan.FromMinutes(1);
+
     private readonly IScheduler scheduler;
     private readonly SimulatedClusterOptions options;
     private readonly IStopwatch stopwatch;
@@ -268,6 +272,34 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         return condition(this);
     }
 
+    /// <summary>Advances virtual time until a task has completed. If the task has failed, this throws its exception.</summary>
+    /// <remarks>Use it in a test instead of <c>await</c>, which would wait for ever, because no virtual time would pass.</remarks>
+    /// <param name="task">A task that the simulation completes, such as a request to a node.</param>
+    /// <param name="limit">The longest virtual time to wait. By default one minute.</param>
+    /// <exception cref="LivenessException">The task has not completed within the limit.</exception>
+    /// <exception cref="PropertyViolationException">A safety property did not hold, or a service has failed.</exception>
+    /// <exception cref="InvalidOperationException">The scheduler runs in real time.</exception>
+    public void Await(Task task, TimeSpan? limit = null) => Await(new ValueTask(task), limit);
+
+    /// <summary>Advances virtual time until a task has completed. Returns its result, or throws its exception.</summary>
+    /// <inheritdoc cref="Await(Task, TimeSpan?)"/>
+    public T Await<T>(Task<T> task, TimeSpan? limit = null) => Await(new ValueTask<T>(task), limit);
+
+    /// <inheritdoc cref="Await(Task, TimeSpan?)"/>
+    public void Await(ValueTask task, TimeSpan? limit = null)
+    {
+        RunUntilCompleted(() => task.IsCompleted, limit ?? DefaultAwaitLimit);
+        task.GetAwaiter().GetResult();
+    }
+
+    /// <inheritdoc cref="Await{T}(Task{T}, TimeSpan?)"/>
+    public T Await<T>(ValueTask<T> task, TimeSpan? limit = null)
+    {
+        // AsTask could complete on the thread pool, at a virtual time that no seed repeats.
+        RunUntilCompleted(() => task.IsCompleted, limit ?? DefaultAwaitLimit);
+        return task.GetAwaiter().GetResult();
+    }
+
     /// <summary>Schedules an action after a delay in simulated time, on the thread of the simulation.</summary>
     /// <returns>Cancels the action when disposed.</returns>
     public IDisposable Schedule(TimeSpan delay, Action action) => scheduler.Schedule(delay, action);
@@ -327,6 +359,16 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     Seq<NodeId> IClusterView.LeaseHolders => toSeq(Leaders)
         .Filter(node => GetState(node).LeaseEnd.Exists(end => GetRemainingTime(node, end) > TimeSpan.Zero)).Strict();
+
+    private void RunUntilCompleted(Func<bool> isCompleted, TimeSpan limit)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero);
+        if (RunUntil(_ => isCompleted(), limit)) return;
+
+        throw new LivenessException(
+            TextFormat.Invariant($"The task has not completed within {limit.TotalSeconds} s of virtual time, seed {Seed}. ")
+            + "Check that its process still runs and reaches a majority of the nodes, or pass a longer limit");
+    }
 
     private Option<CrashMoment> OnEffectStarting(NodeId node, Effect effect)
     {
