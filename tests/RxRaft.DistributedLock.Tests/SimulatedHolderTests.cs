@@ -15,7 +15,7 @@ public sealed class SimulatedHolderTests
     {
         using var cluster = Start();
         var holder = cluster.AddClient("w1", Register);
-        var first = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        var first = cluster.Await(cluster.Invoke(holder, AcquireAsync));
         var lost = first.HandleLostToken;
         var next = cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync);
 
@@ -23,7 +23,7 @@ public sealed class SimulatedHolderTests
 
         Assert.True(cluster.RunUntil(_ => lost.IsCancellationRequested, Expiry));
         Assert.False(next.IsCompleted);
-        Assert.True(Complete(cluster, next).FencingToken > first.FencingToken);
+        Assert.True(cluster.Await(next, 2 * Expiry).FencingToken > first.FencingToken);
     }
 
     [Fact]
@@ -31,11 +31,11 @@ public sealed class SimulatedHolderTests
     {
         using var cluster = Start();
         var holder = cluster.AddClient("w1", Register);
-        var first = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        var first = cluster.Await(cluster.Invoke(holder, AcquireAsync));
         var (lost, end) = (first.HandleLostToken, cluster.Now + Seconds(12));
 
         cluster.Pause(holder, Seconds(12));
-        var next = Complete(cluster, cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync));
+        var next = cluster.Await(cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync), 2 * Expiry);
 
         Assert.False(lost.IsCancellationRequested);
         cluster.RunFor(end - cluster.Now);
@@ -47,7 +47,7 @@ public sealed class SimulatedHolderTests
     public void Holder_keeps_its_lock_while_all_voters_restart_in_turn()
     {
         using var cluster = Start();
-        var handle = Complete(cluster, cluster.Invoke(cluster.AddClient("w1", Register), AcquireAsync));
+        var handle = cluster.Await(cluster.Invoke(cluster.AddClient("w1", Register), AcquireAsync));
 
         foreach (var voter in cluster.Nodes)
         {
@@ -64,11 +64,11 @@ public sealed class SimulatedHolderTests
     public void Isolated_voter_loses_its_lock_to_another_voter()
     {
         using var cluster = Start();
-        var first = Complete(cluster, cluster.Invoke(cluster.Nodes[0], AcquireAsync));
+        var first = cluster.Await(cluster.Invoke(cluster.Nodes[0], AcquireAsync));
         var lost = first.HandleLostToken;
 
         cluster.Network.IsolateNode(cluster.Nodes[0]);
-        var next = Complete(cluster, cluster.Invoke(cluster.Nodes[1], AcquireAsync));
+        var next = cluster.Await(cluster.Invoke(cluster.Nodes[1], AcquireAsync), 2 * Expiry);
 
         Assert.True(lost.IsCancellationRequested);
         Assert.True(next.FencingToken > first.FencingToken);
@@ -79,13 +79,13 @@ public sealed class SimulatedHolderTests
     {
         using var cluster = Start();
         var holder = cluster.AddClient("w1", Register);
-        var handle = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        var handle = cluster.Await(cluster.Invoke(holder, AcquireAsync));
         var start = cluster.Now;
 
         Assert.Throws<NotSupportedException>(() => cluster.Invoke(holder, services => GetLock(services).Acquire()));
         cluster.Invoke(holder, _ => handle.Dispose());
 
-        Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+        cluster.Await(cluster.Invoke(holder, AcquireAsync));
         Assert.InRange(cluster.Now - start, TimeSpan.Zero, Seconds(1));
     }
 
@@ -100,10 +100,10 @@ public sealed class SimulatedHolderTests
             List<string> lines = [];
             Transcript.Describe(cluster, messages: true).Subscribe(lines.Add);
             var holder = cluster.AddClient("w1", Register);
-            var first = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+            var first = cluster.Await(cluster.Invoke(holder, AcquireAsync));
             cluster.Crash(holder);
             cluster.Restart(holder);
-            var next = Complete(cluster, cluster.Invoke(holder, AcquireAsync));
+            var next = cluster.Await(cluster.Invoke(holder, AcquireAsync), 2 * Expiry);
             var table = cluster[cluster.Leader.Single()].GetPart(LockStateMachine.Part).ReadStale().State;
             return [.. lines, $"{first.FencingToken} {next.FencingToken} {table.Requests.Keys.Single()}"];
         }
@@ -120,10 +120,10 @@ public sealed class SimulatedHolderTests
         var patient = cluster.Invoke(cluster.Nodes[0], AcquireAsync);
         var brief = cluster.Invoke(cluster.Nodes[0], services => GetLock(services).TryAcquireAsync().AsTask());
 
-        Assert.Contains("'locks'", Assert.Throws<RaftRequestException>(() => Complete(cluster, brief)).Message);
+        Assert.Contains("'locks'", Assert.Throws<RaftRequestException>(() => cluster.Await(brief)).Message);
         foreach (var node in cluster.Nodes.Skip(1)) Restart(node);
 
-        Complete(cluster, patient);
+        cluster.Await(patient);
 
         void Restart(NodeId node)
         {
@@ -146,10 +146,4 @@ public sealed class SimulatedHolderTests
     private static RaftLock GetLock(IServiceProvider services) => services.GetRequiredService<RaftLockProvider>().CreateLock("invoices");
 
     private static Task<RaftLockHandle> AcquireAsync(IServiceProvider services) => GetLock(services).AcquireAsync().AsTask();
-
-    private static T Complete<T>(SimulatedCluster cluster, Task<T> task)
-    {
-        Assert.True(cluster.RunUntil(_ => task.IsCompleted, 2 * Expiry));
-        return task.GetAwaiter().GetResult();
-    }
 }

@@ -29,7 +29,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public async Task One_of_two_silos_gets_a_version_although_the_leader_crashes()
+    public void One_of_two_silos_gets_a_version_although_the_leader_crashes()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new OrleansStateMachine());
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler());
@@ -41,9 +41,8 @@ public sealed class StateMachineTests
             .GetNode<OrleansState, OrleansCommand, Answer<bool>>(node)
             .ProposeAsync(new WriteSilo("c", MembershipTableTests.CreateEntry((int)node.Value).ToRow(), null, 1, "0"))).ToList();
         cluster.Crash(leader);
-        Assert.True(cluster.RunUntil(_ => inserts.All(insert => insert.IsCompleted), TimeSpan.FromSeconds(10)));
 
-        Assert.Single(await Task.WhenAll(inserts), answer => answer.Value);
+        Assert.Single(inserts.ConvertAll(insert => cluster.Await(insert, TimeSpan.FromSeconds(10))), answer => answer.Value);
     }
 
     [Fact]

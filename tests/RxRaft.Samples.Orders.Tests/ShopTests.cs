@@ -129,11 +129,7 @@ public sealed class ShopTests : IDisposable
 
     private RaftNode<Book, Command, Order?> GetNode(NodeId node) => cluster.GetNode<Book, Command, Order?>(node);
 
-    private void Propose(Command command)
-    {
-        var result = GetNode(Leader).ProposeAsync(command);
-        Assert.True(cluster.RunUntil(_ => result.IsCompletedSuccessfully, 5 * Second));
-    }
+    private void Propose(Command command) => cluster.Await(GetNode(Leader).ProposeAsync(command), 5 * Second);
 
     private sealed class MailServer : IOutboxHandler<Mail>
     {

@@ -64,7 +64,7 @@ public sealed class OutboxDrainTests
         using var post = new OutboxCluster();
         var transfer = post.Leader.TransferLeadershipAsync(post.Follower);
 
-        Assert.True(post.Cluster.RunUntil(_ => transfer.IsCompleted, TimeSpan.FromMilliseconds(100)));
+        post.Cluster.Await(transfer, TimeSpan.FromMilliseconds(100));
     }
 
     [Fact]

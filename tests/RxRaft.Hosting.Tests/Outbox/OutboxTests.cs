@@ -95,17 +95,15 @@ public sealed class OutboxTests
         Assert.Equal(AlarmKind.OutboxStuck, alarm.Kind);
         Assert.Equal($"The outbox item {key} has waited for more than 00:01:00: its handler throws IOException: secret", alarm.Message);
         var health = post.Cluster.Invoke(post.Leader.Id, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync());
-        post.Cluster.RunUntil(_ => health.IsCompleted, TimeSpan.FromSeconds(1));
-        Assert.Equal((HealthStatus.Degraded, "Alarm OutboxStuck: the node's log names the cause"), Describe(health));
+        var report = post.Cluster.Await(health, TimeSpan.FromSeconds(1));
+        Assert.Equal(HealthStatus.Degraded, report.Status);
+        Assert.Equal("Alarm OutboxStuck: the node's log names the cause", report.Entries.Single().Value.Description);
         Assert.Equal((2, 6), (Measure<long>(post, "backlog"), Measure<long>(post, "failures")));
         Assert.Equal(61, Measure<double>(post, "age"), tolerance: 0.5);
 
         post.Propose(new(Remove: key)).Run(0.5);
         Assert.Empty(post.Leader.Status.Alarms);
         Assert.Empty(post.Waiting);
-
-        static (HealthStatus, string?) Describe(Task<HealthReport> report) =>
-            (report.Result.Status, report.Result.Entries.Single().Value.Description);
     }
 
     [Fact]

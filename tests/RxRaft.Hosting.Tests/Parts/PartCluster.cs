@@ -58,12 +58,8 @@ internal sealed class PartCluster : IDisposable
     }
 
     /// <summary>Calls a service, and advances time until the call has ended.</summary>
-    public T Call<TService, T>(object process, Func<TService, Task<T>> call) where TService : notnull
-    {
-        var task = Use(process, call);
-        Assert.True(Cluster.RunUntil(_ => task.IsCompleted, TimeSpan.FromSeconds(15)), string.Join('\n', Lines));
-        return task.GetAwaiter().GetResult();
-    }
+    public T Call<TService, T>(object process, Func<TService, Task<T>> call) where TService : notnull =>
+        Cluster.Await(Use(process, call));
 
     public void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
 

@@ -37,7 +37,7 @@ internal sealed class ClientCluster : IDisposable
     public SimulatedClient Connect(string name = "w1")
     {
         var client = Cluster.AddClient(name, AddCounter);
-        Complete(Propose(client, 0));
+        Cluster.Await(Propose(client, 0));
         return client;
     }
 
@@ -47,18 +47,6 @@ internal sealed class ClientCluster : IDisposable
     public Task<int> Propose(SimulatedClient client, int amount) => Call(client, counter => counter.ProposeAsync(amount));
 
     public void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
-
-    public T Complete<T>(Task<T> task)
-    {
-        Complete((Task)task);
-        return task.Result;
-    }
-
-    public void Complete(Task task)
-    {
-        Assert.True(Cluster.RunUntil(_ => task.IsCompleted, TimeSpan.FromSeconds(15)), string.Join('\n', Lines));
-        task.GetAwaiter().GetResult();
-    }
 
     public void Dispose() => Cluster.Dispose();
 }

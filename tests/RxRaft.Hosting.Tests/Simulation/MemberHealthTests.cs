@@ -272,10 +272,5 @@ public sealed class MemberHealthTests : IDisposable
         return true;
     });
 
-    private T Call<T>(NodeId node, Func<IServiceProvider, Task<T>> call)
-    {
-        var task = cluster.Invoke(node, call);
-        Assert.True(cluster.RunUntil(_ => task.IsCompleted, 10 * Second));
-        return task.GetAwaiter().GetResult();
-    }
+    private T Call<T>(NodeId node, Func<IServiceProvider, Task<T>> call) => cluster.Await(cluster.Invoke(node, call));
 }

@@ -328,11 +328,7 @@ public sealed class ServiceLifetimeTests
         var follower = cluster.Nodes.First(node => node != cluster.Leader.Single());
         var operations = cluster.Invoke(follower, services => services.GetRequiredService<RaftOperations>());
 
-        Call(async _ =>
-        {
-            await operations.TransferLeadershipAsync(follower);
-            return true;
-        });
+        cluster.Await(cluster.Invoke(follower, _ => operations.TransferLeadershipAsync(follower)));
         Assert.Equal(follower, cluster.Leader);
         Assert.Equal(3, Call(_ => operations.GetStatusAsync()).Members.Count(member => member.Node is not null));
         Assert.Equal(HealthStatus.Healthy, Call(CheckHealth).Status);
@@ -343,12 +339,7 @@ public sealed class ServiceLifetimeTests
         static Task<HealthReport> CheckHealth(IServiceProvider services) =>
             services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
 
-        T Call<T>(Func<IServiceProvider, Task<T>> call)
-        {
-            var task = cluster.Invoke(follower, call);
-            Assert.True(cluster.RunUntil(_ => task.IsCompleted, 10 * Second));
-            return task.Result;
-        }
+        T Call<T>(Func<IServiceProvider, Task<T>> call) => cluster.Await(cluster.Invoke(follower, call));
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
 
     [Fact]
     public void Nodes_must_know_the_query() => Fails<RaftRequestException>("pass it to ServeClients", () =>
-        test.Complete(test.Call(test.Connect(), counter => counter.ReadAsync(new RaftQuery<int, int>("half", total => total / 2)))));
+        test.Cluster.Await(test.Call(test.Connect(), counter => counter.ReadAsync(new RaftQuery<int, int>("half", total => total / 2)))));
 
     [Theory]
     [InlineData("w1")]
@@ -53,7 +53,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         var order = Cluster.Invoke(worker, services =>
             services.GetRequiredService<IRaftClient<OldShop.Stock, OldShop.Order, OldShop.Stock>>().ProposeAsync(new()));
 
-        Fails<RaftRequestException>("cannot read the command", () => test.Complete(order));
+        Fails<RaftRequestException>("cannot read the command", () => test.Cluster.Await(order));
     }
 
     [Fact]

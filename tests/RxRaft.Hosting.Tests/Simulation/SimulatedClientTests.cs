@@ -26,7 +26,7 @@ public sealed class SimulatedClientTests : IDisposable
 
         var worker = Cluster.AddClient("w1", services => services.AddRaftClient(section, new ServiceCluster.Counter()));
 
-        Assert.Equal(5, test.Complete(test.Propose(worker, 5)));
+        Assert.Equal(5, test.Cluster.Await(test.Propose(worker, 5)));
         Assert.DoesNotContain(test.Lines, line => line.Contains("w1  Warning", StringComparison.Ordinal));
     }
 
@@ -37,7 +37,7 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var run = isRemote ? Cluster.Invoke(Cluster.AddClient("w1", AddCounter), UseAsync) : Cluster.Invoke(ServiceCluster.S1, UseAsync);
 
-        Assert.Equal([1, 1, 1, 3, 6, 6, 6, 6], test.Complete(run));
+        Assert.Equal([1, 1, 1, 3, 6, 6, 6, 6], test.Cluster.Await(run));
 
         static async Task<int[]> UseAsync(IServiceProvider services)
         {
@@ -99,14 +99,14 @@ public sealed class SimulatedClientTests : IDisposable
     public void Client_follows_the_leadership_to_a_node_that_was_added_and_restarted()
     {
         var worker = test.Connect();
-        test.Complete(Operate(operations => operations.AddMemberAsync(Spare)));
+        test.Cluster.Await(Operate(operations => operations.AddMemberAsync(Spare)));
         Cluster.Crash(Spare);
         Cluster.Restart(Spare);
         test.Advance(3);
 
-        test.Complete(Operate(operations => operations.TransferLeadershipAsync(Spare)));
+        test.Cluster.Await(Operate(operations => operations.TransferLeadershipAsync(Spare)));
 
-        Assert.Equal(1, test.Complete(test.Propose(worker, 1)));
+        Assert.Equal(1, test.Cluster.Await(test.Propose(worker, 1)));
         Assert.Equal(Spare, test.Call(worker, counter => ((RemoteClient<int, int, int>)counter).CurrentNode));
     }
 
@@ -124,9 +124,9 @@ public sealed class SimulatedClientTests : IDisposable
         if (healsAll) Cluster.Network.HealAll();
         else Cluster.Reconnect(worker);
 
-        Assert.Equal(1, test.Complete(proposal));
+        Assert.Equal(1, test.Cluster.Await(proposal));
         test.Advance(3);
-        Assert.Equal(1, test.Complete(test.Propose(worker, 0)));
+        Assert.Equal(1, test.Cluster.Await(test.Propose(worker, 0)));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class SimulatedClientTests : IDisposable
 
         test.Advance(2.9);
         Assert.False(proposal.IsCompleted);
-        Assert.Equal(1, test.Complete(proposal));
+        Assert.Equal(1, test.Cluster.Await(proposal));
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class SimulatedClientTests : IDisposable
         Cluster.Restart(worker);
         test.Advance(11);
 
-        Assert.Equal(1, test.Complete(test.Propose(worker, 1)));
+        Assert.Equal(1, test.Cluster.Await(test.Propose(worker, 1)));
         Assert.False(lost.IsCompleted);
     }
 
@@ -171,7 +171,7 @@ public sealed class SimulatedClientTests : IDisposable
 
         Assert.False(Cluster.IsRunning(worker));
         Assert.Contains(test.Lines, line => line.EndsWith($"w1  {end}", StringComparison.Ordinal));
-        Assert.Equal(connected, test.Complete(Operate(operations => operations.GetStatusAsync())).Clients.Count);
+        Assert.Equal(connected, test.Cluster.Await(Operate(operations => operations.GetStatusAsync())).Clients.Count);
     }
 
     [Fact]
@@ -181,7 +181,7 @@ public sealed class SimulatedClientTests : IDisposable
         var start = Cluster.Now;
 
         Cluster.Network.Faults = NetworkFaults.None with { MinLatency = TimeSpan.Zero, MaxLatency = TimeSpan.FromMilliseconds(80) };
-        test.Complete(test.Call(worker, counter => counter.ReadStaleAsync(Total)));
+        test.Cluster.Await(test.Call(worker, counter => counter.ReadStaleAsync(Total)));
 
         Assert.InRange((Cluster.Now - start).TotalMilliseconds, 80, 81);
     }

@@ -56,15 +56,15 @@ internal sealed class TestJournals : IDisposable
             Settings = ProtocolSettings.Paper with { Snapshots = FrequentSnapshots },
             JournalFor = node => journals.Find(node).Case as Journal,
         });
-        for (var i = 0; i < 30; i++) store.WaitFor(store.Put(store.Leader, $"k{i % 7}", $"{i}"));
+        for (var i = 0; i < 30; i++) store.Cluster.Await(store.Put(store.Leader, $"k{i % 7}", $"{i}"));
         var oldLeader = store.Leader;
         store.Cluster.Crash(oldLeader);
         store.ExpectWithin(cluster => cluster.Leader.IsSome, TimeSpan.FromSeconds(5), "new leader");
         store.Cluster.Restart(oldLeader);
         store.RunForMilliseconds(500);
-        store.WaitFor(store[store.Leader].AddMemberAsync(new NodeId(4)));
-        for (var i = 0; i < 30; i++) store.WaitFor(store.Put(store.Cluster.Nodes[i % 3], $"k{i % 7}", $"{i}"));
-        for (var i = 0; i < 5; i++) store.WaitFor(store.Get(store.Cluster.Nodes[i % 4], "k1"));
+        store.Cluster.Await(store[store.Leader].AddMemberAsync(new NodeId(4)));
+        for (var i = 0; i < 30; i++) store.Cluster.Await(store.Put(store.Cluster.Nodes[i % 3], $"k{i % 7}", $"{i}"));
+        for (var i = 0; i < 5; i++) store.Cluster.Await(store.Get(store.Cluster.Nodes[i % 4], "k1"));
         store.RunForMilliseconds(1_000);
         return NodeMap.From(
             toSeq(store.Cluster.Nodes).Filter(journals.ContainsKey).Map(node => (node, store.Cluster.GetState(node))).Strict());

@@ -78,12 +78,6 @@ internal static class Accounts
         public RaftNode<NewAccount.State, NewAccount.Command, long> New(NodeId node) =>
             cluster.GetNode<NewAccount.State, NewAccount.Command, long>(node);
 
-        public T Await<T>(Task<T> request)
-        {
-            Assert.True(cluster.RunUntil(_ => request.IsCompleted, TimeSpan.FromSeconds(10)), $"no answer, seed {cluster.Seed}");
-            return request.GetAwaiter().GetResult();
-        }
-
         public string AwaitRejection<T>(Task<T> request) =>
             Assert.IsType<RequestOutcome.Rejected>(Assert.Throws<RaftRequestException>(() => cluster.Await(request)).Outcome).Reason;
 

@@ -20,7 +20,7 @@ internal static class Deployments
             Step = step ?? Raft.Step,
             NewMembers = [.. toSeq(Range(1, nodes + newNodes)).Skip(nodes).Map(id => new NodeId((ulong)id))],
         });
-        store.WaitFor(store.Put(store.Leader, "key", "value"));
+        store.Cluster.Await(store.Put(store.Leader, "key", "value"));
         store.WaitUntilCaughtUp();
         return store;
     }
@@ -41,7 +41,7 @@ internal static class Deployments
             store.Cluster.Restart(node);
         }
 
-        public Option<string> ReadValue(NodeId node) => store.WaitFor(store.Get(node, "key"));
+        public Option<string> ReadValue(NodeId node) => store.Cluster.Await(store.Get(node, "key"));
 
         public IdentityState GetIdentity(NodeId node) => store.Cluster.GetState(node).Identity;
 

@@ -26,13 +26,6 @@ internal sealed class KeyValueCluster(SimulatedClusterOptions options)
     public Task<Option<string>> Get(NodeId node, string key, CancellationToken cancellationToken = default) =>
         this[node].ReadAsync(state => state.Find(key), cancellationToken);
 
-    /// <summary>Advances virtual time until a request completes, and returns its result.</summary>
-    public T WaitFor<T>(Task<T> request, double seconds = 5)
-    {
-        ExpectWithin(_ => request.IsCompleted, TimeSpan.FromSeconds(seconds), "answer");
-        return request.GetAwaiter().GetResult();
-    }
-
     /// <summary>Advances virtual time until all nodes have applied the whole log of the leader.</summary>
     public void WaitUntilCaughtUp(double seconds = 5) =>
         ExpectWithin(AreAllNodesCaughtUp, TimeSpan.FromSeconds(seconds), "agreement");

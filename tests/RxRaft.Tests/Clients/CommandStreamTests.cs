@@ -174,12 +174,12 @@ public sealed class CommandStreamTests : IDisposable
     public void Streams_that_follow_each_other_do_not_push_out_the_sessions_of_others()
     {
         Start(limits: new() { MaxSessions = 2 });
-        Wait(Follower.ProposeAsync("other"));
+        cluster.Await(Follower.ProposeAsync("other"));
 
         Run(Enumerable.Range(1, 5).Select(number => Of($"{number}").ProposeTo(Leader)).Concat());
 
         AssertAppliedInOrder(5);
-        Assert.IsType<RequestOutcome<int>.Applied>(Wait(Follower.TryProposeAsync("other")));
+        Assert.IsType<RequestOutcome<int>.Applied>(cluster.Await(Follower.TryProposeAsync("other")));
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start(limits: new() { MaxSessions = 1 });
         Run(Of("1").ProposeTo(Leader));
-        Wait(Follower.ProposeAsync("other"));
+        cluster.Await(Follower.ProposeAsync("other"));
 
         Run(Of("2", "3").ProposeTo(Leader));
 
@@ -199,7 +199,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
         var (follower, commands) = (Follower, new Subject<string>());
-        Wait(follower.ProposeAsync("other"));
+        cluster.Await(follower.ProposeAsync("other"));
         using var stream = commands.ProposeTo(follower).Subscribe(results.Add);
         commands.OnNext("1");
         cluster.RunFor(30 * Millisecond);
@@ -209,7 +209,7 @@ public sealed class CommandStreamTests : IDisposable
         cluster.Network.HealAll();
         commands.OnNext("3");
 
-        Wait(follower.ProposeAsync("other"));
+        cluster.Await(follower.ProposeAsync("other"));
 
         Assert.Equal([1], results);
     }
@@ -275,7 +275,7 @@ public sealed class CommandStreamTests : IDisposable
         var readCount = 0;
         var commands = Enumerable.Range(1, int.MaxValue).Select(number => $"{readCount = number}").ToAsyncEnumerable();
 
-        Assert.True(Wait(commands.ProposeTo(Leader).GetAsyncEnumerator().MoveNextAsync().AsTask()));
+        Assert.True(cluster.Await(commands.ProposeTo(Leader).GetAsyncEnumerator().MoveNextAsync()));
         cluster.RunFor(100 * Millisecond);
 
         Assert.Equal(2_048, readCount);
@@ -335,12 +335,6 @@ public sealed class CommandStreamTests : IDisposable
         options = options with { Settings = options.Settings with { Limits = limits ?? new() }, Network = network ?? options.Network };
         cluster = new SimulatedCluster(options, scheduler).Start();
         cluster.RunFor(TimeSpan.FromSeconds(2));
-    }
-
-    private T Wait<T>(Task<T> request)
-    {
-        Assert.True(cluster.RunUntil(_ => request.IsCompleted, TimeSpan.FromSeconds(1)));
-        return request.GetAwaiter().GetResult();
     }
 
     private void Run(IObservable<int> stream)

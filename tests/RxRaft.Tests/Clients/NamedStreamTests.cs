@@ -5,7 +5,6 @@ using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -120,7 +119,7 @@ public sealed class NamedStreamTests : IDisposable
 
         source.OnNext(0);
 
-        Assert.Equal(RejectionCause.StreamFenced, GetRejection(() => Wait(earlier)).Cause);
+        Assert.Equal(RejectionCause.StreamFenced, GetRejection(() => cluster.Await(earlier)).Cause);
         AssertImported();
     }
 
@@ -162,8 +161,7 @@ public sealed class NamedStreamTests : IDisposable
         Assert.Contains("The oldest one is 'import'", rejection.Reason);
         Assert.Equal(0, Run(Import(Leader)));
 
-        var forgetting = Follower.ForgetStreamAsync("import");
-        Assert.True(cluster.RunUntil(_ => forgetting.IsCompletedSuccessfully, Second));
+        cluster.Await(Follower.ForgetStreamAsync("import"), Second);
         Assert.Equal(1, Run(other));
     }
 
@@ -175,8 +173,7 @@ public sealed class NamedStreamTests : IDisposable
         {
             Assert.Equal(1, RunStream(name));
             Assert.Equal(RejectionCause.TooManyStreams, GetRejection(() => RunStream($"{name}-extra")).Cause);
-            var forgetting = Leader.ForgetStreamAsync(name);
-            Assert.True(cluster.RunUntil(_ => forgetting.IsCompletedSuccessfully, Second));
+            cluster.Await(Leader.ForgetStreamAsync(name), Second);
         }
 
         int RunStream(string name) => Run(Follower.ProposeStream(name, _ => Observable.Return(Importer.Ignored)));
@@ -233,26 +230,20 @@ public sealed class NamedStreamTests : IDisposable
         return Observable.Interval(Millisecond, scheduler).Select(offset => (int)(applied + offset)).TakeWhile(row => row < Rows);
     });
 
-    private int Run(IObservable<int> results) => Wait(results.Count().ToTask());
+    private int Run(IObservable<int> results) => cluster.Await(results.Count().ToTask());
 
     private int Enumerate(IAsyncEnumerable<int> results, CancellationToken cancellationToken)
     {
         var run = results.GetAsyncEnumerator(cancellationToken);
         var count = 0;
-        while (Wait(run.MoveNextAsync().AsTask())) count++;
+        while (cluster.Await(run.MoveNextAsync())) count++;
         return count;
-    }
-
-    private T Wait<T>(Task<T> request)
-    {
-        Assert.True(cluster.RunUntil(_ => request.IsCompleted, 60 * Second));
-        return request.GetAwaiter().GetResult();
     }
 
     private void AssertImported()
     {
         cluster.RunFor(Second);        // for late copies
-        Assert.Equal(new Table(Rows, IsInOrder: true), Wait(GetNode(cluster.Nodes[0]).ReadAsync(table => table)));
+        Assert.Equal(new Table(Rows, IsInOrder: true), cluster.Await(GetNode(cluster.Nodes[0]).ReadAsync(table => table)));
     }
 
     /// <summary>How many rows were applied, and whether they were 0, 1, 2 and so on.</summary>

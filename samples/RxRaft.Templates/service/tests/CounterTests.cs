@@ -9,27 +9,26 @@ namespace Service._1.Tests;
 public sealed class CounterTests
 {
     [Fact]
-    public async Task Count_survives_a_crash_of_the_leader()
+    public void Count_survives_a_crash_of_the_leader()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42)
             .WithServices((node, services) => services.AddRaft(_ => { }, new CounterStateMachine()));
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        Assert.Equal(1, await IncrementAt(cluster, cluster.Nodes[0]));
+        Assert.Equal(1, IncrementAt(cluster, cluster.Nodes[0]));
 
         var leader = cluster.Leader.Single();
         cluster.Crash(leader);
 
         var survivor = cluster.Nodes.First(node => node != leader);
-        Assert.Equal(2, await IncrementAt(cluster, survivor));
+        Assert.Equal(2, IncrementAt(cluster, survivor));
     }
 
-    private static Task<long> IncrementAt(SimulatedCluster cluster, NodeId node)
+    private static long IncrementAt(SimulatedCluster cluster, NodeId node)
     {
         var count = cluster.Invoke(node, services =>
             services.GetRequiredService<IRaftClient<CounterState, Increment, long>>().ProposeAsync(new Increment("visits")));
 
         // The time is virtual: it passes only here, and as fast as the nodes can compute.
-        Assert.True(cluster.RunUntil(_ => count.IsCompleted, TimeSpan.FromMinutes(1)));
-        return count;
+        return cluster.Await(count);
     }
 }

@@ -13,9 +13,9 @@ public sealed class AgreementTests
         Campaign.RunEachSeed(network, (store, random) =>
         {
             store.StartAndAwaitLeader();
-            for (var n = 0; n < 5; n++) store.WaitFor(store.Append(store.ChooseRunningNode(random), "all", $"{n} "));
+            for (var n = 0; n < 5; n++) store.Cluster.Await(store.Append(store.ChooseRunningNode(random), "all", $"{n} "));
 
-            Assert.Equal("0 1 2 3 4 ", store.WaitFor(store.Get(store.ChooseRunningNode(random), "all")));
+            Assert.Equal("0 1 2 3 4 ", store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "all")));
             store.WaitUntilCaughtUp();
         });
 
@@ -24,14 +24,14 @@ public sealed class AgreementTests
     public void Isolated_follower_catches_up_after_it_reconnects(string network) => Campaign.RunEachSeed(network, (store, random) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Append(store.Leader, "all", "a"));
+        store.Cluster.Await(store.Append(store.Leader, "all", "a"));
         var follower = store.Cluster.Nodes.Find(node => node != store.Leader).IfNone(store.Leader);
         store.Cluster.Network.IsolateNode(follower);
-        for (var n = 0; n < 3; n++) store.WaitFor(store.Append(store.Leader, "all", "b"));
+        for (var n = 0; n < 3; n++) store.Cluster.Await(store.Append(store.Leader, "all", "b"));
         store.Cluster.Network.ReconnectNode(follower);
-        store.WaitFor(store.Append(follower, "all", "c"));
+        store.Cluster.Await(store.Append(follower, "all", "c"));
 
-        Assert.Equal("abbbc", store.WaitFor(store.Get(store.ChooseRunningNode(random), "all")));
+        Assert.Equal("abbbc", store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "all")));
         store.WaitUntilCaughtUp();
     });
 
@@ -40,14 +40,14 @@ public sealed class AgreementTests
     public void Crashed_leader_catches_up_after_its_restart(string network) => Campaign.RunEachSeed(network, (store, random) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Append(store.Leader, "all", "a"));
+        store.Cluster.Await(store.Append(store.Leader, "all", "a"));
         var oldLeader = store.Leader;
         store.Cluster.Crash(oldLeader);
-        store.WaitFor(store.Append(store.ChooseRunningNode(random), "all", "b"));
+        store.Cluster.Await(store.Append(store.ChooseRunningNode(random), "all", "b"));
         store.Cluster.Restart(oldLeader);
-        store.WaitFor(store.Append(oldLeader, "all", "c"));
+        store.Cluster.Await(store.Append(oldLeader, "all", "c"));
 
-        Assert.Equal("abc", store.WaitFor(store.Get(store.ChooseRunningNode(random), "all")));
+        Assert.Equal("abc", store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "all")));
         store.WaitUntilCaughtUp();
     });
 
@@ -56,7 +56,7 @@ public sealed class AgreementTests
     public void Command_without_a_quorum_is_committed_once_there_is_one(string network) => Campaign.RunEachSeed(network, (store, _) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Append(store.Leader, "all", "a"));
+        store.Cluster.Await(store.Append(store.Leader, "all", "a"));
         store.WaitUntilCaughtUp();
         var (leader, nodes) = (store.Leader, toSeq(store.Cluster.Nodes));
         var isolated = nodes.Filter(node => node != leader).Take(nodes.Count / 2 + nodes.Count % 2).Strict();
@@ -68,8 +68,8 @@ public sealed class AgreementTests
         Assert.All(store.LatestStates.Values, latest => Assert.Equal("a", latest.State["all"]));
 
         isolated.Iter(store.Cluster.Network.ReconnectNode);
-        store.WaitFor(request);
-        Assert.Equal("ab", store.WaitFor(store.Get(leader, "all")));
+        store.Cluster.Await(request);
+        Assert.Equal("ab", store.Cluster.Await(store.Get(leader, "all")));
         store.WaitUntilCaughtUp();
     });
 
@@ -79,9 +79,9 @@ public sealed class AgreementTests
     {
         store.StartAndAwaitLeader();
         var requests = Enumerable.Range(0, 20).Select(n => store.Append(store.ChooseRunningNode(random), "all", $"{n:00} ")).ToArray();
-        store.WaitFor(Task.WhenAll(requests));
+        store.Cluster.Await(Task.WhenAll(requests));
 
-        var all = store.WaitFor(store.Get(store.ChooseRunningNode(random), "all")).IfNone("");
+        var all = store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "all")).IfNone("");
         Assert.Equal(Enumerable.Range(0, 20).Select(n => $"{n:00}"), all.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order());
         store.WaitUntilCaughtUp();
     });
@@ -91,7 +91,7 @@ public sealed class AgreementTests
     public void Isolated_leader_loses_its_uncommitted_commands(string network) => Campaign.RunEachSeed(network, (store, random) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Append(store.Leader, "all", "a"));
+        store.Cluster.Await(store.Append(store.Leader, "all", "a"));
         var oldLeader = store.Leader;
         store.Cluster.Network.IsolateNode(oldLeader);
         using var cancellation = new CancellationTokenSource();
@@ -99,11 +99,11 @@ public sealed class AgreementTests
         store.RunForMilliseconds(1);
         cancellation.Cancel();                                          // otherwise the node proposes the commands again
         store.ExpectWithin(cluster => cluster.Leader.Exists(leader => leader != oldLeader), TimeSpan.FromSeconds(10), "other leader");
-        store.WaitFor(store.Append(store.Leader, "all", "b"));
+        store.Cluster.Await(store.Append(store.Leader, "all", "b"));
         store.Cluster.Network.ReconnectNode(oldLeader);
-        store.WaitFor(store.Append(oldLeader, "all", "c"));
+        store.Cluster.Await(store.Append(oldLeader, "all", "c"));
 
-        Assert.Equal("abc", store.WaitFor(store.Get(store.ChooseRunningNode(random), "all")));
+        Assert.Equal("abc", store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "all")));
         Assert.All(lostRequests, request => Assert.True(request.IsCanceled));
         store.WaitUntilCaughtUp();
     });

@@ -12,7 +12,7 @@ public sealed class CrashTests
         store.StartAndAwaitLeader();
         for (var run = 0; run < 4; run++)
         {
-            store.WaitFor(store.Append(store.ChooseRunningNode(random), "all", $"{run} "));
+            store.Cluster.Await(store.Append(store.ChooseRunningNode(random), "all", $"{run} "));
             var pending = store.Append(store.ChooseRunningNode(random), "maybe", $"{run} ");        // committed in some runs only
             store.RunForMilliseconds(random.NextInt(8));
             store.Cluster.RunningNodes.Iter(store.Cluster.Crash);
@@ -21,8 +21,8 @@ public sealed class CrashTests
             Assert.True(pending.IsCompleted, "a crash did not complete a pending request");
         }
 
-        Assert.Equal("0 1 2 3 ", store.WaitFor(store.Get(store.ChooseRunningNode(random), "all")));
-        var maybe = store.WaitFor(store.Get(store.ChooseRunningNode(random), "maybe")).IfNone("");
+        Assert.Equal("0 1 2 3 ", store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "all")));
+        var maybe = store.Cluster.Await(store.Get(store.ChooseRunningNode(random), "maybe")).IfNone("");
         var runs = maybe.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(runs.Distinct(), runs);
         store.WaitUntilCaughtUp();
@@ -47,7 +47,7 @@ public sealed class CrashTests
             }
 
             store.StartAndAwaitLeader();
-            store.WaitFor(store.Append(store.Leader, "all", "end"), seconds: 10);
+            store.Cluster.Await(store.Append(store.Leader, "all", "end"), TimeSpan.FromSeconds(10));
             store.WaitUntilCaughtUp(seconds: 10);
         },
         options => options with { Storage = StorageFaults.Slow with { MaxLatency = TimeSpan.FromMilliseconds(10) } });

@@ -20,21 +20,21 @@ public sealed class DuplicateCommandTests
         var lastForward = Option<RaftMessage>.None;
         store.Cluster.Events.OfType<SimulationEvent.Sent>()
             .Where(sent => sent.From == client && sent.Message is RaftMessage.Forward).Subscribe(sent => lastForward = sent.Message);
-        store.WaitFor(store.Append(client, "k", "0"));
+        store.Cluster.Await(store.Append(client, "k", "0"));
         store.RunForMilliseconds(500);                                      // until the leader keeps no entries for the client
 
         store.Cluster.Network.CutLink(leader, client);
         var request = store.Append(client, "k", "1");
         store.RunForMilliseconds(20);
-        store.WaitFor(store.Append(other, "k", "2"));                       // its session replaces that of the client
+        store.Cluster.Await(store.Append(other, "k", "2"));                       // its session replaces that of the client
         store.Cluster.Network.HealLink(leader, client);
         store.ExpectWithin(
             cluster => cluster.GetState(client).Snapshot.LastIncluded.Index == cluster.GetState(leader).CommitIndex, Second, "snapshot");
         store.Cluster.Network.CreateTransport(client).Send(leader, lastForward.Single());
-        store.ExpectWithin(_ => request.IsCompleted, TimeSpan.FromSeconds(10), "answer");
+        var failure = Assert.Throws<RaftRequestException>(() => store.Cluster.Await(request, TimeSpan.FromSeconds(10)));
 
-        Assert.IsType<RequestOutcome.Unknown>(Assert.IsType<RaftRequestException>(request.Exception?.InnerException).Outcome);
-        Assert.Equal("012", store.WaitFor(store.Get(leader, "k")));
+        Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
+        Assert.Equal("012", store.Cluster.Await(store.Get(leader, "k")));
     }
 
     /// <summary>One session, a snapshot after every entry, and long election timeouts.</summary>

@@ -20,11 +20,11 @@ public sealed class ReplicationTrafficTests
     public void Concurrent_commands_are_sent_to_each_follower_once() => Campaign.RunEachSeed("reliable", (store, _) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Put(store.Leader, "open", "session"));
+        store.Cluster.Await(store.Put(store.Leader, "open", "session"));
         var (before, followers) = (store.Cluster.Network.Traffic, store.Cluster.Nodes.Count - 1);
 
         var requests = Enumerable.Range(0, 10).Select(_ => store.Put(store.Leader, "big", new string('x', 5_000 - CommandOverhead)));
-        store.WaitFor(Task.WhenAll(requests.ToArray()));
+        store.Cluster.Await(Task.WhenAll(requests.ToArray()));
         store.WaitUntilCaughtUp(seconds: 1);
 
         var bytes = (store.Cluster.Network.Traffic - before).ByteCount;
@@ -35,10 +35,10 @@ public sealed class ReplicationTrafficTests
     public void Sequential_commands_are_sent_to_each_follower_once() => Campaign.RunEachSeed("reliable", (store, _) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Put(store.Leader, "open", "session"));
+        store.Cluster.Await(store.Put(store.Leader, "open", "session"));
         var (before, followers) = (store.Cluster.Network.Traffic, store.Cluster.Nodes.Count - 1);
 
-        for (var n = 0; n < 10; n++) store.WaitFor(store.Put(store.Leader, "big", new string('x', 5_000 - CommandOverhead)));
+        for (var n = 0; n < 10; n++) store.Cluster.Await(store.Put(store.Leader, "big", new string('x', 5_000 - CommandOverhead)));
         store.WaitUntilCaughtUp(seconds: 1);
 
         var traffic = store.Cluster.Network.Traffic - before;
@@ -50,7 +50,7 @@ public sealed class ReplicationTrafficTests
     public void Idle_cluster_sends_only_heartbeats() => Campaign.RunEachSeed("reliable", (store, _) =>
     {
         store.StartAndAwaitLeader();
-        store.WaitFor(store.Put(store.Leader, "a", "1"));
+        store.Cluster.Await(store.Put(store.Leader, "a", "1"));
         store.RunForMilliseconds(500);
         var (before, followers) = (store.Cluster.Network.Traffic, store.Cluster.Nodes.Count - 1);
         var otherMessages = 0;

@@ -51,7 +51,7 @@ public sealed class BootstrapTests
         using var store = CreateBlank(S1, S2, S3);
         store.Cluster.RunUntil(cluster => !cluster.GetState(S1).IsBlank, TimeSpan.FromSeconds(1));
         store.Cluster.Crash(S3);
-        store.WaitFor(store.Put(S2, "key", "value"));
+        store.Cluster.Await(store.Put(S2, "key", "value"));
         store.Cluster.Crash(S1);
         Assert.True(store.Cluster.GetDurableState(S3).Log.Configuration.IsEmpty);
 
@@ -81,8 +81,8 @@ public sealed class BootstrapTests
     {
         using var store = CreateBlank(S1, S2);
 
-        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[S1].BootstrapAsync()));
-        store.WaitFor(store.Put(S2, "key", "value"));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].BootstrapAsync()));
+        store.Cluster.Await(store.Put(S2, "key", "value"));
         Assert.Equal(ClusterConfiguration.Of(1, 2), store.Configuration);
 
         store.Redeploy(S3);
@@ -99,7 +99,7 @@ public sealed class BootstrapTests
         store.RunForMilliseconds(1_500);
         store.Redeploy(S3);
 
-        AssertRejected("S3 already belongs to a cluster", store.WaitFor(request));
+        AssertRejected("S3 already belongs to a cluster", store.Cluster.Await(request));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class BootstrapTests
     {
         using var store = CreateBlank(S2);
 
-        AssertRejected("no answer from S1 S3", store.WaitFor(store[S2].BootstrapAsync()));
+        AssertRejected("no answer from S1 S3", store.Cluster.Await(store[S2].BootstrapAsync()));
     }
 
     [Fact]
@@ -117,8 +117,8 @@ public sealed class BootstrapTests
 
         var (first, second) = (store[S2].BootstrapAsync(), store[S3].BootstrapAsync());
 
-        Assert.IsType<RequestOutcome.Done>(store.WaitFor(first));
-        AssertRejected("send this request to S2", store.WaitFor(second));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(first));
+        AssertRejected("send this request to S2", store.Cluster.Await(second));
     }
 
     private static void AssertRejected(string text, RequestOutcome outcome) =>

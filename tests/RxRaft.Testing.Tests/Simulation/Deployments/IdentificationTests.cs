@@ -70,8 +70,8 @@ public sealed class IdentificationTests
         store.Redeploy(node, isRestored ? BackUpAndRestart(store, node) : StorageBackup.Blank);
         store.RunForMilliseconds(100);
 
-        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[store.Leader].RemoveMemberAsync(node)));
-        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[store.Leader].AddMemberAsync(node)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].RemoveMemberAsync(node)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].AddMemberAsync(node)));
         store.Cluster.Crash(store.Leader);
         store.RunForMilliseconds(2_000);
 
@@ -100,7 +100,7 @@ public sealed class IdentificationTests
         var (leader, behind) = (store.Leader, store.Follower);
         store.Cluster.Crash(behind);
         var (node, backup) = (store.Follower, store.Cluster.BackUpStorage(store.Follower));
-        store.WaitFor(store.Put(leader, "key", "latest"));
+        store.Cluster.Await(store.Put(leader, "key", "latest"));
 
         store.Redeploy(node, backup);
         store.RunForMilliseconds(1_000);
@@ -119,10 +119,10 @@ public sealed class IdentificationTests
         store.RunForMilliseconds(2_000);
         Assert.Empty(store.Cluster.Leaders);
 
-        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[S1].TrustStorageAsync()));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].TrustStorageAsync()));
 
         Assert.Equal("value", store.ReadValue(S1));
-        Assert.IsType<RequestOutcome.Rejected>(store.WaitFor(store[S2].TrustStorageAsync()));
+        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store[S2].TrustStorageAsync()));
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class IdentificationTests
         var behind = toSeq(store.Cluster.Nodes).Filter(other => other != leader && other != node).Head;
         var backup = BackUpAndRestart(store, node);
         store.Cluster.Crash(behind);
-        store.WaitFor(store.Put(leader, "key", "latest"));
+        store.Cluster.Await(store.Put(leader, "key", "latest"));
 
         store.Cluster.Crash(leader);
         store.Redeploy(node, isRestored ? backup : StorageBackup.Blank);

@@ -104,7 +104,7 @@ public sealed class PreferredLeaderTests : IDisposable
     {
         Start(3, 2, 1);
         AwaitLeader(S1);
-        store.WaitFor(Cluster[S1].TransferLeadershipAsync(S3));
+        store.Cluster.Await(Cluster[S1].TransferLeadershipAsync(S3));
 
         Cluster.RunFor(5 * Second);
         Assert.Equal(S3, store.Leader);
@@ -116,7 +116,7 @@ public sealed class PreferredLeaderTests : IDisposable
     public void Operator_can_choose_the_current_leader()
     {
         StartWithoutFirst(2, 1, 1);
-        store.WaitFor(Cluster[store.Leader].TransferLeadershipAsync(store.Leader));
+        store.Cluster.Await(Cluster[store.Leader].TransferLeadershipAsync(store.Leader));
         Cluster.Restart(S1);
         Cluster.RunFor(3 * Second);
 
@@ -129,7 +129,7 @@ public sealed class PreferredLeaderTests : IDisposable
         Start(2, 1, 1);
         AwaitLeader(S1);
         _ = Cluster[S1].BeginShutdownAsync();
-        store.WaitFor(Cluster[S1].TransferLeadershipAsync(S2));
+        store.Cluster.Await(Cluster[S1].TransferLeadershipAsync(S2));
         transfers.Clear();
 
         Cluster.RunFor(4 * Second);
@@ -154,7 +154,7 @@ public sealed class PreferredLeaderTests : IDisposable
     {
         Start(2, 1, 1);
         AwaitLeader(S1);
-        store.WaitFor(store.Put(S1, "opens", "the session"));
+        store.Cluster.Await(store.Put(S1, "opens", "the session"));
         transfers.Clear();
         Cluster.FreezeStateMachine(S1, 8 * Second);
         _ = store.Put(S1, "key", "value");
@@ -186,7 +186,7 @@ public sealed class PreferredLeaderTests : IDisposable
         using var work = Cluster[leader].WhileLeader(Observable.Return).Subscribe(works.Add);
 
         Cluster.RunFor(Second);
-        store.WaitFor(store.Put(leader, "still", "serves"));
+        store.Cluster.Await(store.Put(leader, "still", "serves"));
         Assert.Empty(works);
         Assert.Equal(AlarmKind.NoLeaderWork, Assert.Single(Cluster[leader].Status.Alarms).Kind);
 

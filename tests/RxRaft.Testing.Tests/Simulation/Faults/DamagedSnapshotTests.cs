@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -23,13 +22,13 @@ public sealed class DamagedSnapshotTests : IDisposable
             Settings = ProtocolSettings.Paper with { Snapshots = new() { TrailingEntries = 0 } },
         };
         cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        Await(GetNode(new(1)).ProposeAsync("a"));
+        cluster.Await(GetNode(new(1)).ProposeAsync("a"));
         RunForASecond();
 
         leader = cluster.Leader.Single();
         var followers = options.Configuration.Members.Where(node => node != leader).ToList();
         (follower, other) = (followers[0], followers[1]);
-        foreach (var node in options.Configuration.Members) Await(cluster[node].TakeSnapshotAsync());
+        foreach (var node in options.Configuration.Members) cluster.Await(cluster[node].TakeSnapshotAsync());
         cluster.Events.Subscribe(simulationEvent =>
         {
             if (simulationEvent is SimulationEvent.Stepped step)
@@ -57,10 +56,10 @@ public sealed class DamagedSnapshotTests : IDisposable
     {
         cluster.GetStorage(leader).DamageSnapshot();
 
-        Assert.IsType<RequestOutcome.Done>(Await(cluster[leader].AddMemberAsync(S4)));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[leader].AddMemberAsync(S4)));
 
         AssertRepaired(leader, isFromLeader: false);
-        Assert.Equal("a", Await(GetNode(S4).ReadAsync(text => text)));
+        Assert.Equal("a", cluster.Await(GetNode(S4).ReadAsync(text => text)));
     }
 
     [Fact]
@@ -76,7 +75,7 @@ public sealed class DamagedSnapshotTests : IDisposable
     public void Node_that_waits_for_a_repair_keeps_its_entries_and_counts_in_the_quorum()
     {
         cluster.Crash(other);
-        Await(GetNode(leader).ProposeAsync("b"));
+        cluster.Await(GetNode(leader).ProposeAsync("b"));
         cluster.Crash(leader);
 
         RestartDamaged(follower);
@@ -96,7 +95,7 @@ public sealed class DamagedSnapshotTests : IDisposable
 
         Assert.Contains(reasons, each => each.Node == follower && each.Reason is Reason.SnapshotInstalled);
         Assert.DoesNotContain(reasons, each => each.Node == follower && each.Reason is Reason.SnapshotStarted);
-        Assert.Equal("a", Await(GetNode(follower).ReadAsync(text => text)));
+        Assert.Equal("a", cluster.Await(GetNode(follower).ReadAsync(text => text)));
     }
 
     [Fact]
@@ -108,21 +107,15 @@ public sealed class DamagedSnapshotTests : IDisposable
         RunForASecond();
         Assert.True(cluster.GetStorage(follower).IsSnapshotDamaged);
 
-        Await(cluster[leader].TransferLeadershipAsync(other));      // as the alarm says
+        cluster.Await(cluster[leader].TransferLeadershipAsync(other));      // as the alarm says
         RunForASecond();
-        Assert.Equal("a", Await(GetNode(follower).ReadAsync(text => text)));
+        Assert.Equal("a", cluster.Await(GetNode(follower).ReadAsync(text => text)));
         Assert.False(cluster.GetStorage(follower).IsSnapshotDamaged);
     }
 
     private RaftNode<string, string, string?> GetNode(NodeId node) => cluster.GetNode<string, string, string?>(node);
 
     private void RunForASecond() => cluster.RunFor(TimeSpan.FromSeconds(1));
-
-    private T Await<T>(Task<T> task)
-    {
-        Assert.True(cluster.RunUntil(_ => task.IsCompleted, TimeSpan.FromSeconds(10)));
-        return task.GetAwaiter().GetResult();
-    }
 
     private void DamageAndCheck(NodeId node)
     {
@@ -152,6 +145,6 @@ public sealed class DamagedSnapshotTests : IDisposable
         Assert.Equal(isFromLeader, own.Exists(reason => reason is Reason.SnapshotInstalled));
         Assert.False(cluster.GetStorage(node).IsSnapshotDamaged);
         Assert.Empty(cluster.GetState(node).Alarms);
-        Assert.Equal(state, Await(GetNode(node).ReadAsync(text => text)));
+        Assert.Equal(state, cluster.Await(GetNode(node).ReadAsync(text => text)));
     }
 }

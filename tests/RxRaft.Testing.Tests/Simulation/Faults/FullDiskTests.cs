@@ -15,21 +15,21 @@ public sealed class FullDiskTests : IDisposable
     public void Cluster_with_full_disks_serves_reads_and_recovers_by_itself()
     {
         var nodes = store.Cluster.Nodes;
-        store.WaitFor(store.Put(store.Leader, "k", "old"));
+        store.Cluster.Await(store.Put(store.Leader, "k", "old"));
 
         foreach (var node in nodes) store.Cluster.SetDiskSpace(node, DiskSpace.Exhausted);
         store.RunForMilliseconds(200);
         foreach (var node in nodes)
         {
-            var failure = Assert.Throws<RaftRequestException>(() => store.WaitFor(store.Put(node, "k", "rejected")));
+            var failure = Assert.Throws<RaftRequestException>(() => store.Cluster.Await(store.Put(node, "k", "rejected")));
             Assert.IsType<RequestOutcome.Rejected>(failure.Outcome);
-            Assert.Equal(Some("old"), store.WaitFor(store.Get(node, "k")));
+            Assert.Equal(Some("old"), store.Cluster.Await(store.Get(node, "k")));
             Assert.True(store[node].State.HasAlarm(AlarmKind.SnapshotFailed));
         }
 
         foreach (var node in nodes) store.Cluster.SetDiskSpace(node, DiskSpace.Sufficient);
         store.RunForMilliseconds(1_200);
-        store.WaitFor(store.Put(store.Leader, "k", "new"));
+        store.Cluster.Await(store.Put(store.Leader, "k", "new"));
         Assert.All(nodes, node => Assert.Empty(store[node].State.Alarms));
     }
 
@@ -39,7 +39,7 @@ public sealed class FullDiskTests : IDisposable
         var follower = toSeq(store.Cluster.Nodes).Filter(node => node != store.Leader).Head;
         store.Cluster.SetDiskSpace(follower, DiskSpace.Exhausted);
 
-        for (var i = 0; i < 20; i++) store.WaitFor(store.Append(store.Leader, "k", "x"));
+        for (var i = 0; i < 20; i++) store.Cluster.Await(store.Append(store.Leader, "k", "x"));
         store.RunForMilliseconds(200);
         Assert.True(store[follower].State.HasAlarm(AlarmKind.IncomingSnapshotDropped));
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -90,7 +89,8 @@ public sealed class FullLogTests : IDisposable
         cluster.RunFor(TimeSpan.FromSeconds(2));
 
         Assert.Equal(RejectionCause.LogFull, ProposeMany(other, maxTime: TimeSpan.FromSeconds(1))?.Cause);
-        Assert.IsType<RequestOutcome.Done>(Await(cluster[cluster.Leader.Single()].RemoveMemberAsync(leader), TimeSpan.FromSeconds(5)));
+        var change = cluster[cluster.Leader.Single()].RemoveMemberAsync(leader);
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(change, TimeSpan.FromSeconds(5)));
     }
 
     [Fact]
@@ -100,7 +100,8 @@ public sealed class FullLogTests : IDisposable
         Assert.Equal(RejectionCause.LogFull, ProposeMany(follower, maxTime: TimeSpan.FromSeconds(1))?.Cause);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.IsType<RequestOutcome.Done>(Await(cluster[cluster.Leader.Single()].AddMemberAsync(S4), TimeSpan.FromSeconds(5)));
+        var change = cluster[cluster.Leader.Single()].AddMemberAsync(S4);
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(change, TimeSpan.FromSeconds(5)));
     }
 
     /// <summary>Proposes several times what fits into a log, and checks all logs.</summary>
@@ -117,12 +118,6 @@ public sealed class FullLogTests : IDisposable
         }
 
         return null;
-    }
-
-    private T Await<T>(Task<T> task, TimeSpan limit)
-    {
-        Assert.True(cluster.RunUntil(_ => task.IsCompleted, limit));
-        return task.GetAwaiter().GetResult();
     }
 
     /// <summary>Counts its commands. Each value takes 64 bytes.</summary>

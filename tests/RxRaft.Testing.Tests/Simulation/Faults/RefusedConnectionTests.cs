@@ -26,7 +26,7 @@ public sealed class RefusedConnectionTests
 
             cluster.Kill(old);
 
-            store.WaitFor(store.Put(follower, "key", "new"), seconds: 0.05);
+            store.Cluster.Await(store.Put(follower, "key", "new"), TimeSpan.FromSeconds(0.05));
             Assert.Single(elections);
         }
     }
@@ -91,7 +91,7 @@ public sealed class RefusedConnectionTests
         store.Cluster.RunFor(FromMilliseconds(20));
 
         Assert.Equal((!leaseReads, leaseReads), (write.IsCompleted, oldRead.IsCompleted));
-        store.WaitFor(write, seconds: 1);
+        store.Cluster.Await(write, TimeSpan.FromSeconds(1));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class RefusedConnectionTests
 
         Assert.Equal(target, store.Leader);
         Assert.True(store.Cluster.GetState(target).LeaseEnd.IsNone);
-        store.WaitFor(store.Put(target, "key", "new"), seconds: 1);
+        store.Cluster.Await(store.Put(target, "key", "new"), TimeSpan.FromSeconds(1));
     }
 
     [Theory]
@@ -133,7 +133,7 @@ public sealed class RefusedConnectionTests
             Settings = new(FromSeconds(1), FromSeconds(2), FromMilliseconds(200), 0.05, Seed: null) { LeaseReads = leaseReads },
             Step = step ?? Raft.Step,
         });
-        store.WaitFor(store.Put(store.Leader, "key", "old"));
+        store.Cluster.Await(store.Put(store.Leader, "key", "old"));
         store.WaitUntilCaughtUp();
         return store;
     }

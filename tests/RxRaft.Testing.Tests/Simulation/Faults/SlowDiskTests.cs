@@ -52,7 +52,7 @@ public sealed class SlowDiskTests
         cluster.Crash(cluster.Leader.Single());
 
         Assert.True(cluster.RunUntil(HasLease, Seconds(60)));
-        Assert.Null(Await(cluster, GetNode(cluster, GetFollower(cluster)).ProposeAsync("a")));
+        Assert.Null(cluster.Await(GetNode(cluster, GetFollower(cluster)).ProposeAsync("a")));
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class SlowDiskTests
         ProposeFor(cluster, cluster.Leader.Single(), seconds: 5);
         var start = cluster.Now;
 
-        Await(cluster, GetNode(cluster, GetFollower(cluster)).ReadAsync(text => text));
+        cluster.Await(GetNode(cluster, GetFollower(cluster)).ReadAsync(text => text));
 
         Assert.InRange(cluster.Now - start, TimeSpan.Zero, Seconds(0.1));
     }
@@ -106,7 +106,7 @@ public sealed class SlowDiskTests
         using var cluster = StartSlow();
         var target = GetFollower(cluster);
 
-        var outcome = Await(cluster, cluster[cluster.Leader.Single()].TransferLeadershipAsync(target));
+        var outcome = cluster.Await(cluster[cluster.Leader.Single()].TransferLeadershipAsync(target));
 
         Assert.IsType<RequestOutcome.Done>(outcome);
         Assert.Equal(target, cluster.Leader);
@@ -120,7 +120,7 @@ public sealed class SlowDiskTests
         var change = cluster[cluster.Leader.Single()].AddMemberAsync(S4);
         ProposeFor(cluster, cluster.Leader.Single(), seconds: 90, interval: 1);
 
-        Assert.IsType<RequestOutcome.Done>(Await(cluster, change));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(change));
     }
 
     [Theory]
@@ -152,7 +152,7 @@ public sealed class SlowDiskTests
 
         var transfer = cluster[cluster.Leader.Single()].TransferLeadershipAsync(target);
 
-        Assert.IsType<RequestOutcome.Done>(Await(cluster, transfer));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(transfer));
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class SlowDiskTests
         var change = cluster[cluster.Leader.Single()].RemoveMemberAsync(GetFollower(cluster));
         ProposeFor(cluster, cluster.Leader.Single(), seconds: 30, interval: 1);
 
-        Assert.IsType<RequestOutcome.Done>(Await(cluster, change));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(change));
     }
 
     [Fact]
@@ -288,12 +288,6 @@ public sealed class SlowDiskTests
         for (var end = cluster.Now + Seconds(seconds); cluster.Now < end; cluster.RunFor(Seconds(interval)))
             commands.Add(GetNode(cluster, node).ProposeAsync("a"));
         return commands;
-    }
-
-    private static T Await<T>(SimulatedCluster cluster, Task<T> task)
-    {
-        Assert.True(cluster.RunUntil(_ => task.IsCompleted, Seconds(60)));
-        return task.GetAwaiter().GetResult();
     }
 
     private static List<Option<Term>> ObserveLeases(SimulatedCluster cluster)

@@ -29,7 +29,7 @@ public sealed class StalledStateMachineTests : IDisposable
             CustomizeNode = SlowDown,
         });
         leader = store.Leader;
-        foreach (var node in Cluster.Nodes) store.WaitFor(store.Put(node, "opens", "the session"));
+        foreach (var node in Cluster.Nodes) store.Cluster.Await(store.Put(node, "opens", "the session"));
         store.WaitUntilCaughtUp();
         Cluster.Events.OfType<SimulationEvent.Stepped>().Subscribe(step => reasons.AddRange(step.Transition.Reasons));
     }
@@ -73,7 +73,7 @@ public sealed class StalledStateMachineTests : IDisposable
     {
         getMillisecondsPerEntry = node => node == leader ? 4_500 : 3_000;
 
-        store.WaitFor(store.Put(leader, "key", "slow"));
+        store.Cluster.Await(store.Put(leader, "key", "slow"));
         store.RunForMilliseconds(10_000);
 
         Assert.Empty(Transfers);
@@ -85,7 +85,7 @@ public sealed class StalledStateMachineTests : IDisposable
         var failing = Followers[0];
         Cluster.Redeploy(failing, () => Cluster.SetStateMachine(failing, new StateMachineWithLittleMemory()));
         store.RunForMilliseconds(2_000);
-        Assert.IsType<RequestOutcome.Done>(store.WaitFor(store[leader].TransferLeadershipAsync(failing)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[leader].TransferLeadershipAsync(failing)));
 
         _ = store.Append(failing, "key", "value");
         store.RunForMilliseconds(750);
@@ -101,7 +101,7 @@ public sealed class StalledStateMachineTests : IDisposable
     {
         Cluster.FreezeStateMachine(Followers[0], TimeSpan.FromSeconds(3));
 
-        store.WaitFor(store.Get(Followers[0], "key"));
+        store.Cluster.Await(store.Get(Followers[0], "key"));
         store.RunForMilliseconds(100);
 
         Assert.Matches("stalled by a read", Assert.Single(reasons.OfType<Reason.AlarmRaised>()).Alarm.Message);

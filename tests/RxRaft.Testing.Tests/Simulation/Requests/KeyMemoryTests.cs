@@ -39,8 +39,7 @@ public sealed class KeyMemoryTests : IDisposable
     public void Results_from_a_snapshot_count_and_still_answer_their_keys()
     {
         Assert.Equal(10, Enumerable.Range(0, 12).Count(IsAccepted));
-        var snapshot = cluster[Node].TakeSnapshotAsync();
-        Assert.True(cluster.RunUntil(_ => snapshot.IsCompletedSuccessfully, Lifetime));
+        cluster.Await(cluster[Node].TakeSnapshotAsync(), Lifetime);
 
         cluster.Crash(Node);
         cluster.Restart(Node);
@@ -111,10 +110,9 @@ public sealed class KeyMemoryTests : IDisposable
     private bool IsAccepted(int key)
     {
         var result = cluster.GetNode<int, int, string>(Node).ProposeAsync(50_000, $"{key}");
-        Assert.True(cluster.RunUntil(_ => result.IsCompleted, Lifetime));
-        if (result.IsCompletedSuccessfully) return true;
+        if (Record.Exception(() => cluster.Await(result, Lifetime)) is not { } failure) return true;
 
-        Assert.Contains(nameof(Limits.MaxIdempotencyBytes), result.Exception!.Message);
+        Assert.Contains(nameof(Limits.MaxIdempotencyBytes), failure.Message);
         return false;
     }
 

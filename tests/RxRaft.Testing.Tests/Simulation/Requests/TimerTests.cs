@@ -289,11 +289,7 @@ public sealed class TimerTests : IDisposable
         Assert.Equal((0, 0), (State.Fired.Count, State.IdleCommands));
     }
 
-    private void Propose(Command command)
-    {
-        var result = cluster.GetNode<Book, Command, int>(Leader).ProposeAsync(command);
-        Assert.True(cluster.RunUntil(_ => result.IsCompletedSuccessfully, Second));
-    }
+    private void Propose(Command command) => cluster.Await(cluster.GetNode<Book, Command, int>(Leader).ProposeAsync(command), Second);
 
     private void RestartAll(TimeSpan outage)
     {

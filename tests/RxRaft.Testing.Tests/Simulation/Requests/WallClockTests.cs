@@ -171,11 +171,10 @@ public sealed class WallClockTests : IDisposable
     private void AssertTrueDate(NodeId node, double toleranceSeconds = 0.2)
     {
         var before = Noon + cluster.Now;
-        var date = cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0);
-        Assert.True(cluster.RunUntil(_ => date.IsCompleted, 5 * Second));
+        var date = cluster.Await(cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0), 5 * Second);
 
         // A reading of another clock includes the delay of a message.
-        Assert.InRange(date.Result, before - toleranceSeconds * Second, Noon + cluster.Now + toleranceSeconds * Second);
+        Assert.InRange(date, before - toleranceSeconds * Second, Noon + cluster.Now + toleranceSeconds * Second);
     }
 
     private sealed class Calendar : JsonStateMachine<int, int, DateTimeOffset>
