@@ -19,11 +19,7 @@ public sealed class StateMachineTests
     public void Results_are_linearizable_in_a_swarm(int seed)
     {
         var machine = new CountedTime();
-        var workload = new WorkloadDefinition<LockTable, LockCommand, LockResult>(machine, Generate)
-        {
-            StateComparer = SimulatedLocks.TableComparer,
-            Model = new GuidedModel(machine),
-        };
+        var workload = new WorkloadDefinition<LockTable, LockCommand, LockResult>(machine, Generate) { Model = new GuidedModel(machine) };
 
         Assert.Equal(None, new SwarmTest<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed).Failure);
     }

@@ -50,11 +50,7 @@ public sealed class SimulationExamples
     public void Bank_keeps_every_deposit_whatever_fails(ulong seed)
     {
         var workload = new WorkloadDefinition<ImmutableDictionary<string, long>, Deposit, long>(
-            new Bank(), (random, number, _) => new Deposit(random.NextBool(0.5) ? "ada" : "bob", number))
-        {
-            StateComparer = EqualityComparer<ImmutableDictionary<string, long>>.Create(
-                (one, other) => one!.Count == other!.Count && !one.Except(other).Any(), accounts => accounts.Count),
-        };
+            new Bank(), (random, number, _) => new Deposit(random.NextBool(0.5) ? "ada" : "bob", number));
         var swarm = new SwarmTest<ImmutableDictionary<string, long>, Deposit, long>(workload);
 
         Assert.True(swarm.Run(seed).Failure.IsNone);

@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// <summary>The sequential specification of a system: its results when commands run one after another.</summary>
 /// <typeparam name="TState">The state of the model. It must be immutable.</typeparam>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
-/// <typeparam name="TResult">The results that clients receive. They are compared by their own equality.</typeparam>
+/// <typeparam name="TResult">The results that clients receive. They are compared by value.</typeparam>
 public interface ISequentialModel<TState, TCommand, TResult>
 {
     /// <summary>The state before the first command.</summary>
@@ -15,8 +15,9 @@ public interface ISequentialModel<TState, TCommand, TResult>
     /// <returns>The new state, and the result for the client.</returns>
     (TState State, TResult Result) Apply(TState state, TCommand command);
 
-    /// <summary>Compares states. By default their own equality.</summary>
-    IEqualityComparer<TState> StateComparer => EqualityComparer<TState>.Default;
+    /// <summary>Compares states. By default by value, as nodes do, so that collections need no comparer.</summary>
+    /// <remarks>The default may read a whole state by reflection. A comparer of your own can make a long search faster.</remarks>
+    IEqualityComparer<TState> StateComparer => ValueComparer<TState>.Default;
 
     /// <summary>
     /// Returns the part of the state that a command reads and writes, such as a key. Commands of different parts must be

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Testing;
 
 /// <summary>The sequential specification of a key-value store of strings.</summary>
@@ -8,6 +10,9 @@ internal sealed class KeyValueModel : ISequentialModel<StringMap, KeyValueComman
 
     /// <summary>The empty store. Its keys are compared ordinally: a node refuses a state that is sorted by a culture.</summary>
     public StringMap InitialState => StringMap.Empty;
+
+    /// <summary>The equality of the map, which is faster than the default.</summary>
+    public IEqualityComparer<StringMap> StateComparer => EqualityComparer<StringMap>.Default;
 
     /// <summary>Applies a command.</summary>
     /// <returns>The new store, and the value before the command.</returns>

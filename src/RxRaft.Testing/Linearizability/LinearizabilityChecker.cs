@@ -39,7 +39,7 @@ public static class LinearizabilityChecker
         var result = Check(history, model, maxAttempts);
         if (result is not LinearizabilityResult<TCommand, TResult>.Undecided) return result;
 
-        var hinted = Search(history, model, maxAttempts, computedResults.ToHashSet());
+        var hinted = Search(history, model, maxAttempts, computedResults.ToHashSet(ValueComparer<TResult>.Default));
         return hinted is LinearizabilityResult<TCommand, TResult>.Linearizable ? hinted : result;
     }
 

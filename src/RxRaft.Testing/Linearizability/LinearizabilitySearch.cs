@@ -151,11 +151,13 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
         var operation = operations[number];
         var isUnanswered = number >= answeredCount;
         var (nextState, result) = model.Apply(state, operation.Command);
-        var isStateUnchanged = model.StateComparer.Equals(nextState, state);
         if (operation.Outcome is OperationOutcome<TResult>.Returned(var actualResult, _)
-                ? !EqualityComparer<TResult>.Default.Equals(result, actualResult)
-                : isStateUnchanged || PossibleResults?.Contains(result) == false)
+                ? !ValueComparer<TResult>.Default.Equals(result, actualResult)
+                : PossibleResults?.Contains(result) == false)
             return false;
+
+        var isStateUnchanged = model.StateComparer.Equals(nextState, state);
+        if (isUnanswered && isStateUnchanged) return false;
 
         // If the unanswered operation before this one has no effect on the new state, an order without it is enough.
         if (isUnanswered && consecutiveUnanswered > 0

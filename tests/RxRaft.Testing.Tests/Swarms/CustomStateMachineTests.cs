@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Linq;
 
 namespace RxRaft.Tests;
@@ -8,6 +9,9 @@ public sealed class CustomStateMachineTests
 {
     private static readonly WorkloadDefinition<long, int, long> SumWorkload =
         new(new SumStateMachine(), (random, _, _) => random.NextInt(100));
+
+    private static readonly WorkloadDefinition<ImmutableDictionary<string, int>, int, ImmutableList<int>> RegisterWorkload =
+        new(new Registers(), (_, number, _) => number);
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
@@ -44,9 +48,33 @@ public sealed class CustomStateMachineTests
     }
 
     [Fact]
-    public void State_without_value_equality_is_reported_with_its_type()
+    public void Collections_in_states_and_results_need_no_comparer() => Assert.All(
+        Enumerable.Range(1, 3), seed => Assert.Equal(Option<SimulationFailure>.None, RunRegisters(RegisterWorkload, (ulong)seed)));
+
+    [Fact]
+    public void Result_with_its_items_in_another_order_is_wrong() => Assert.Equal(
+        SimulationFailure.Linearizability, RunRegisters(RegisterWorkload with { Model = new ReversedModel() }, seed: 1).Single().Property);
+
+    [Fact]
+    public void Default_comparer_sees_the_content_of_a_collection()
     {
-        var failure = new SwarmTest<List<int>, int, int>(new(new ListStateMachine(), (_, number, _) => number)).Run(1).Failure.Single();
+        var (comparer, empty) = (RegisterWorkload.Model.StateComparer, ImmutableDictionary<string, int>.Empty);
+        var (state, same) = (empty.Add("a", 1).Add("b", 2), empty.Add("b", 2).Add("a", 1));
+
+        Assert.True(comparer.Equals(state, same));
+        Assert.Equal(comparer.GetHashCode(state), comparer.GetHashCode(same));
+        Assert.False(comparer.Equals(state, same.SetItem("b", 3)));
+    }
+
+    [Fact]
+    public void Comparer_of_references_is_reported_with_the_type_of_the_state()
+    {
+        var workload = new WorkloadDefinition<List<int>, int, int>(new ListStateMachine(), (_, number, _) => number)
+        {
+            StateComparer = EqualityComparer<List<int>>.Default,
+        };
+
+        var failure = new SwarmTest<List<int>, int, int>(workload).Run(1).Failure.Single();
 
         Assert.Contains("has the same bytes as another node's, but is not equal to it", failure.Detail, StringComparison.Ordinal);
         Assert.Contains(typeof(List<int>).ToString(), failure.Detail, StringComparison.Ordinal);
@@ -61,6 +89,36 @@ public sealed class CustomStateMachineTests
         var exception = Assert.Throws<InvalidOperationException>(() => recorder.RecordedRun);
         Assert.Contains("WrapAlgorithm", exception.Message, StringComparison.Ordinal);
         Assert.Throws<InvalidOperationException>(() => new RunRecorder().RecordedRun);
+    }
+
+    private static Option<SimulationFailure> RunRegisters(
+        WorkloadDefinition<ImmutableDictionary<string, int>, int, ImmutableList<int>> workload, ulong seed) =>
+        new SwarmTest<ImmutableDictionary<string, int>, int, ImmutableList<int>>(workload).Run(seed).Failure;
+
+    /// <summary>Keeps the last even and the last odd command, and returns the old value and the new one.</summary>
+    private sealed class Registers : JsonStateMachine<ImmutableDictionary<string, int>, int, ImmutableList<int>>
+    {
+        public override ImmutableDictionary<string, int> InitialState => ImmutableDictionary<string, int>.Empty;
+
+        public override (ImmutableDictionary<string, int> State, ImmutableList<int> Result) Apply(
+            ImmutableDictionary<string, int> state, int command, ApplyContext context)
+        {
+            var key = int.IsEvenInteger(command) ? "even" : "odd";
+            return (state.SetItem(key, command), [state.GetValueOrDefault(key), command]);
+        }
+    }
+
+    /// <summary>Expects the new value before the old one.</summary>
+    private sealed class ReversedModel : ISequentialModel<ImmutableDictionary<string, int>, int, ImmutableList<int>>
+    {
+        public ImmutableDictionary<string, int> InitialState => RegisterWorkload.Model.InitialState;
+
+        public (ImmutableDictionary<string, int> State, ImmutableList<int> Result) Apply(
+            ImmutableDictionary<string, int> state, int command)
+        {
+            var (next, result) = RegisterWorkload.Model.Apply(state, command);
+            return (next, result.Reverse());
+        }
     }
 
     private sealed class SumStateMachine : JsonStateMachine<long, int, long>

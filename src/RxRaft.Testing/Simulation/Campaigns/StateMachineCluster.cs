@@ -21,10 +21,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     /// <param name="options">The nodes, their settings, and the faults of network, storage and clocks.</param>
     /// <param name="stateMachine">The state machine that runs on every node.</param>
     /// <param name="scheduler">A virtual-time scheduler, such as <c>HistoricalScheduler</c>.</param>
-    /// <param name="stateComparer">
-    /// Compares the states of different nodes. By default their own equality, which must compare by value. The collections
-    /// of .NET do not.
-    /// </param>
+    /// <param name="stateComparer">Compares the states of different nodes. By default by value.</param>
     public StateMachineCluster(
         SimulatedClusterOptions options, IStateMachine<TState, TCommand, TResult> stateMachine, IScheduler scheduler,
         IEqualityComparer<TState>? stateComparer = null)
@@ -32,7 +29,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(stateMachine);
         serializer = stateMachine.StateSerializer;
-        this.stateComparer = stateComparer ?? EqualityComparer<TState>.Default;
+        this.stateComparer = stateComparer ?? ValueComparer<TState>.Default;
         Cluster = new SimulatedCluster(options.WithStateMachine(stateMachine), scheduler);
         Cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started => ObserveAppliedStates(started.Node));
     }
@@ -132,8 +129,8 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
 
         throw new InvalidOperationException(Serialize(state).SequenceEqual(Serialize(statesByIndex[index]))
             && ValueDigest.Compute(state) == ValueDigest.Compute(statesByIndex[index])
-            ? $"{node}'s state after {index} has the same bytes as another node's, but is not equal to it: states must be "
-                + $"compared by value. Implement equality in {typeof(TState)}, or set the StateComparer of the workload"
+            ? $"{node}'s state after {index} has the same bytes as another node's, but is not equal to it: "
+                + $"remove the StateComparer, or let it compare {typeof(TState)} by value"
             : $"{node}'s state after {index} is {state}, but another node's is {statesByIndex[index]}: "
                 + $"they differ in {ValueDifference.Find(statesByIndex[index], state, "state") ?? "their bytes"}");
     }

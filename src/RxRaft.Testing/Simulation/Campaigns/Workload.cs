@@ -144,7 +144,8 @@ internal sealed class Workload<TState, TCommand, TResult>(
         async Task Call(NodeId target)
         {
             var outcome = await Calls.Propose(target, command, TextFormat.Invariant($"{client}"), lifetime).ContinueInline();
-            if (HasResult(outcome) && outcomes.Find(HasResult) is { } first && first != outcome)
+            if (HasResult(outcome) && outcomes.Find(HasResult) is { } first
+                && !ValueComparer<RequestOutcome<TResult>>.Default.Equals(first, outcome))
                 Calls.Fail($"{command} with one key was answered with {first}, and then by {target} with {outcome}");
             if (HasResult(outcome) && !outcomes.Any(HasResult)) EndOperation(client, outcome);
             outcomes.Add(outcome);

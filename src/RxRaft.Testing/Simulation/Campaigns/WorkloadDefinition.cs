@@ -4,12 +4,9 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>Defines a test of a state machine: the commands that clients send, and the results that they should receive.</summary>
-/// <typeparam name="TState">
-/// The state of the state machine. The states of all nodes are compared, so the type needs equality by value, or a
-/// <see cref="StateComparer"/>. The collections of LanguageExt have equality by value, those of .NET do not.
-/// </typeparam>
+/// <typeparam name="TState">The state of the state machine. The states of all nodes are compared by value.</typeparam>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
-/// <typeparam name="TResult">The results that clients receive. They are compared by their own equality.</typeparam>
+/// <typeparam name="TResult">The results that clients receive. They are compared by value.</typeparam>
 /// <param name="StateMachine">The state machine that runs on every node.</param>
 /// <param name="GenerateCommand">
 /// Returns the next command of a client, at random. The number is different for every command. The state is one that some
@@ -34,8 +31,9 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
         init => model = value;
     }
 
-    /// <summary>Compares states. By default their own equality. Not used if <see cref="Model"/> is set: it has its own.</summary>
-    public IEqualityComparer<TState> StateComparer { get; init; } = EqualityComparer<TState>.Default;
+    /// <summary>Compares states. By default by value, as nodes do, so that collections need no comparer.</summary>
+    /// <remarks>Not used if <see cref="Model"/> is set: it has its own.</remarks>
+    public IEqualityComparer<TState> StateComparer { get; init; } = ValueComparer<TState>.Default;
 
     /// <summary>
     /// Returns, for a command that only reads, the query that computes its result from a state; none for other commands.

@@ -1,0 +1,22 @@
+using System.Collections.Generic;
+
+namespace RxRaft.Testing;
+
+/// <summary>Compares by value, as nodes compare their states. Values that their own equality calls equal are equal, too.</summary>
+/// <remarks>
+/// The hash code covers all data, also what the type's own equality ignores. So a set may hold two equal values, which costs the search
+/// for a linearization only time.
+/// </remarks>
+internal sealed class ValueComparer<T> : IEqualityComparer<T>
+{
+    /// <summary>The type's own equality if that is enough, because it is several times faster than a digest.</summary>
+    public static readonly IEqualityComparer<T> Default =
+        OwnEquality.ComparesByValue(typeof(T)) ? EqualityComparer<T>.Default : new ValueComparer<T>();
+
+    private ValueComparer() { }
+
+    public bool Equals(T? first, T? second) =>
+        EqualityComparer<T>.Default.Equals(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
+
+    public int GetHashCode(T value) => ValueDigest.Compute(value).GetHashCode();
+}
