@@ -6,27 +6,19 @@ namespace RxRaft.Tests;
 /// <summary>A few seeds of the command <c>network</c> of RxRaft.Verification.</summary>
 public sealed class NetworkSwarmTests
 {
-    [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public void Every_scenario_passes_with_one_seed() => Run(1, (ulong)NetworkSwarm.ScenarioCount);
+    [Theory]
+    [InlineData(4), InlineData(5)]      // the counter and the lock
+    public void Seed_passes_and_gives_the_same_trace_again(ulong seed) => Assert.Equal(Run(seed), Run(seed));
 
-    [Fact]
-    public void Seed_with_random_faults_gives_the_same_trace_again()
-    {
-        var seed = (ulong)NetworkSwarm.ScenarioCount - 1;
-
-        Assert.Equal(Run(seed, seed), Run(seed, seed));
-    }
-
-    private static ulong Run(ulong first, ulong last)
+    private static ulong Run(ulong seed)
     {
         using var failures = new StringWriter();
-        var swarm = new NetworkSwarm(new(first, last), failures);
+        var swarm = new NetworkSwarm(new(seed, seed), failures);
 
         swarm.Run(threadCount: 1);
 
         Assert.True(swarm.Failed == 0, $"{failures}");
-        Assert.Equal(last - first + 1, swarm.Finished);
+        Assert.Equal(1UL, swarm.Finished);
         return swarm.Hash;
     }
 }

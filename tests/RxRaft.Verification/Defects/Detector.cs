@@ -41,7 +41,8 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
     /// <summary>Orders the detectors for a defect: the lower, the likelier this one detects it.</summary>
     public int GetRank(Defect defect) => (Name, defect) switch
     {
-        ("network", { IsInNetwork: true }) or ("workers", { IsInParts: true }) or ("simulation", { IsInSimulator: true }) => 0,
+        ("simulation" or "network", { IsInNetwork: true }) => 0,
+        ("workers", { IsInParts: true }) or ("simulation", { IsInSimulator: true }) => 0,
         _ when RunsRuntime == defect.IsInRuntime => 1,
         _ => 2,
     };
@@ -86,7 +87,8 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
 
         var tests   = Path.Combine(root, "tests", Project);
         var named   = FindTestClasses(tests, GuessTestPrefix(root, planted));
-        var related = FindTestClasses(Path.Combine(tests, planted.File.Split('/')[2]), prefix: "").Except(named).ToList();
+        var folder  = Name == "simulation" && planted.IsInNetwork ? "Network" : planted.File.Split('/')[2];
+        var related = FindTestClasses(Path.Combine(tests, folder), prefix: "").Except(named).ToList();
         return Seq(
                 string.Join('|', named.Select(name => $"{Test}~.{name}.")),
                 string.Join('|', related.Select(name => $"{Test}~.{name}.")),

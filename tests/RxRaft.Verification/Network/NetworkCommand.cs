@@ -7,7 +7,7 @@ namespace RxRaft.Verification.Network;
 internal static class NetworkCommand
 {
     private const string Description = """
-        Runs the transport, the remote client and the locks on simulated sockets, in virtual time.
+        Runs the transport, the remote client and the locks on simulated sockets, under random faults, in virtual time.
         Exit codes: 0 no failure, 1 a failure, with its seed, 2 invalid arguments.
         """;
 

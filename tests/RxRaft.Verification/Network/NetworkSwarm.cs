@@ -4,25 +4,10 @@ using System.Threading;
 
 namespace RxRaft.Verification.Network;
 
-/// <summary>Runs a scenario for each seed. They take turns, so that a few hundred seeds run each of them several times.</summary>
+/// <summary>Runs nodes and clients under random faults, once for each seed.</summary>
 internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
 {
-    private static readonly Action<World>[] Scenarios =
-    [
-        .. HealthyLinks.All, .. BrokenLinks.All, .. SendQueues.All, .. Redialing.All, .. NameLookups.All, .. Certificates.All,
-        .. ClientArguments.All, .. ClientReplies.All, .. ServedLimits.All, .. ServedFeeds.All,
-        .. Addresses.All, .. Bounds.All, .. Races.All, .. Replacements.All, .. QueuedMessages.All,
-        .. Strangers.All, .. Crowds.All, .. ChangingPeers.All, .. Settings.All, .. Reports.All, .. ClientRouting.All, .. ClientCalls.All,
-        .. ClientFeeds.All, .. ServedRequests.All, .. ServedCredits.All, .. ServedSubscriptions.All, .. SlowClients.All,
-        .. WholeClusters.All, .. Locks.All,
-    ];
-
-    /// <summary>In real time. A seed needs less than a second, unless one of its actions never returns.</summary>
-    private static readonly TimeSpan HangTime = TimeSpan.FromMinutes(2);
-
     private ulong taken, finished, failed, hash;
-
-    public static int ScenarioCount => Scenarios.Length;
 
     public bool StopsAtFailure { get; init; }
 
@@ -38,7 +23,6 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
     /// <summary>Uses threads of its own. With a synchronization context, .NET would move continuations to the pool.</summary>
     public void Run(int threadCount)
     {
-        using var pool = new PoolWatch();
         var running = new ulong[threadCount];
         var threads = Enumerable.Range(0, threadCount).Select(i => new Thread(() => RunSeeds(ref running[i])) { IsBackground = true });
         var started = threads.ToList();
@@ -46,16 +30,19 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
         for (var i = 0; i < threadCount; i++) Join(started[i], ref running[i]);
     }
 
-    private static Action<World> GetScenario(ulong seed) => Scenarios[seed % (ulong)Scenarios.Length];
+    /// <summary>The counter has far more cases than the lock, so it gets more seeds.</summary>
+    private static Action<World> GetScenario(ulong seed) => seed % 5 == 0 ? Locks.Competition : WholeClusters.RandomFaults;
+
+    private World CreateWorld(ulong seed) => new(GetScenario(seed).Method.Name, seed, Trace);
 
     private void Join(Thread thread, ref ulong running)
     {
-        for (var seed = running; !thread.Join(HangTime); seed = running)
+        for (var seed = running; !thread.Join(World.HangTime); seed = running)
         {
             if (seed != running) continue;
 
             Interlocked.Increment(ref finished);
-            Report(seed, $"Nothing hangs: no end within {HangTime}", new World(seed, trace: null).Plan);
+            Report(seed, $"Nothing hangs: no end within {World.HangTime}", CreateWorld(seed).Plan);
             return;
         }
     }
@@ -68,7 +55,7 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
 
     private void RunSeed(ulong seed)
     {
-        var world = new World(seed, Trace);
+        var world = CreateWorld(seed);
         world.Play(GetScenario(seed));
         Interlocked.Add(ref hash, Randomness.Combine(seed, world.Tap.Hash, (ulong)world.Scheduler.Clock));
         Interlocked.Increment(ref finished);

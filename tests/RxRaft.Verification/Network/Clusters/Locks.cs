@@ -12,11 +12,9 @@ namespace RxRaft.Verification.Network;
 /// <summary>Processes that compete for one lock, under random faults.</summary>
 internal static class Locks
 {
-    public static readonly Action<World>[] All = [Competition, Competition];
-
     private const double Expiry = 1_500;
 
-    private static void Competition(World world)
+    public static void Competition(World world)
     {
         world.UsesTls = world.Plan.PrefersTls;
         var cluster = new Cluster(world, world.Pick(1, 3)) { StartNode = StartNode }.Start();

@@ -7,6 +7,11 @@ internal sealed class PoolWatch : EventListener
 {
     private const EventKeywords ThreadPoolKeyword = (EventKeywords)2;
 
+    private static readonly Lazy<PoolWatch> Instance = new(() => new());
+
+    /// <summary>One watch serves all seeds of the process, which may run at the same time.</summary>
+    public static void Start() => _ = Instance.Value;
+
     protected override void OnEventSourceCreated(EventSource eventSource)
     {
         if (eventSource.Name == "System.Diagnostics.Eventing.FrameworkEventSource")

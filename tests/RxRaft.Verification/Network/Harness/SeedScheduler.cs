@@ -8,13 +8,11 @@ internal sealed class SeedScheduler(World world) : TestScheduler
 {
     private const int MaxActions = 2_000_000;
 
-    private readonly int thread = Environment.CurrentManagedThreadId;
-
     public int ActionCount { get; private set; }
 
     public override IDisposable ScheduleAbsolute<TState>(TState state, long dueTime, Func<IScheduler, TState, IDisposable> action)
     {
-        if (Environment.CurrentManagedThreadId != thread) world.Fail("A seed stays on its thread", Environment.StackTrace);
+        if (World.Current != world) world.Fail("A seed stays on its thread", Environment.StackTrace);
         return base.ScheduleAbsolute(state, dueTime, action);
     }
 

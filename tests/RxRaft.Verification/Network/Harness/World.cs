@@ -14,22 +14,26 @@ internal sealed class World
 {
     public const string ClusterName = "swarm";
 
+    /// <summary>In real time. A seed needs less than a second, unless one of its actions never returns.</summary>
+    public static readonly TimeSpan HangTime = TimeSpan.FromMinutes(2);
+
     [ThreadStatic]
     private static World? current;
 
     private readonly SeededRandom random;
     private readonly TextWriter? trace;
-    private readonly ulong seed;
+    private readonly ulong scenarioHash, seed;
     private ulong picks;
     private long lastNumber;
 
     // A connection catches every exception, and the reconnection would hide it.
     static World() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => current?.Judge(thrown.Exception);
 
-    public World(ulong seed, TextWriter? trace)
+    /// <remarks>The name of the scenario is mixed into the seed, so that scenarios with the same seeds get different plans.</remarks>
+    public World(string scenario, ulong seed, TextWriter? trace)
     {
-        (random, this.trace, Scheduler, Tap) = (new(seed), trace, new(this), new(this));
-        this.seed = seed;
+        (scenarioHash, this.seed) = (StableHash.Compute(scenario), seed);
+        (random, this.trace, Scheduler, Tap) = (new(StableHash.Add(scenarioHash, seed)), trace, new(this), new(this));
         Plan = Plan.Draw(this);
         Options = Plan.ToOptions();
         Sockets = new(Scheduler, random.NextUInt64())
@@ -74,6 +78,7 @@ internal sealed class World
     /// <summary>Runs a scenario, and then stops all that it has started.</summary>
     public void Play(Action<World> scenario)
     {
+        PoolWatch.Start();
         current = this;
         try
         {
@@ -91,9 +96,9 @@ internal sealed class World
     /// <summary>Successive seeds of a scenario take the choices in turns, from a random one on. So a few of them leave none out.</summary>
     public T Pick<T>(params T[] choices)
     {
-        var (round, scenario) = Math.DivRem(seed, (ulong)NetworkSwarm.ScenarioCount);
+        var round = unchecked(seed - 1);
         var count = (ulong)choices.Length;
-        var first = Randomness.Combine(scenario, ++picks, round / count) % count;
+        var first = Randomness.Combine(scenarioHash, ++picks, round / count) % count;
         return choices[(first + round) % count];
     }
 
