@@ -92,15 +92,35 @@ public sealed class ClientArgumentTests
         values.Unsubscribe();
         world.Run(20);
         world.Check(node.Cancelled.SequenceEqual([node.Requests[^1].Id]), "No observation leaks");
+    });
 
+    [Fact]
+    public void Request_may_fill_a_frame_exactly() => Script.Play(world =>
+    {
+        var (client, nodes) = ScriptedNode.StartGroup(world);
+        var (remote, node) = (client.Remote, nodes[0]);
+        node.Answer = _ => ScriptedNode.CreateValue(5);
         var sizes = Enumerable.Range(8_135, 24).Select(padding => remote.ReadAsync(Counter.Divided, new(1, padding))).ToList();
         world.Await(() => sizes.All(call => call.IsCompleted), 200, "A query is answered");
         world.Check(node.Lines[0].Frames.Max(frame => frame.Length) == 8_192, "A request may fill a frame exactly");
+    });
 
+    [Fact]
+    public void Client_skips_unknown_members() => Script.Play(world =>
+    {
+        world.HasBadInput = true;
+        var (client, nodes) = ScriptedNode.StartGroup(world);
+        var (remote, node) = (client.Remote, nodes[0]);
         node.Answer = _ => new() { Value = new() { Value_ = ByteString.CopyFromUtf8("""{"Number":1,"Newer":2}""") } };
         world.Await(remote.ReadAsync(JsonQueries.Plain, 1), 20, "A client skips unknown members");
         world.Await(remote.ReadAsync(JsonQueries.Strict, 1), 20, "A client skips unknown members");
+    });
 
+    [Fact]
+    public void Wrong_arguments_are_refused() => Script.Play(world =>
+    {
+        world.HasBadInput = true;
+        var remote = ScriptedNode.StartGroup(world).Client.Remote;
         Action[] mistakes =
         [
             () => remote.ProposeAsync(null!), () => remote.ProposeAsync(new(1), ""), () => remote.ProposeAsync(new(1), null!),

@@ -47,7 +47,13 @@ public sealed class ClientCallTests
         client.Stop();
         world.Check(moved.GetError() is ObjectDisposedException, "Disposal ends open requests");
         world.Check(client.Remote.ReadStateAsync().GetError() is ObjectDisposedException, "A disposed client takes no request");
-        client = new(world, 21, [7], timeout);
+    });
+
+    [Fact]
+    public void Request_without_a_connection_ends_at_its_deadline_or_cancellation() => Script.Play(world =>
+    {
+        var timeout = world.Draw(1_500, 2_500);
+        var client = new CounterClient(world, 21, [7], timeout);
         using var impatience = new CancellationTokenSource();
         var pausing = client.Remote.ReadStateAsync(impatience.Token);
         world.Run(world.Draw(700, 900));

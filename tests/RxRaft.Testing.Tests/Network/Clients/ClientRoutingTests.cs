@@ -132,9 +132,14 @@ public sealed class ClientRoutingTests
         world.Await(() => client.Attempts.Count == 1, 1, "A client dials at once");
         client.CheckBackoff(20, 1_000);
         world.Check(client.Changes.Count == 1, "A problem is reported once");
+    });
+
+    [Fact]
+    public void Rejected_client_keeps_dialing_but_subscriptions_fail_if_no_node_serves() => Script.Play(world =>
+    {
         _ = new ScriptedNode(world, 2) { Rejection = Cause.ClientNotServed };
         var last = new ScriptedNode(world, 3) { Rejection = world.Pick(Cause.NodeStarting, Cause.TooManyClients) };
-        client = new(world, 21, [2, 3]);
+        var client = new CounterClient(world, 21, [2, 3]);
         var (feed, values) = (client.Remote.Changes().Record(), client.Remote.States.Record());
         world.Run(1_000);
         world.Check(feed.Error is null && values.Error is null, "Subscriptions wait while a node may still serve");

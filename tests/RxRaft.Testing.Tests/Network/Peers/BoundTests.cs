@@ -71,7 +71,7 @@ public sealed class BoundTests
     public void Address_needs_a_valid_host_and_port_and_has_one_form() => Script.Play(world =>
     {
         world.HasBadInput = true;
-        var (a, other) = (new Peer(world, 1, [9]), new Host(world, 9));
+        var a = new Peer(world, 1, [9]);
         var longest = string.Concat(Enumerable.Repeat("a.", 127));
         foreach (var text in new[] { "a:1", "a.b:65535", "[::1]:1", "1.2.3.4:5", $"{longest}:1" })
             world.Check(a.Transport.NormalizeAddress(text) == text, "An address is accepted", text);
@@ -79,13 +79,27 @@ public sealed class BoundTests
             world.Check(Outcomes.Throws<FormatException>(() => a.Transport.NormalizeAddress(text)), "An address is refused", text);
         a.Transport.AddPeer(new(2), new DnsEndPoint("0::1", 1));
         world.Check(a.Transport.NormalizeAddress("[0::1]:1") == a.Transport.PeerAddresses[new(2)], "An address has one form");
+    });
 
+    [Fact]
+    public void Hello_may_have_4096_bytes() => Script.Play(world =>
+    {
+        world.HasBadInput = true;
+        var (a, other) = (new Peer(world, 1, [9]), new Host(world, 9));
         foreach (var length in new[] { 4_096, 4_097 })
         {
             var line = Line.Greet(other, a, hello => hello.Addresses.Add(new string('x', length - 15 - hello.CalculateSize())));
             world.Run(50);
             world.Check(line.IsWelcomed == (length == 4_096), "A Hello may have 4,096 bytes");
         }
+    });
+
+    [Fact]
+    public void All_clients_may_return_at_once() => Script.Play(world =>
+    {
+        world.HasBadInput = true;
+        var (a, other) = (new Peer(world, 1, [9]), new Host(world, 9));
+        world.Run(50);
 
         // More than the smallest backlog of a listener.
         a.Pause(100);

@@ -63,6 +63,12 @@ public sealed class CertificateTests
         world.Check(a.Opened + impostor.Opened == 0 && a.CountRejected(Cause.WrongCertificate) > 0, "A certificate must name its node");
         world.Check(world.Tap.CountFrames(a, Proto.Kind.Hello) == 0, "An impostor gets no Hello");
         world.Check(client.Changes is [{ Problem: not null }] && client.Attempts.Count > 1, "A client checks the name of a node");
+    });
+
+    [Fact]
+    public void Certificate_must_name_its_client() => Script.Play(world =>
+    {
+        world.UsesTls = true;
         var server = new Peer(world, 5, []);
         var nameless = new Line(new(world, 9), server).Send([22, .. BitConverter.GetBytes((long)SimulatedTls.Nameless)]);
         nameless.IsReading = false;

@@ -37,7 +37,12 @@ public sealed class SettingTests
         world.Check(wrongNodes.All(wrong => Try(() => TcpTransport.Start(wrong)).IsFail()), "Wrong options are refused");
         world.Check(wrongClients.All(wrong => Try(() => RemoteClient.Connect(wrong, Counter.Plain)).IsFail()), "Wrong options are refused");
         world.Check(host.Process.LoopCount == 0, "No loop leaks");
-        world.HasBadInput = false;
+    });
+
+    [Fact]
+    public void At_most_64_attempts_overlap() => Script.Play(world =>
+    {
+        var host = new Host(world, 1);
         world.Options = new() { KeepAliveInterval = TimeSpan.FromMilliseconds(world.Draw(1, 3)) };
         var eager = new Peer(world, 2, [1]);
         eager.SetCut(host, true);

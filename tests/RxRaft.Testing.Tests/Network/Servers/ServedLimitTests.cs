@@ -142,7 +142,13 @@ public sealed class ServedLimitTests
         (client.Line.IsReading, world.Sockets.BufferBytes) = (true, world.Plan.BufferBytes);
         world.Run(50);
         world.CheckRange(client.Statuses.Count, 1, 4, "Statuses do not pile up");
+    });
 
+    [Fact]
+    public void Operators_see_the_versions_of_the_clients() => Script.Play(world =>
+    {
+        var cluster = new Cluster(world, 1).Start();
+        var client = new ScriptedClient(cluster.Leader);
         var versions = new Counter((_, _) => { }) { MinFeatureLevel = 2, MaxFeatureLevel = 3 };
         _ = new CounterClient(world, 20, [1], version: versions);
         var odd = new Proto.ClientVersion { Application = "é ~!", LibraryVersion = "1\t", MinFeatureLevel = -1, MaxFeatureLevel = -1 };
@@ -154,7 +160,12 @@ public sealed class ServedLimitTests
         var counts = clients.CountVersions();
         world.Check(counts[shipped] == 1 && counts[new("é_~!", "unknown", "1_", 0, 0)] == 2, "Operators see the versions");
         world.Check(counts[ClientVersion.Unknown] == 1 && clients.FindRejection(shipped) is not null, "Operators see the versions");
+    });
 
+    [Fact]
+    public void Node_serves_only_at_its_own_transport() => Script.Play(world =>
+    {
+        var cluster = new Cluster(world, 1).Start();
         world.HasBadInput = true;
         var node = (RaftNode<Padded, Padded, Padded>)cluster.Leader.Node;
         var other = new Peer(world, 5, []).Transport;

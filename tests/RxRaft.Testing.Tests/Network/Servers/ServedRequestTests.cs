@@ -22,14 +22,17 @@ public sealed class ServedRequestTests
         world.Check(new ScriptedClient(bare).Line.IsRejected(Cause.ClientNotServed), "A node says that it serves no clients");
         bare.Transport.Clients.IsHandlerPromised = true;
         world.Check(new ScriptedClient(bare).Line.IsRejected(Cause.NodeStarting), "The start of a host may take any time");
+    });
+
+    [Fact]
+    public void MaxClients_holds_and_clients_that_leave_free_all() => Script.Play(world =>
+    {
         world.Options = world.Options with { MaxClients = world.Pick(3, 128, 129), FrameTimeout = TimeSpan.FromMinutes(1) };
         var server = new Cluster(world, 1).Start().Leader;
         var clients = Enumerable.Range(0, world.Options.MaxClients).Select(_ => new ScriptedClient(server)).ToList();
         world.Check(clients.All(client => client.Statuses.Count == 1), "A status follows the Welcome");
         world.Check(new ScriptedClient(server).Line.IsRejected(Cause.TooManyClients), "MaxClients holds");
         world.Check(server.Process.LoopCount == 3, "Each processor has a loop, for any number of clients");
-        world.Check(
-            server.Transport.Clients.CountVersions().Single().Key.Application == new string('_', 64), "Received text is safe to log");
         foreach (var client in clients)
         {
             client.Call(new() { Ping = new() });
@@ -38,11 +41,34 @@ public sealed class ServedRequestTests
         }
 
         world.Check(server is { Process.LoopCount: 1, Transport.Clients.Count: 0, SocketCount: 0 }, "Clients that leave free all");
-        var last = new ScriptedClient(server);
+        world.Check(new ScriptedClient(server).Statuses.Count == 1, "A free place is used again");
+    });
+
+    [Fact]
+    public void Version_of_a_client_is_safe_to_log() => Script.Play(world =>
+    {
+        var server = new Cluster(world, 1).Start().Leader;
+        _ = new ScriptedClient(server);
+        world.Check(
+            server.Transport.Clients.CountVersions().Single().Key.Application == new string('_', 64), "Received text is safe to log");
+    });
+
+    [Fact]
+    public void Process_at_its_limit_takes_no_client() => Script.Play(world =>
+    {
+        var server = new Cluster(world, 1).Start().Leader;
+        _ = new ScriptedClient(server);
         server.Process.Shortage = "no thread is left";
         world.Check(new ScriptedClient(server).Line.IsRejected(Cause.TooManyClients), "A process at its limit takes no client");
+    });
+
+    [Fact]
+    public void Connections_end_with_their_node() => Script.Play(world =>
+    {
+        var server = new Cluster(world, 1).Start().Leader;
+        var client = new ScriptedClient(server);
         server.Node.StopImmediately();
-        world.Await(() => last.Line.HasEnded, world.Plan.RoundTrip, "Connections end with their node");
+        world.Await(() => client.Line.HasEnded, world.Plan.RoundTrip, "Connections end with their node");
     });
 
     [Fact]
@@ -69,16 +95,6 @@ public sealed class ServedRequestTests
             RejectionCause.SessionExpired, new Request { ClaimStream = new() { Name = "a", Session = foreign.Command.Session } });
         world.Check(cluster.Order.Count == 0 && cluster.Leader.Watch.StartedAttempts == 0, "A rejected command is not proposed");
         world.Check(client.Call(Spoil(command => command.Session.Id = 999)).SessionExpired is not null, "An unknown session has expired");
-        client.Call(Spoil(command => (command.FirstUnanswered, command.Key) = (2, new() { Text = "a", KnownTime = 3, CallAge = 4 })));
-        var logged = cluster.Leader.LastCommand;
-        world.Check(logged is { FirstUnanswered: 2, Key: { KnownTime.Ticks: 3, CallAge.Ticks: 4 } }, "A command keeps its numbers");
-        world.Check(client.Session.LifetimeMs == 3_600_000, "A session has its lifetime");
-        world.Sockets.PartialProbability = 0;
-        var malformed = world.Pick(FrameParser.Encode(Proto.Kind.ClientRequest, 255), [.. BitConverter.GetBytes(65_536L), 60, 0, 0, 0]);
-        client.Line.Send([.. client.Encode(client.CreateCommand()), .. malformed]);
-        world.Await(() => client.Line.HasEnded, world.Plan.RoundTrip, "A malformed frame ends the connection");
-        world.Check(cluster.Order.Count == 2, "Commands before a malformed frame do not wait");
-        world.Check(cluster.Leader.CountEvents<TransportEvent.Rejected>() == 1, "A rejection is counted once");
 
         Request Spoil(Action<Client.Wire.Command> change)
         {
@@ -86,6 +102,34 @@ public sealed class ServedRequestTests
             change(request.Command);
             return request;
         }
+    });
+
+    [Fact]
+    public void Command_and_session_keep_their_numbers() => Script.Play(world =>
+    {
+        var cluster = new Cluster(world, 1).Start();
+        var client = new ScriptedClient(cluster.Leader);
+        var request = client.CreateCommand();
+        (request.Command.Sequence, request.Command.FirstUnanswered) = (3, 2);
+        request.Command.Key = new() { Text = "a", KnownTime = 3, CallAge = 4 };
+        client.Call(request);
+        var logged = cluster.Leader.LastCommand;
+        world.Check(logged is { FirstUnanswered: 2, Key: { KnownTime.Ticks: 3, CallAge.Ticks: 4 } }, "A command keeps its numbers");
+        world.Check(client.Session.LifetimeMs == 3_600_000, "A session has its lifetime");
+    });
+
+    [Fact]
+    public void Malformed_frame_ends_the_connection_after_the_commands_before_it() => Script.Play(world =>
+    {
+        world.HasBadInput = true;
+        var cluster = new Cluster(world, 1) { Limits = Cluster.UseSmallFrames(world) }.Start();
+        var client = new ScriptedClient(cluster.Leader);
+        world.Sockets.PartialProbability = 0;
+        var malformed = world.Pick(FrameParser.Encode(Proto.Kind.ClientRequest, 255), [.. BitConverter.GetBytes(65_536L), 60, 0, 0, 0]);
+        client.Line.Send([.. client.Encode(client.CreateCommand()), .. malformed]);
+        world.Await(() => client.Line.HasEnded, world.Plan.RoundTrip, "A malformed frame ends the connection");
+        world.Check(cluster.Order.Count == 1, "Commands before a malformed frame do not wait");
+        world.Check(cluster.Leader.CountEvents<TransportEvent.Rejected>() == 1, "A rejection is counted once");
     });
 
     [Fact]
@@ -107,15 +151,17 @@ public sealed class ServedRequestTests
         world.Check(calls[2].GetError().IsRejection(RejectionCause.QueryFailed), "A long answer fails its query");
         world.Check(calls[3].GetError().IsRejection(RejectionCause.TooLarge), "A long request is not sent");
         world.Check(calls[5].IsCompletedSuccessfully && feed.IsCurrent && client.Changes.Count == 1, "Failures disturb nothing else");
+    });
+
+    [Fact]
+    public void Named_stream_continues_until_it_is_forgotten() => Script.Play(world =>
+    {
+        new Cluster(world, 1).Start();
+        var remote = new CounterClient(world, 20, [1]).Remote;
         world.Check(RunStream() == 0 && RunStream() == 3, "A named stream continues");
         _ = remote.ForgetStreamAsync("import");
         world.Run(100);
         world.Check(RunStream() == 0, "A named stream can be forgotten");
-        cluster.Leader.Process.Tls!.Renew(_ => true);
-        world.Run(100);
-        world.Check(client.Changes.Count == 1, "A renewal keeps the clients");
-        cluster.Leader.Process.Tls.Renew(_ => false);
-        world.Await(() => client.Node == 0, world.Plan.RoundTrip, "An untrusted client is disconnected");
 
         long RunStream()
         {
@@ -128,6 +174,20 @@ public sealed class ServedRequestTests
             world.Await(() => results is { IsCompleted: true, Items.Count: 3 }, 300, "A stream completes");
             return start;
         }
+    });
+
+    [Fact]
+    public void Renewal_keeps_only_the_trusted_clients() => Script.Play(world =>
+    {
+        world.UsesTls = true;
+        var cluster = new Cluster(world, 1).Start();
+        var client = new CounterClient(world, 20, [1]);
+        world.Await(client.Propose(), 300, "A command completes");
+        cluster.Leader.Process.Tls!.Renew(_ => true);
+        world.Run(100);
+        world.Check(client.Changes.Count == 1, "A renewal keeps the clients");
+        cluster.Leader.Process.Tls.Renew(_ => false);
+        world.Await(() => client.Node == 0, world.Plan.RoundTrip, "An untrusted client is disconnected");
     });
 
     [Fact]
@@ -192,8 +252,7 @@ public sealed class ServedRequestTests
     [Fact]
     public void Ordered_session_keeps_its_order_and_its_stream() => Script.Play(world =>
     {
-        world.Options = world.Options with { FrameTimeout = TimeSpan.FromSeconds(30) };
-        var cluster = new Cluster(world, 1) { Limits = new() { MaxPendingReads = 2, MaxPendingProposals = 2 } }.Start();
+        var cluster = new Cluster(world, 1).Start();
         var client = new ScriptedClient(cluster.Leader);
         var (first, second) = (client.CreateCommand(), client.CreateCommand());
         var ordered = first.Command.Session = second.Command.Session = OpenOrdered();
@@ -201,15 +260,31 @@ public sealed class ServedRequestTests
         world.Check(client.Call(second).HasUnknown && client.Call(first).Value is not null, "An ordered session keeps its order");
         var claim = new Request { ClaimStream = new() { Name = "a", Session = OpenOrdered(), Previous = client.Session.Id } };
         world.Check(client.Call(claim).Rejected is not null, "A claim for a session that has lost the stream is rejected");
+
+        Session OpenOrdered() => client.Call(new() { OpenSession = new() { IsOrdered = true } }).Session;
+    });
+
+    [Fact]
+    public void Busy_node_asks_for_a_repetition() => Script.Play(world =>
+    {
+        var cluster = new Cluster(world, 1) { Limits = new() { MaxPendingReads = 2, MaxPendingProposals = 2 } }.Start();
+        var client = new ScriptedClient(cluster.Leader);
         var burst = client.Send([.. Enumerable.Range(0, 30).Select(_ => client.CreateCommand())]);
         world.Run(50);
         world.Check(client.Line.Frames.Skip(1).Any(frame => frame.Reply.HasRetry) && burst.Count == 1, "A busy node asks for a repetition");
+    });
+
+    [Fact]
+    public void Attempt_ends_at_its_deadline() => Script.Play(world =>
+    {
+        world.Options = world.Options with { FrameTimeout = TimeSpan.FromSeconds(30) };
+        var cluster = new Cluster(world, 1).Start();
+        var client = new ScriptedClient(cluster.Leader);
+        client.Call(client.CreateCommand());
         cluster.Leader.Applying.Pause(TimeSpan.FromSeconds(12));
         var stuck = client.Send(client.CreateCommand());
         world.Run(20);
         var read = client.Send(new Request { Read = new() });
         world.Await(() => stuck is [{ HasUnknown: true }] && read is [{ Value: null }], 9_900, 11_500, "An attempt ends at its deadline");
-
-        Session OpenOrdered() => client.Call(new() { OpenSession = new() { IsOrdered = true } }).Session;
     });
 }
