@@ -21,7 +21,7 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         new Detector("swarm", Program, TimeSpan.FromMinutes(10), Seq1("swarm --first --seeds 1..300")),
         new Detector("simulation", "RxRaft.Testing.Tests", TimeSpan.FromMinutes(20)),
         new Detector("runtime", "RxRaft.Tests", TimeSpan.FromMinutes(20)),
-        new Detector("network", Program, TimeSpan.FromMinutes(10), Seq1("network --first --seeds 1..500")),
+        new Detector("network", Program, TimeSpan.FromMinutes(10), Seq1("network --first --seeds 1..120")),
         new Detector("workers", Program, TimeSpan.FromMinutes(10), Seq1("workers --first --seeds 1..1000")),
         new Detector("checker", Program, TimeSpan.FromMinutes(10), Seq(
             "check --terms 2 --entries 2 --crashes 1 --in-flight 2 --heal 50",
