@@ -53,22 +53,18 @@ internal sealed class CooperativeExecutor : IDisposable
     /// <exception cref="PropertyViolationException">There is a failure that was not thrown before.</exception>
     public void Run(VirtualProcess process, Action action)
     {
+        using (BeginTurn(process)) action();
+    }
+
+    /// <summary>Like <see cref="Run"/>, for the code up to the disposal of the result. That needs no closure.</summary>
+    public TurnScope BeginTurn(VirtualProcess process)
+    {
         Settle();
-        var (outerTurn, outerOrigin, outerContext) = (turn, CodeOrigin.Current, SynchronizationContext.Current);
+        var scope = new TurnScope(this, turn, CodeOrigin.Current, SynchronizationContext.Current);
         turn = new Turn.OfAction(process, Thread.CurrentThread);
         CodeOrigin.Current = new CodeOrigin.OfProcess(process);
         SynchronizationContext.SetSynchronizationContext(process.Context);
-        try
-        {
-            action();
-        }
-        finally
-        {
-            SynchronizationContext.SetSynchronizationContext(outerContext);
-            CodeOrigin.Current = outerOrigin;
-            turn = outerTurn;
-            Settle();
-        }
+        return scope;
     }
 
     /// <summary>Runs code as part of the test, so that the threads that it starts belong to no process.</summary>
@@ -92,7 +88,7 @@ internal sealed class CooperativeExecutor : IDisposable
         if (CallingProcess is not null) return;
 
         PoolWorkItem.CurrentOfTest?.Ignore();       // else the test would wait for itself
-        turn = new Turn.OfTest(Thread.CurrentThread);
+        if (turn is not Turn.OfTest(var thread) || thread != Thread.CurrentThread) turn = new Turn.OfTest(Thread.CurrentThread);
         CodeOrigin.Current = test;
         for (var count = 1; items.TryDequeue(out var item); count++)
         {
@@ -228,5 +224,18 @@ internal sealed class CooperativeExecutor : IDisposable
     {
         hasEnded = true;
         while (items.TryDequeue(out var item)) item.Ignore();
+    }
+
+    /// <summary>The turn of an action, with what it has replaced.</summary>
+    public readonly struct TurnScope(
+        CooperativeExecutor executor, Turn outerTurn, CodeOrigin? outerOrigin, SynchronizationContext? outerContext) : IDisposable
+    {
+        public void Dispose()
+        {
+            SynchronizationContext.SetSynchronizationContext(outerContext);
+            CodeOrigin.Current = outerOrigin;
+            executor.turn = outerTurn;
+            executor.Settle();
+        }
     }
 }

@@ -62,7 +62,7 @@ internal sealed class VirtualProcess : IDisposable
         }
         catch (Exception failure)
         {
-            Executor.Fail(ServiceHealth, $"{Name} has an unhandled exception: {failure.Message}", failure);
+            Fail(failure);
         }
     });
 
@@ -73,32 +73,36 @@ internal sealed class VirtualProcess : IDisposable
         ended.OnCompleted();
     }
 
+    private void Fail(Exception failure) => Executor.Fail(ServiceHealth, $"{Name} has an unhandled exception: {failure.Message}", failure);
+
     /// <param name="isForServices">Whether users' code calls it, which may do so from any thread.</param>
     private sealed class ProcessScheduler(VirtualProcess process, IScheduler inner, TimeSpan dateOffset, bool isForServices)
-        : IScheduler, IStopwatchProvider, IServiceProvider
+        : SchedulerLayer(inner)
     {
-        public DateTimeOffset Now => inner.Now + dateOffset;
+        public override DateTimeOffset Now => Inner.Now + dateOffset;
 
         private bool AcceptsWork => !process.HasEnded && (!isForServices || process.Executor.Admit(process));
 
-        public IDisposable Schedule<TState>(TState state, Func<IScheduler, TState, IDisposable> action) =>
-            AcceptsWork ? inner.Schedule(state, (_, current) => Run(current, action)) : Disposable.Empty;
+        protected override IDisposable Enqueue(IWork work, TimeSpan? delay) =>
+            AcceptsWork ? PassOn(new ProcessWork(process, work), delay) : Disposable.Empty;
 
-        public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action) =>
-            AcceptsWork ? inner.Schedule(state, dueTime, (_, current) => Run(current, action)) : Disposable.Empty;
-
-        public IDisposable Schedule<TState>(TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
-            Schedule(state, dueTime - Now, action);
-
-        public IStopwatch StartStopwatch() => inner.StartStopwatch();
-
-        public object? GetService(Type serviceType) => serviceType == typeof(IStopwatchProvider) ? this : null;
-
-        private IDisposable Run<TState>(TState state, Func<IScheduler, TState, IDisposable> action)
+        private sealed class ProcessWork(VirtualProcess process, IWork work) : IWork
         {
-            var result = Disposable.Empty;
-            if (!process.HasEnded) process.Run(() => result = action(this, state));
-            return result;
+            public IDisposable Run()
+            {
+                if (process.HasEnded) return Disposable.Empty;
+
+                using var turn = process.Executor.BeginTurn(process);
+                try
+                {
+                    return work.Run();
+                }
+                catch (Exception failure)
+                {
+                    process.Fail(failure);
+                    return Disposable.Empty;
+                }
+            }
         }
     }
 

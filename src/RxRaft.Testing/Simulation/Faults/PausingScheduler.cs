@@ -7,14 +7,12 @@ namespace RxRaft.Testing;
 /// <summary>A scheduler that can be paused, like the process of a node during a garbage collection.</summary>
 /// <param name="inner">The scheduler of the cluster.</param>
 /// <remarks>Time continues during a pause. Actions that become due are deferred, and run after it in their order.</remarks>
-internal sealed class PausingScheduler(IScheduler inner) : IScheduler, IStopwatchProvider, IServiceProvider
+internal sealed class PausingScheduler(IScheduler inner) : SchedulerLayer(inner)
 {
     private readonly Queue<Action> deferredActions = new();
     private IDisposable resumeTimer = Disposable.Empty;
     private TimeSpan suspendedTime;                         // of all suspends so far, with the whole current one
     private (TimeSpan Total, DateTimeOffset Until) clockStop;
-
-    public DateTimeOffset Now => inner.Now;
 
     public bool IsPaused { get; private set; }
 
@@ -23,7 +21,7 @@ internal sealed class PausingScheduler(IScheduler inner) : IScheduler, IStopwatc
     {
         IsPaused = true;
         resumeTimer.Dispose();
-        resumeTimer = inner.Schedule(duration, Resume);
+        resumeTimer = Inner.Schedule(duration, Resume);
     }
 
     /// <summary>Starts a pause that also delays all running timers by its duration, as the suspend of a machine does.</summary>
@@ -45,38 +43,26 @@ internal sealed class PausingScheduler(IScheduler inner) : IScheduler, IStopwatc
         clockStop = (StoppedTime, Now);
     }
 
-    public IDisposable Schedule<TState>(TState state, Func<IScheduler, TState, IDisposable> action) =>
-        inner.Schedule(state, (_, scheduledState) => RunOrDefer(scheduledState, action));
+    public override IStopwatch StartStopwatch() => new StoppableStopwatch(this, Inner.StartStopwatch());
 
-    public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
-    {
-        var suspendedBefore = suspendedTime;
-        return inner.Schedule(state, dueTime, (_, scheduledState) => suspendedTime == suspendedBefore
-            ? RunOrDefer(scheduledState, action)
-            : Schedule(scheduledState, suspendedTime - suspendedBefore, action));
-    }
+    protected override IDisposable Enqueue(IWork work, TimeSpan? delay) => PassOn(new PausableWork(this, work, delay.HasValue), delay);
 
-    public IDisposable Schedule<TState>(
-        TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
-        inner.Schedule(state, dueTime, (_, scheduledState) => RunOrDefer(scheduledState, action));
-
-    public IStopwatch StartStopwatch() => new StoppableStopwatch(this, inner.StartStopwatch());
-
-    public object? GetService(Type serviceType) => serviceType == typeof(IStopwatchProvider) ? this : null;
+    protected override IDisposable EnqueueAt(IWork work, DateTimeOffset dueTime) =>
+        Inner.Schedule(work, dueTime, (_, due) => RunOrDefer(due));
 
     /// <summary>The time for which stopwatches have stood still until now.</summary>
     private TimeSpan StoppedTime => clockStop.Total > TimeSpan.Zero && clockStop.Until > Now
         ? clockStop.Total - (clockStop.Until - Now)
         : clockStop.Total;
 
-    private IDisposable RunOrDefer<TState>(TState state, Func<IScheduler, TState, IDisposable> action)
-    {
-        if (!IsPaused) return action(this, state);
+    private IDisposable RunOrDefer(IWork work) => IsPaused ? Defer(work) : work.Run();
 
+    private SingleAssignmentDisposable Defer(IWork work)
+    {
         var deferred = new SingleAssignmentDisposable();
         deferredActions.Enqueue(() =>
         {
-            if (!deferred.IsDisposed) deferred.Disposable = action(this, state);
+            if (!deferred.IsDisposed) deferred.Disposable = work.Run();
         });
         return deferred;
     }
@@ -85,6 +71,15 @@ internal sealed class PausingScheduler(IScheduler inner) : IScheduler, IStopwatc
     {
         IsPaused = false;
         while (!IsPaused && deferredActions.TryDequeue(out var action)) action();       // an action may start a new pause
+    }
+
+    private sealed class PausableWork(PausingScheduler scheduler, IWork work, bool isTimer) : IWork
+    {
+        private readonly TimeSpan suspendedBefore = scheduler.suspendedTime;
+
+        public IDisposable Run() => isTimer && scheduler.suspendedTime != suspendedBefore
+            ? scheduler.Enqueue(work, scheduler.suspendedTime - suspendedBefore)
+            : scheduler.RunOrDefer(work);
     }
 
     private sealed class StoppableStopwatch(PausingScheduler scheduler, IStopwatch inner) : IStopwatch
