@@ -101,6 +101,7 @@ public abstract record ClusterConfiguration
     /// <summary><see cref="Members"/> for the algorithm, without a copy.</summary>
     internal Set<Ascending<NodeId>, NodeId> MemberSet => this switch
     {
+        Simple { Learners.IsEmpty: true } simple => simple.Voters,
         Simple simple => simple.Voters.Union(simple.Learners),
         Joint joint => joint.OldVoters.Union(joint.NewVoters).Union(joint.Learners),
         _ => throw Unreachable.Case(this),

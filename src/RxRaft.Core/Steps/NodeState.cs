@@ -199,7 +199,8 @@ public sealed record NodeState(
     internal bool HasLostQuorum(Role.Leader leader) => Now >= GetQuorumDeadline(leader) && !IsQuorumAlone;
 
     /// <summary>Whether this node alone is a quorum.</summary>
-    internal bool IsQuorumAlone => Configuration.CountVotes(NodeMap.Of((Self, true))) is VoteResult.Won;
+    internal bool IsQuorumAlone => Configuration is not ClusterConfiguration.Simple { Voters.Count: > 1 }
+        && Configuration.CountVotes(NodeMap.Of((Self, true))) is VoteResult.Won;
 
     /// <summary>
     /// Whether the node withholds its vote because there is a leader: it is the leader, or has received a message from one

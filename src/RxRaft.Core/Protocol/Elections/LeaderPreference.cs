@@ -23,7 +23,8 @@ internal static class LeaderPreference
             return OnTransferFailed(state, leader, failed);
 
         var mayTransfer = !state.Preference.IsChosen && !state.IsShuttingDown && Membership.IsIdle(state, leader);
-        if (!mayTransfer || SelectTarget(state, leader).Case is not NodeId target) return RaiseAlarmIfDue(state);
+        if (!mayTransfer || !HasPreferredFollower(state, leader)) return RaiseAlarmIfDue(state);
+        if (SelectTarget(state, leader).Case is not NodeId target) return RaiseAlarmIfDue(state);
 
         return (state with { Preference = state.Preference with { Target = target } })
             .WithReason(new Reason.PreferredLeaderFound(state.Self, state.Settings.LeaderPriority, target, GetPriority(state, target)))
@@ -57,6 +58,14 @@ internal static class LeaderPreference
     /// <summary>Returns the priority that a node, which may be this one, has last announced.</summary>
     public static int GetPriority(NodeState state, NodeId node) =>
         state.FindInfo(node).Match(info => info.LeaderPriority, () => ProtocolSettings.Default.LeaderPriority);
+
+    /// <remarks>Usually all priorities are equal. Then this saves the search for a target with each heartbeat.</remarks>
+    private static bool HasPreferredFollower(NodeState state, Leader leader)
+    {
+        foreach (var (node, _) in leader.Followers)
+            if (GetPriority(state, node) > state.Settings.LeaderPriority) return true;
+        return false;
+    }
 
     private static Option<NodeId> SelectTarget(NodeState state, Leader leader)
     {

@@ -17,8 +17,10 @@ internal static class Availability
 
         var assessed = leader with { Health = leader.Followers.Select((node, _) => Observe(state, leader, node)) };
         var unavailable = Seq<UnavailableVoter>();
-        foreach (var voter in state.Configuration.Voters)
+        foreach (var voter in state.Configuration.MemberSet)
         {
+            if (!state.Configuration.IsVoter(voter)) continue;
+
             var problem = voter == state.Self ? FindOwnProblem(state) : FindProblem(state, assessed, voter, assessed.Health[voter]);
             if (problem is { } cause) unavailable = unavailable.Add(new(voter, cause));
         }

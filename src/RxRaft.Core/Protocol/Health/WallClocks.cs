@@ -108,30 +108,37 @@ internal static class WallClocks
 
     private static NodeState SelectClusterClock(NodeState state)
     {
-        var peers = state.Clock.Peers.Filter((node, peer) => state.Configuration.IsVoter(node) && state.Now - peer.ReadAt <= MaxReadingAge);
-        var own = GetOwnClock(state);
-        var clocks = peers.AddOrUpdate(state.Self, own);
+        var peers = state.Clock.Peers;
+        foreach (var (node, peer) in state.Clock.Peers)
+            if (!state.Configuration.IsVoter(node) || state.Now - peer.ReadAt > MaxReadingAge) peers = peers.Remove(node);
 
-        // The node's own clock comes first, because it is read without the delay of a message.
-        var candidates = own.Cons(toSeq(peers).Map(peer => peer.Item2)).Strict();
-        var agreed = state.IsQuorumAlone ? None : FindMajority() | ContinueAgreement();
+        // If a right clock is down, the monotonic clock keeps the last agreement running: a single wall clock could drag it away slowly.
+        var agreed = state.IsQuorumAlone ? None : FindMajority(state, peers) || GetAgreedClock(state);
 
         // Without any agreement, the earliest clock at least lets no deadline pass too soon.
-        var start = agreed.IfNone(() => candidates
-            .Filter(clock => !clock.IsOutvoted)
-            .Fold(own.Earliest, (earliest, clock) => Quorum.Min(earliest, clock.Latest)));
+        var start = agreed.Case is PeerClock clock ? clock.Earliest : peers
+            .Filter(peer => !peer.IsOutvoted)
+            .Fold(GetOwnClock(state).Earliest, (earliest, peer) => Quorum.Min(earliest, peer.Latest));
         return state with { Clock = state.Clock with { Peers = peers, ClusterClockStart = start, IsAgreed = agreed.IsSome } };
+    }
 
-        Option<TimeSpan> FindMajority() => candidates.Find(HasMajority).Map(clock => clock.Earliest);
+    /// <remarks>The node's own clock comes first, because it is read without the delay of a message.</remarks>
+    private static Option<PeerClock> FindMajority(NodeState state, Map<Ascending<NodeId>, NodeId, PeerClock> peers)
+    {
+        var own = GetOwnClock(state);
+        if (HasMajority(own)) return own;
+
+        foreach (var (_, peer) in peers)
+            if (HasMajority(peer)) return peer;
+        return None;
 
         bool HasMajority(PeerClock candidate)
         {
-            var votes = clocks.Select(clock => Agree(clock, candidate));
-            return votes.Filter(agrees => agrees).Count > 1 && state.Configuration.CountVotes(votes) == VoteResult.Won;
+            var votes = NodeMap.Empty<bool>();
+            foreach (var (node, clock) in peers.AddOrUpdate(state.Self, own))
+                if (Agree(clock, candidate)) votes = votes.Add(node, true);
+            return votes.Count > 1 && state.Configuration.CountVotes(votes) == VoteResult.Won;
         }
-
-        // A right clock is down. The monotonic clock keeps the last agreement running: a single wall clock could drag it away slowly.
-        Option<TimeSpan> ContinueAgreement() => GetAgreedClock(state).Map(last => last.Earliest);
     }
 
     private static Option<string> DescribeDisagreement(NodeState state)
@@ -146,10 +153,12 @@ internal static class WallClocks
                 + $"timers use instead: correct the clock of {state.Self}";
         }
 
+        if (state.Clock.Peers.ForAll((_, peer) => Agree(own, peer))) return None;
+
         // While a majority agrees with this node, a node with another clock has the alarm itself.
         var votes = state.Clock.Peers.Select(peer => Agree(own, peer)).AddOrUpdate(state.Self, true);
         var others = toSeq(state.Clock.Peers).Filter(peer => !Agree(own, peer.Item2)).Strict();
-        if (others.IsEmpty || state.Configuration.CountVotes(votes) == VoteResult.Won) return None;
+        if (state.Configuration.CountVotes(votes) == VoteResult.Won) return None;
 
         var directions = others.Map(other => $"{GetDirection(other.Item2)} that of {other.Item1}");
         var consequence = state.Clock.IsAgreed

@@ -36,14 +36,18 @@ internal static class MemberAddresses
                 announced = announced.Add(member, address);
         }
 
-        foreach (var node in metadata.Addresses.Keys)
+        foreach (var (node, _) in metadata.Addresses)
             if (!members.Contains(node))
                 metadata = metadata with
                 {
                     Addresses = metadata.Addresses.Remove(node),
                     AddressChanges = metadata.AddressChanges.Remove(node),
                 };
-        return requested.Filter(request => members.Contains(request.Node)).Fold(Record(metadata, announced), RecordRequested);
+
+        var recorded = Record(metadata, announced);
+        return requested.Case is (NodeId named, string given) && members.Contains(named)
+            ? RecordRequested(recorded, (named, given))
+            : recorded;
     }
 
     /// <summary>Records new announcements, except addresses that two members would have.</summary>
