@@ -63,6 +63,8 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
             (watch, silent) = watch.FindSilent(Table, clock.Elapsed);
         }
 
+        if (silent is [] && proposals is []) return;
+
         // After a failure, the watch returns the same leases again.
         if (proposals.All(proposal => proposal.Exception is not null || proposal.IsCompleted))
             proposals = [.. silent.Chunk(LeaseTable.LeasesPerCommand).Select(Propose)];

@@ -43,6 +43,8 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
     /// <summary>Returns the leases that need a deadline. Only after the leader leases of all earlier terms have ended.</summary>
     public (LeaseWatch Watch, SilentLease[] Silent) FindSilent(LeaseTable table, TimeSpan now)
     {
+        if (table.Entries.Count == 0 && Contacts.IsEmpty) return (this, []);
+
         var (contacts, silent) = (Contacts.ToBuilder(), new List<SilentLease>());
         foreach (var (id, entry) in table.Entries)
         {

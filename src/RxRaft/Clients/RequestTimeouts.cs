@@ -43,9 +43,9 @@ internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests request
     /// <summary>Runs the timer until the result is disposed.</summary>
     public IDisposable Start(IScheduler scheduler) => timeout / ticksPerTimeout is not { } interval
         ? Disposable.Empty
-        : scheduler.Schedule(interval, scheduleNext =>
+        : new RepeatingTimer(scheduler, interval, () =>
         {
             requests.AnswerOverdue(Interlocked.Increment(ref tick), CreateOutcome);
-            scheduleNext(interval);
+            return interval;
         });
 }

@@ -25,10 +25,10 @@ internal static class LeaderWorkMonitor
 
     /// <summary>Emits an input for each change of the alarm.</summary>
     public static IObservable<Input> Run(LeaderWorkRunner work, IScheduler scheduler) => Observable
-        .Create<LeaderWorkSample>(observer => scheduler.Schedule(SampleInterval, scheduleNext =>
+        .Create<LeaderWorkSample>(observer => new RepeatingTimer(scheduler, SampleInterval, () =>
         {
             observer.OnNext(work.TakeSample());
-            scheduleNext(SampleInterval);
+            return SampleInterval;
         }))
         .Buffer(WindowSamples, skip: 1)
         .Select(window => FindProblem(window[0], window[^1]))

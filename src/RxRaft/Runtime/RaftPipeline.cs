@@ -100,11 +100,11 @@ public static class RaftPipeline
                 timerDue <= step.State.Now ? step.State.NextDeadline : MonotonicTime.Min(timerDue, step.State.NextDeadline))
             .Prepend(firstDeadline)
             .DistinctUntilChanged()
-            .Select(due => Observable.Create<Input>(ticks => scheduler.Schedule(due - now(), repeatAfter =>
+            .Select(due => Observable.Create<Input>(ticks => new RepeatingTimer(scheduler, due - now(), () =>
             {
                 var remaining = due - now();
                 ticks.OnNext(new Input.Tick());
-                if (remaining > TimeSpan.Zero) repeatAfter(remaining);
+                return remaining > TimeSpan.Zero ? remaining : null;
             })))
             .Switch();
 }

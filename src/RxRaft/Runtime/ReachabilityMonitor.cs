@@ -22,24 +22,28 @@ internal sealed class ReachabilityMonitor(ITransport transport, Func<NodeState> 
 
     /// <summary>Emits an input for each change. Subscribe only once.</summary>
     public IObservable<Input> Run(IScheduler scheduler) => Observable.Create<Input>(observer =>
-        scheduler.Schedule(SampleInterval, scheduleNext =>
+        new RepeatingTimer(scheduler, SampleInterval, () =>
         {
             try
             {
                 TakeSample(observer);
-                scheduleNext(SampleInterval);
+                return SampleInterval;
             }
             catch (Exception failure)
             {
                 observer.OnError(failure);      // a transport that throws halts its node, and not the whole process
+                return null;
             }
         }));
 
     private void TakeSample(IObserver<Input> observer)
     {
         var state = getState();
-        var failed = toSeq(state.Configuration.MemberSet.Remove(state.Self))
-            .Filter(member => !transport.IsKnownNode(member) || !transport.IsReachable(member));
+        var failed = Seq<NodeId>();
+        foreach (var member in state.Configuration.MemberSet)
+            if (member != state.Self && !(transport.IsKnownNode(member) && transport.IsReachable(member))) failed = failed.Add(member);
+        if (failed.IsEmpty && failedSamples.IsEmpty) return;
+
         failedSamples = NodeMap.From(failed.Map(member => (member, Math.Min(AlarmSamples, failedSamples.Find(member).IfNone(0) + 1))));
 
         var unreachable = NodeSet.From(FindFailedFor(ReportSamples));

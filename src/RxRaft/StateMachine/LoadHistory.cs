@@ -35,7 +35,8 @@ internal sealed record LoadHistory
 
     private IEnumerable<StateMachineSample> Window => Samples.Take(WindowLength);
 
-    private int BusyCount => Window.Count(sample => sample.IsBusy);
+    /// <summary>The number of busy samples in the window.</summary>
+    private int BusyCount { get; init; }
 
     private int LateCount => Window.Where((sample, age) => sample.Position.CompletedCount < Samples[age + LateAfter].QueuedCount).Count();
 
@@ -62,6 +63,7 @@ internal sealed record LoadHistory
     private LoadHistory SlideWindow(StateMachineSample sample) => this with
     {
         Samples = [sample, .. Samples.AsSpan(..^1)],
+        BusyCount = BusyCount + (sample.IsBusy ? 1 : 0) - (Samples[WindowLength - 1].IsBusy ? 1 : 0),
         TimeWithoutProgress = sample.IsBusy && sample.Position == Latest.Position ? TimeWithoutProgress + 1 : 0,
     };
 

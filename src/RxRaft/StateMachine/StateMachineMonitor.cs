@@ -44,12 +44,15 @@ internal sealed class StateMachineMonitor(
 
     /// <remarks>Not a periodic timer, which would make up for the samples that a pause has missed.</remarks>
     private IObservable<StateMachineSample> TakeSamples(IScheduler scheduler) => Observable.Create<StateMachineSample>(observer =>
-        scheduler.Schedule(StateMachineSample.Initial, SampleInterval, (previous, scheduleNext) =>
+    {
+        var sample = StateMachineSample.Initial;
+        return new RepeatingTimer(scheduler, SampleInterval, () =>
         {
-            var sample = TakeSampleAfter(previous);
+            sample = TakeSampleAfter(sample);
             observer.OnNext(sample);
-            scheduleNext(sample, CountIntervalsAfter(sample) * SampleInterval);
-        }));
+            return CountIntervalsAfter(sample) * SampleInterval;
+        });
+    });
 
     private StateMachineSample TakeSampleAfter(StateMachineSample previous)
     {

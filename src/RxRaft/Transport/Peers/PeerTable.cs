@@ -95,6 +95,8 @@ internal sealed class PeerTable(TransportContext context, Func<NodeId, bool> has
     /// <summary>Stops temporary peers that have left, and checks the addresses of the members. Called periodically on the loop.</summary>
     public void Check()
     {
+        if (All is [] && Book.Members.IsEmpty) return;
+
         lock (gate)
         {
             var now = Loop.Time;
