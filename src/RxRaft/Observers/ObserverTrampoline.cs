@@ -37,7 +37,12 @@ internal sealed class ObserverTrampoline : ObserverScheduler
 
     private void ExitNode()
     {
-        lock (gate) depth--;
+        lock (gate)
+        {
+            depth--;
+            if (actions.Count == 0) return;
+        }
+
         RunWaitingActions();
     }
 
