@@ -33,7 +33,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
         {
             case SimulationEvent.Started(_, var node, var transition):
                 ForgetVotesIfStorageWasReplaced(transition.State);
-                transition.State.VotedFor.IfSome(candidate => CheckOneVotePerTerm(node, transition.State.CurrentTerm, candidate));
+                if (transition.State.VotedFor.Case is NodeId candidate) CheckOneVotePerTerm(node, transition.State.CurrentTerm, candidate);
                 CheckLogMatching(transition.State, after: LogIndex.Zero);
                 CheckStateMachineSafety(transition.State, after: LogIndex.Zero);
                 break;
@@ -63,7 +63,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
         }
     }
 
-    /// <summary>Records a violation that another check has found.</summary>
+    /// <summary>Records a violation. The checks of every event call this, because <see cref="Require"/> costs a closure.</summary>
     public void Report(string property, string detail) => Require(property, holds: false, () => detail);
 
     private void CheckNewLeader(NodeState leader)
@@ -85,9 +85,11 @@ internal sealed class ClusterProperties(IClusterView cluster)
 
     /// <summary>The current term of a running node never decreases (§3.3).</summary>
     /// <remarks>A crash may undo a term that was not durable. No other node has received that term.</remarks>
-    private void CheckTermNeverDecreases(NodeState before, NodeState after) =>
-        Require("Terms never decrease", after.CurrentTerm >= before.CurrentTerm,
-            () => $"{after.Self} went from {before.CurrentTerm} back to {after.CurrentTerm}");
+    private void CheckTermNeverDecreases(NodeState before, NodeState after)
+    {
+        if (after.CurrentTerm < before.CurrentTerm)
+            Report("Terms never decrease", $"{after.Self} went from {before.CurrentTerm} back to {after.CurrentTerm}");
+    }
 
     /// <summary>A vote does not change within its term, and goes to a candidate of that term (§3.3, §3.4).</summary>
     private void CheckVoteIsStable(NodeState before, NodeState voter)
@@ -95,15 +97,17 @@ internal sealed class ClusterProperties(IClusterView cluster)
         var sameTerm = voter.CurrentTerm == before.CurrentTerm;
         if (sameTerm && voter.VotedFor.IsSameAs(before.VotedFor)) return;
 
-        Require("One vote per term", !sameTerm || before.VotedFor.IsNone,
-            () => $"{voter.Self} changed its vote in {voter.CurrentTerm} from {before.VotedFor} to {voter.VotedFor}");
+        if (sameTerm && before.VotedFor.IsSome)
+            Report("One vote per term", $"{voter.Self} changed its vote in {voter.CurrentTerm} from {before.VotedFor} to {voter.VotedFor}");
         if (voter.VotedFor.Case is not NodeId candidate) return;
 
         var isCandidate = candidate == voter.Self
             ? voter.Role is Role.Candidate or Role.Leader
             : candidates.Contains((candidate, voter.CurrentTerm));
-        Require("Votes go to candidates of the term", isCandidate,
-            () => $"{voter.Self} has a vote for {candidate} in {voter.CurrentTerm}, but {candidate} is no candidate there");
+        if (isCandidate) return;
+
+        Report("Votes go to candidates of the term",
+            $"{voter.Self} has a vote for {candidate} in {voter.CurrentTerm}, but {candidate} is no candidate there");
     }
 
     /// <summary>A node votes for at most one candidate in a given term, also across its crashes (§3.4, §3.8).</summary>
@@ -191,13 +195,13 @@ internal sealed class ClusterProperties(IClusterView cluster)
     /// <summary>No node gains or extends a lease after another node has taken over in a newer term (§6.4.1).</summary>
     private void CheckLeaseExtension(NodeState holder)
     {
-        if (!holder.LeaseEnd.Exists(end => cluster.GetRemainingTime(holder.Self, end) > TimeSpan.Zero)) return;
+        if (holder.LeaseEnd.Case is not MonotonicTime end || cluster.GetRemainingTime(holder.Self, end) <= TimeSpan.Zero) return;
 
-        Require("Lease Safety", lastTakeover <= holder.CurrentTerm,
-            () => $"{holder.Self} holds a lease in {holder.CurrentTerm}, though a newer term has a leader");
-        Require("Lease Safety", HasTakenOver(holder), () => $"{holder.Self} holds a lease while it waits for an old one");
-        Require("Lease Read Safety", !holder.Settings.LeaseReads || lastCommitTerm <= holder.CurrentTerm,
-            () => $"{holder.Self} serves lease reads in {holder.CurrentTerm}, though {lastCommitTerm} has committed entries");
+        var (node, term) = (holder.Self, holder.CurrentTerm);
+        if (lastTakeover > term) Report("Lease Safety", $"{node} holds a lease in {term}, though a newer term has a leader");
+        if (!HasTakenOver(holder)) Report("Lease Safety", $"{node} holds a lease while it waits for an old one");
+        if (holder.Settings.LeaseReads && lastCommitTerm > term)
+            Report("Lease Read Safety", $"{node} serves lease reads in {term}, though {lastCommitTerm} has committed entries");
     }
 
     /// <summary>While a leader holds its lease, no other node takes over in a newer term (§6.4.1).</summary>
@@ -225,9 +229,11 @@ internal sealed class ClusterProperties(IClusterView cluster)
             () => $"{committer.Self} committed entries in {term} while {readers[0].Self} served lease reads");
     }
 
-    private void CheckDurableBeforeSent(NodeState from, NodeId to, RaftMessage message, PersistentState durable) =>
-        Require("Durable before sent", DurabilityCheck.CanSend(from, to, message, durable),
-            () => $"{from.Self} sent {to} a {Transcript.Describe(message)} that a crash would undo");
+    private void CheckDurableBeforeSent(NodeState from, NodeId to, RaftMessage message, PersistentState durable)
+    {
+        if (!DurabilityCheck.CanSend(from, to, message, durable))
+            Report("Durable before sent", $"{from.Self} sent {to} a {Transcript.Describe(message)} that a crash would undo");
+    }
 
     private void Require(string property, bool holds, Func<string> getDetail)
     {

@@ -14,9 +14,9 @@ internal static class DurabilityCheck
     public static bool CanSend(NodeState node, NodeId to, RaftMessage message, PersistentState durable) => message switch
     {
         RaftMessage.RequestVoteReply { VoteGranted: true } => durable.CurrentTerm > message.Term
-            || (durable.CurrentTerm == message.Term && durable.VotedFor.Exists(vote => vote == to)),
+            || (durable.CurrentTerm == message.Term && durable.VotedFor.Is(to)),
         RaftMessage.RequestVote => durable.CurrentTerm > message.Term
-            || (durable.CurrentTerm == message.Term && durable.VotedFor.Exists(vote => vote == node.Self)),
+            || (durable.CurrentTerm == message.Term && durable.VotedFor.Is(node.Self)),
         RaftMessage.AppendEntriesReply { Result: AppendResult.Success(var match) } =>
             HasDurableMatch(node, message.Term, match, durable),
         RaftMessage.AppendEntriesReply { Result: AppendResult.Overloaded(var match) } =>

@@ -23,7 +23,7 @@ internal static class MessageSize
         RaftMessage.PreVoteReply => NumberBytes + FlagBytes,
         RaftMessage.RequestVote => PositionBytes + FlagBytes + NumberBytes,
         RaftMessage.RequestVoteReply => FlagBytes,
-        RaftMessage.AppendEntries append => NumberBytes + PositionBytes + NumberBytes + 4 + toSeq(append.Entries).Sum(GetBytes),
+        RaftMessage.AppendEntries append => NumberBytes + PositionBytes + NumberBytes + 4 + GetBytes(append.Entries),
         RaftMessage.AppendEntriesReply reply => NumberBytes + FlagBytes + GetBytes(reply.Result),
         RaftMessage.InstallSnapshot chunk =>
             NumberBytes + PositionBytes + GetBytes(chunk.Snapshot.Configuration) + 2 * NumberBytes + 4 + chunk.Data.Length,
@@ -44,6 +44,8 @@ internal static class MessageSize
         AppendResult.NeverJoined or AppendResult.StaleTerm or AppendResult.Received => 0,
         _ => throw Unreachable.Case(result),
     };
+
+    private static int GetBytes(LogEntries entries) => entries.IsEmpty ? 0 : toSeq(entries).Sum(GetBytes);
 
     private static int GetBytes(LogEntry entry) => PositionBytes + FlagBytes + GetBytes(entry.Payload);
 

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
@@ -12,7 +13,7 @@ public sealed class SimulatedNetwork
     private readonly IScheduler scheduler;
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random, clockRandom;
-    private readonly Map<Ascending<NodeId>, NodeId, Subject<Input.Receive>> inboxes;
+    private readonly Dictionary<NodeId, Subject<Input.Receive>> inboxes;
     private readonly Map<Ascending<NodeId>, NodeId, Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
     private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
@@ -27,7 +28,7 @@ public sealed class SimulatedNetwork
         (this.scheduler, this.stopwatch, this.random, this.publishEvent) = (scheduler, stopwatch, random, publishEvent);
         this.clockRandom = clockRandom;
         Faults = faults;
-        inboxes = NodeMap.From(nodes.Map(node => (node, new Subject<Input.Receive>())).Strict());
+        inboxes = nodes.ToDictionary(node => node, _ => new Subject<Input.Receive>());
         refusals = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
         busyLinks = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
     }
@@ -51,7 +52,7 @@ public sealed class SimulatedNetwork
 
     /// <summary>Returns whether messages pass from one node to another at the moment.</summary>
     public bool IsLinkUp(NodeId from, NodeId to) =>
-        !cutLinks.Contains((from, to)) && !IsIsolated(from) && !IsIsolated(to);
+        (cutLinks.IsEmpty && isolatedNodes.IsEmpty) || (!cutLinks.Contains((from, to)) && !IsIsolated(from) && !IsIsolated(to));
 
     /// <summary>Returns whether a node is isolated by <see cref="IsolateNode"/>.</summary>
     public bool IsIsolated(NodeId node) => isolatedNodes.Contains(node);
@@ -191,7 +192,7 @@ public sealed class SimulatedNetwork
     {
         public NodeId NodeId => self;
 
-        public IObservable<Seq<Input.Receive>> Received => UntilEnd(network.inboxes[self]).Select(Seq1);
+        public IObservable<Seq<Input.Receive>> Received => UntilEnd(network.inboxes[self]).Select(message => new[] { message }.AsSeq());
 
         public IObservable<NodeId> RefusedConnections => UntilEnd(network.refusals[self]);
 

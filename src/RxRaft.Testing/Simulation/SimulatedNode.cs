@@ -149,8 +149,8 @@ internal sealed class SimulatedNode
             Simulation = hooks,
         }));
         Node = node;
-        node.UnguardedTransitions.Select((transition, index) => (Step: transition, IsFirst: index == 0))
-            .Subscribe(transition => OnTransition(transition.Step, transition.IsFirst), OnHalted, () => OnStopped(run));
+        var stepCount = 0L;
+        node.UnguardedTransitions.Subscribe(step => OnTransition(step, isFirst: stepCount++ == 0), OnHalted, () => OnStopped(run));
         if (run.HasEnded && Node is not null) Crash();
         return node;
 
