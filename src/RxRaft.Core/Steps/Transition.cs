@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RxRaft.Protocol;
 
 /// <summary>The result of one step of a node: its new state, the effects it requests, and the reasons.</summary>
@@ -116,6 +118,8 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         : effect is Effect.ServeReads or Effect.TakeSnapshot ? EffectStage.AfterApply
         : EffectStage.AfterPersist;
 
+    /// <remarks>A step calls this dozens of times. With a copy at each call, the rules take much longer to compile.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private Transition Combine(Transition next) =>
         new(next.State, Effects.ConcatStrict(next.Effects), Reasons.ConcatStrict(next.Reasons));
 }
