@@ -108,24 +108,24 @@ internal static class WallClocks
 
     private static NodeState SelectClusterClock(NodeState state)
     {
+        var own = GetOwnClock(state);
         var peers = state.Clock.Peers;
         foreach (var (node, peer) in state.Clock.Peers)
             if (!state.Configuration.IsVoter(node) || state.Now - peer.ReadAt > MaxReadingAge) peers = peers.Remove(node);
 
         // If a right clock is down, the monotonic clock keeps the last agreement running: a single wall clock could drag it away slowly.
-        var agreed = state.IsQuorumAlone ? None : FindMajority(state, peers) || GetAgreedClock(state);
+        var agreed = state.IsQuorumAlone ? None : FindMajority(state, own, peers) || GetAgreedClock(state);
 
         // Without any agreement, the earliest clock at least lets no deadline pass too soon.
         var start = agreed.Case is PeerClock clock ? clock.Earliest : peers
             .Filter(peer => !peer.IsOutvoted)
-            .Fold(GetOwnClock(state).Earliest, (earliest, peer) => Quorum.Min(earliest, peer.Latest));
+            .Fold(own.Earliest, (earliest, peer) => Quorum.Min(earliest, peer.Latest));
         return state with { Clock = state.Clock with { Peers = peers, ClusterClockStart = start, IsAgreed = agreed.IsSome } };
     }
 
     /// <remarks>The node's own clock comes first, because it is read without the delay of a message.</remarks>
-    private static Option<PeerClock> FindMajority(NodeState state, Map<Ascending<NodeId>, NodeId, PeerClock> peers)
+    private static Option<PeerClock> FindMajority(NodeState state, PeerClock own, Map<Ascending<NodeId>, NodeId, PeerClock> peers)
     {
-        var own = GetOwnClock(state);
         if (HasMajority(own)) return own;
 
         foreach (var (_, peer) in peers)
