@@ -95,7 +95,7 @@ internal sealed class PeerTable(TransportContext context, Func<NodeId, bool> has
     /// <summary>Stops temporary peers that have left, and checks the addresses of the members. Called periodically on the loop.</summary>
     public void Check()
     {
-        if (All is [] && Book.Members.IsEmpty) return;
+        if (All is [] && Book.Members.IsEmpty && reportedProblems.IsEmpty) return;
 
         lock (gate)
         {
