@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
@@ -7,6 +8,7 @@ namespace RxRaft;
 
 /// <summary>An input queue on an Rx scheduler: merges all inputs and processes them there. Each input is a batch of its own.</summary>
 /// <param name="scheduler">A virtual-time scheduler, or one with a single thread.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The subject is never disposed, because a write may complete after the stop")]
 internal sealed class SchedulerInputQueue(IScheduler scheduler) : IInputQueue
 {
     private readonly Subject<Unit> batchCompleted = new();      // emits only within the lock
