@@ -18,8 +18,7 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
     {
         (this.cluster, this.self, this.host) = (cluster, self, host);
         Addresses = cluster.Nodes.ToDictionary(node => node, ClientNetwork.GetAddress);
-        cluster.Events.OfType<SimulationEvent.Delivered>().Where(delivery => delivery.To == self).TakeUntil(processEnded)
-            .Subscribe(delivery => lastMessages[delivery.From] = delivery.At);
+        cluster.Network.ObserveDeliveries(self).TakeUntil(processEnded).Subscribe(delivery => lastMessages[delivery.From] = delivery.At);
     }
 
     public IReadOnlyDictionary<NodeId, string> Addresses { get; }

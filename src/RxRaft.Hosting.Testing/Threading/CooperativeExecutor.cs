@@ -60,11 +60,7 @@ internal sealed class CooperativeExecutor : IDisposable
     public TurnScope BeginTurn(VirtualProcess process)
     {
         Settle();
-        var scope = new TurnScope(this, turn, CodeOrigin.Current, SynchronizationContext.Current);
-        turn = new Turn.OfAction(process, Thread.CurrentThread);
-        CodeOrigin.Current = new CodeOrigin.OfProcess(process);
-        SynchronizationContext.SetSynchronizationContext(process.Context);
-        return scope;
+        return new(this, process);
     }
 
     /// <summary>Runs code as part of the test, so that the threads that it starts belong to no process.</summary>
@@ -227,13 +223,31 @@ internal sealed class CooperativeExecutor : IDisposable
     }
 
     /// <summary>The turn of an action, with what it has replaced.</summary>
-    public readonly struct TurnScope(
-        CooperativeExecutor executor, Turn outerTurn, CodeOrigin? outerOrigin, SynchronizationContext? outerContext) : IDisposable
+    public readonly struct TurnScope : IDisposable
     {
+        private readonly CooperativeExecutor executor;
+        private readonly Turn outerTurn;
+        private readonly CodeOrigin? outerOrigin = CodeOrigin.Current;
+        private readonly SynchronizationContext? outerContext = SynchronizationContext.Current;
+        private readonly ExecutionContext? outerValues = ExecutionContext.Capture(), ownValues;
+
+        public TurnScope(CooperativeExecutor executor, VirtualProcess process)
+        {
+            (this.executor, outerTurn) = (executor, executor.turn);
+            executor.turn = new Turn.OfAction(process, Thread.CurrentThread);
+            CodeOrigin.Current = new CodeOrigin.OfProcess(process);
+            SynchronizationContext.SetSynchronizationContext(process.Context);
+            ownValues = ExecutionContext.Capture();
+        }
+
         public void Dispose()
         {
             SynchronizationContext.SetSynchronizationContext(outerContext);
-            CodeOrigin.Current = outerOrigin;
+
+            // Setting the origin copies the execution context. Usually the test can get its old one back instead.
+            if (outerTurn is Turn.OfTest && outerValues is not null && ExecutionContext.Capture() == ownValues)
+                ExecutionContext.Restore(outerValues);
+            else CodeOrigin.Current = outerOrigin;
             executor.turn = outerTurn;
             executor.Settle();
         }

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 
@@ -14,6 +15,7 @@ public sealed class SimulatedNetwork
     private readonly IStopwatch stopwatch;
     private readonly SeededRandom random, clockRandom;
     private readonly Dictionary<NodeId, Subject<Input.Receive>> inboxes;
+    private readonly Dictionary<NodeId, Subject<SimulationEvent.Delivered>> deliveries;
     private readonly Map<Ascending<NodeId>, NodeId, Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
     private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
@@ -29,6 +31,7 @@ public sealed class SimulatedNetwork
         this.clockRandom = clockRandom;
         Faults = faults;
         inboxes = nodes.ToDictionary(node => node, _ => new Subject<Input.Receive>());
+        deliveries = nodes.ToDictionary(node => node, _ => new Subject<SimulationEvent.Delivered>());
         refusals = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
         busyLinks = NodeMap.From(nodes.Map(node => (node, new Subject<NodeId>())).Strict());
     }
@@ -87,6 +90,8 @@ public sealed class SimulatedNetwork
         var untilLastMessage = lastArrivals.GetValueOrDefault((to, from)) - stopwatch.Elapsed;
         scheduler.Schedule(latency > untilLastMessage ? latency : untilLastMessage, () => refusals[from].OnNext(to));
     }
+
+    internal IObservable<SimulationEvent.Delivered> ObserveDeliveries(NodeId to) => deliveries[to];
 
     internal bool IsClientIsolated(string client) => isolatedClients.Contains(client);
 
@@ -155,7 +160,7 @@ public sealed class SimulatedNetwork
             if (!message.IsAboutClocks) lastArrivals[(from, to)] = arrival;
         }
 
-        scheduler.Schedule(arrival - stopwatch.Elapsed, () => DeliverOrDrop(from, to, message));
+        scheduler.Schedule(new Flight(this, from, to, message), arrival - stopwatch.Elapsed, static (_, flight) => flight.Arrive());
     }
 
     private void DeliverOrDrop(NodeId from, NodeId to, RaftMessage message)
@@ -164,7 +169,9 @@ public sealed class SimulatedNetwork
         else if (!inboxes[to].HasObservers) DropMessage(from, to, message, LossCause.NodeDown);
         else
         {
-            publishEvent(new SimulationEvent.Delivered(stopwatch.Elapsed, from, to, message));
+            var delivery = new SimulationEvent.Delivered(stopwatch.Elapsed, from, to, message);
+            deliveries[to].OnNext(delivery);
+            publishEvent(delivery);
             inboxes[to].OnNext(new Input.Receive(from, message));
         }
     }
@@ -186,6 +193,16 @@ public sealed class SimulatedNetwork
             ByteCount = Traffic.ByteCount + MessageSize.GetBytes(message),
             MessageCount = Traffic.MessageCount + 1,
         };
+    }
+
+    /// <summary>A message on its way.</summary>
+    private sealed class Flight(SimulatedNetwork network, NodeId from, NodeId to, RaftMessage message)
+    {
+        public IDisposable Arrive()
+        {
+            network.DeliverOrDrop(from, to, message);
+            return Disposable.Empty;
+        }
     }
 
     private sealed class NodeTransport(SimulatedNetwork network, NodeId self, IObservable<Unit>? processEnded) : ITransport

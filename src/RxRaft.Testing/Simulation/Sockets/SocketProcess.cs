@@ -137,28 +137,16 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
         });
     }
 
-    private sealed class VirtualLoop(SocketProcess process) : IEventLoop
+    private sealed class VirtualLoop(SocketProcess process) : SchedulerLayer(process.scheduler), IEventLoop
     {
         private readonly TaskCompletionSource completion = new();
         private bool isDisposed;
 
         public MonotonicTime Time => new(process.clock.Elapsed);
 
-        public DateTimeOffset Now => process.scheduler.Now;
-
         public Task Completion => completion.Task;
 
         private bool IsRunning => process.IsRunning && !isDisposed;
-
-        public IDisposable Schedule<TState>(TState state, Func<IScheduler, TState, IDisposable> action) =>
-            Schedule(state, TimeSpan.Zero, action);
-
-        public IDisposable Schedule<TState>(TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
-            Schedule(state, dueTime - Now, action);
-
-        public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action) => IsRunning
-            ? process.scheduler.Schedule(state, dueTime, (_, current) => IsRunning ? action(this, current) : Disposable.Empty)
-            : Disposable.Empty;
 
         public void Dispose()
         {
@@ -167,6 +155,14 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
             isDisposed = true;
             process.LoopCount--;
             process.Workers.Run(completion.SetResult);
+        }
+
+        protected override IDisposable Enqueue(IWork work, TimeSpan? delay) =>
+            IsRunning ? PassOn(new LoopWork(this, work), delay ?? TimeSpan.Zero) : Disposable.Empty;
+
+        private sealed class LoopWork(VirtualLoop loop, IWork work) : IWork
+        {
+            public IDisposable Run() => loop.IsRunning ? work.Run() : Disposable.Empty;
         }
     }
 }
