@@ -15,7 +15,7 @@ internal static class Availability
     {
         if (state.Role is not Leader leader) return state.ToTransition();
 
-        var assessed = leader with { Health = leader.Followers.Select((node, _) => Observe(state, leader, node)) };
+        var assessed = leader with { Health = leader.Followers.Select((node, progress) => Observe(state, leader, node, progress)) };
         var unavailable = Seq<UnavailableVoter>();
         foreach (var voter in state.Configuration.MemberSet)
         {
@@ -40,9 +40,8 @@ internal static class Availability
         : state.HasAlarm(AlarmKind.LogDamaged) ? VoterProblem.Damaged
         : null;
 
-    private static FollowerHealth Observe(NodeState state, Leader leader, NodeId node)
+    private static FollowerHealth Observe(NodeState state, Leader leader, NodeId node, FollowerProgress progress)
     {
-        var progress = leader.Followers[node];
         var health = leader.Health.Find(node).Case as FollowerHealth ?? CreateHealth(state, node, progress);
         var contact = leader.GetContactRound(node);
         if (contact > health.AnsweredRound) health = health with { AnsweredRound = contact, LastAnswer = state.Now };
@@ -53,7 +52,7 @@ internal static class Availability
             ? health with { Goal = state.CommitIndex, GoalTime = state.Now, IsBehind = isOverdue }
             : health with { IsBehind = health.IsBehind || isOverdue };
 
-        var startId = state.FindInfo(node).Match(info => info.StartId, () => 0UL);
+        var startId = state.FindInfo(node).Case is NodeInfo info ? info.StartId : 0;
         var hasSlowerDisk = contact > progress.LastAnsweredRound && !state.Storage.IsSlow;          // it has sent only a receipt
         var couldHaveLed = FindProblem(state, leader, node, health) is null && startId == health.StartId && !hasSlowerDisk
             && state.Now - health.LastAnswer < state.Settings.MinElectionTimeout;

@@ -12,7 +12,7 @@ internal static class RestoredStorage
 
     /// <summary>Notifies the followers that have lost acknowledged entries. Called with each heartbeat.</summary>
     public static Transition NotifyExcludedFollowers(NodeState state) =>
-        state.Role is Role.Leader leader
+        state.Role is Role.Leader leader && leader.AnyFollower(state, static (_, progress) => progress is FollowerProgress.Excluded)
             ? leader.Followers.Fold(state.ToTransition(), (transition, follower, progress) =>
                 progress is FollowerProgress.Excluded && state.Identity.Stored.Peers.Find(follower).Case is NodeInfo info
                     ? transition.Send(follower, new RaftMessage.SenderRejected(state.CurrentTerm, SenderRejectionCause.LostEntries, info))

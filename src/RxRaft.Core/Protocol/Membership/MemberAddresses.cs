@@ -28,12 +28,13 @@ internal static class MemberAddresses
         var announced = NodeMap.Empty<string>();
         foreach (var member in members)
         {
+            if (FindAnnouncement(state, member) is not { } address || address == GetRecordedAnnouncement(metadata, member)) continue;
+
             // What this node remembers of a follower may be older than the log, unless the follower has answered in this term.
             var isCurrent = leader.Followers.Find(member).Case is FollowerProgress progress
                 ? progress is FollowerProgress.Replicate
                 : member == state.Self || requested.IsNone;
-            if (isCurrent && FindAnnouncement(state, member) is { } address && address != GetRecordedAnnouncement(metadata, member))
-                announced = announced.Add(member, address);
+            if (isCurrent) announced = announced.Add(member, address);
         }
 
         foreach (var (node, _) in metadata.Addresses)

@@ -217,8 +217,11 @@ internal static class Replication
         var limits = state.Settings.Limits;
         var previous = follower.NextIndex.Previous;
         if (previous == state.Log.LastIndex || !HasInflightCapacity(limits, follower))
+        {
+            var commitIndex = LogIndex.Min(previous, state.CommitIndex);
             return (CreateAppend(state, round, previous, previous),
-                follower with { SentCommitIndex = LogIndex.Min(previous, state.CommitIndex) });
+                commitIndex == follower.SentCommitIndex ? follower : follower with { SentCommitIndex = commitIndex });
+        }
 
         var (last, size) = state.Log.FindBatchEnd(previous, limits.MaxAppendBytes);
         return (CreateAppend(state, round, previous, last), follower with

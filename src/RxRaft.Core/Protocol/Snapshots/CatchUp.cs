@@ -22,7 +22,7 @@ internal static class CatchUp
 
     /// <summary>Checks the rate and the backlog of each follower that is catching up. Called with each heartbeat.</summary>
     public static Transition CheckProgress(NodeState state) =>
-        state.Role is Leader leader
+        state.Role is Leader { CatchUps.IsEmpty: false } leader
             ? leader.CatchUps.Fold(
                 state.ToTransition(), static (transition, follower, before) => transition.Then(CheckProgress, follower, before))
             : state.ToTransition();

@@ -34,7 +34,7 @@ internal static class SnapshotInstallation
     /// heartbeat.
     /// </summary>
     public static Transition ResendLostChunks(NodeState state) =>
-        state.Role is Leader leader
+        state.Role is Leader leader && leader.AnyFollower(state, static (_, progress) => progress is FollowerProgress.Install)
             ? leader.Followers.Fold(state.ToTransition(), (transition, follower, progress) =>
                 progress is FollowerProgress.Install install
                     ? transition.Then(ResendLostChunks, follower, install)
