@@ -16,15 +16,22 @@ internal sealed class ClientNetwork
     private readonly SimulatedNetwork links;
     private readonly SimulatedSockets sockets;
     private readonly Dictionary<string, Machine> machines = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ClientNetwork first;
+    private int machineCount;
 
-    public ClientNetwork(SimulatedCluster cluster)
+    /// <param name="neighbor">The network of another cluster. This one joins it, but its nodes get no names there.</param>
+    public ClientNetwork(SimulatedCluster cluster, ClientNetwork? neighbor)
     {
         links = cluster.Network;
-        sockets = new(cluster.Scheduler, cluster.Seed);
-        foreach (var node in cluster.Nodes) sockets.Names[GetHostName(node)] = [AddMachine($"{node}", node).Address];
+        first = neighbor ?? this;
+        sockets = neighbor?.sockets ?? new(cluster.Scheduler, cluster.Seed);
+        foreach (var node in cluster.Nodes) sockets.Names.TryAdd(GetHostName(node), [AddMachine($"{node}", node).Address]);
         links.OnChanged = UpdatePaths;
         cluster.Events.OfType<SimulationEvent.Crashed>().Subscribe(crash => SetPower($"{crash.Node}", isOn: false));
     }
+
+    /// <summary>Returns the TLS for a start of the process with a name. By default null, for plain text.</summary>
+    public Func<string, SimulatedTls?> CreateTls { get; set; } = _ => null;
 
     /// <summary>Returns an address that only the simulation can resolve.</summary>
     public static string GetAddress(NodeId node) => $"{GetHostName(node)}:{Port}";
@@ -42,8 +49,12 @@ internal sealed class ClientNetwork
         SetPower(name, isOn: true);
         var process = sockets.StartProcess(machine.Address, scheduler);
         process.SupportsIPv6 = false;
+        process.Tls = CreateTls(name);
         return process;
     }
+
+    /// <summary>Lets the host name of a node lead to a node of this network. Open connections stay.</summary>
+    public void Resolve(NodeId name, NodeId target) => sockets.Names[GetHostName(name)] = [machines[$"{target}"].Address];
 
     /// <summary>A machine that is off is silent. One that is on, but has no process, refuses connections.</summary>
     public void SetPower(string name, bool isOn)
@@ -56,7 +67,7 @@ internal sealed class ClientNetwork
 
     private Machine AddMachine(string name, NodeId? node)
     {
-        var number = machines.Count + 1;
+        var number = ++first.machineCount;
         return machines[name] = new(name, new([10, (byte)(number >> 16), (byte)(number >> 8), (byte)number]), node, IsOn: true);
     }
 

@@ -25,6 +25,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     {
         Process = new(deployment.Name, hosts.Executor, clock, isPaused);
         scheduler = Process.Bind(clock);
+        Clock = new(Process.Scheduler, () => hosts.SkippedTime + deployment.GetWallClockOffset());
         log = new(hosts.Cluster, Process, hosts.FailsOnExceptions);
 
         // Loggers are created here. The console logger has a thread, which does no harm.
@@ -33,6 +34,11 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     }
 
     public VirtualProcess Process { get; }
+
+    public ServiceScheduler Clock { get; }
+
+    /// <summary>Whether the host has started, and is not stopping. A web server takes requests then.</summary>
+    public bool IsServing { get; private set; }
 
     public SocketProcess Sockets { get; }
 
@@ -87,7 +93,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
             throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "
                 + "AddRaft or AddRaftClient, and register fakes of what you use from the others");
 
-        services.AddSingleton(Process.Time).AddSingleton(Process.Scheduler);
+        services.AddSingleton<TimeProvider>(new SchedulerTimeProvider(Clock)).AddSingleton<IScheduler>(Clock);
         services.AddSingleton<IProcessEnvironment>(this).AddSingleton<IHostLifetime, NoSignals>();
         services.PostConfigure<RaftOptions>(deployment.ReplaceInNode).PostConfigureAll<RaftClientOptions>(deployment.ReplaceInClient);
         services.PostConfigure<HostOptions>(ReplaceTimeouts);
@@ -115,8 +121,10 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
         {
             var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
             await host.StartAsync(CancellationToken.None);
+            IsServing = true;
             await Task.Delay(Timeout.Infinite, stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            IsServing = false;
             using var timeout = new CancellationTokenSource(shutdownTimeout, Process.Time);
             await host.StopAsync(timeout.Token);
         });

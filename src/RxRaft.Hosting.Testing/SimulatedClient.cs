@@ -25,6 +25,8 @@ public sealed class SimulatedClient
 
     internal bool IsRunning => application is { Process.HasEnded: false };
 
+    internal bool IsPaused => pauses.IsPaused;
+
     internal SimulatedApplication Application =>
         IsRunning ? application! : throw new InvalidOperationException($"{Name} is not running: call cluster.Restart first");
 

@@ -8,6 +8,9 @@ namespace RxRaft.Testing;
 /// <param name="Settings">What the test has set for the process. Its registration may override it.</param>
 internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> Nodes, ProtocolSettings Settings)
 {
+    /// <summary>Returns by how much the date of its machine is wrong at the moment.</summary>
+    public Func<TimeSpan> GetWallClockOffset { get; init; } = () => TimeSpan.Zero;
+
     public void ReplaceInClient(RaftClientOptions options)
     {
         options.Cluster = ClientNetwork.ClusterName;

@@ -17,7 +17,10 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     public SimulatedHost(SimulatedHosts hosts, SimulatedNode node, Action<NodeId, IServiceCollection> register)
     {
         (cluster, this.node) = (hosts.Cluster, node);
-        var deployment = new SimulatedDeployment($"{node.Id}", cluster.Nodes, node.Deployment.Settings);
+        var deployment = new SimulatedDeployment($"{node.Id}", cluster.Nodes, node.Deployment.Settings)
+        {
+            GetWallClockOffset = () => node.WallClockOffset,
+        };
         Application = hosts.AddApplication(deployment, node.Clock, () => node.IsPaused, Register);
 
         void Register(IServiceCollection services)

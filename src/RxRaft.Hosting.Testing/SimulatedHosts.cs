@@ -4,7 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RxRaft.Testing;
 
 /// <summary>The hosts of the nodes and the clients of one cluster, through all their restarts.</summary>
-internal sealed class SimulatedHosts(SimulatedCluster cluster, Action<NodeId, IServiceCollection> register, bool failOnExceptions)
+/// <param name="neighbor">The network of another cluster on the same scheduler, whose clients can reach these nodes.</param>
+internal sealed class SimulatedHosts(
+    SimulatedCluster cluster, Action<NodeId, IServiceCollection> register, bool failOnExceptions, ClientNetwork? neighbor = null)
     : INodeHosts
 {
     private readonly List<SimulatedApplication> applications = [];
@@ -14,7 +16,10 @@ internal sealed class SimulatedHosts(SimulatedCluster cluster, Action<NodeId, IS
 
     public bool FailsOnExceptions => failOnExceptions;
 
-    public ClientNetwork Network { get; } = new(cluster);
+    public ClientNetwork Network { get; } = new(cluster, neighbor);
+
+    /// <summary>The sum of all calls of <see cref="AdvanceDate"/>.</summary>
+    public TimeSpan SkippedTime { get; private set; }
 
     public CooperativeExecutor Executor { get; } =
         new((property, detail, cause) => new PropertyViolationException(property, detail, cluster.Now, cluster.Seed, cause));
@@ -41,6 +46,12 @@ internal sealed class SimulatedHosts(SimulatedCluster cluster, Action<NodeId, IS
     }
 
     public void OnKilled(NodeId node) => Network.SetPower($"{node}", isOn: true);
+
+    public void AdvanceDate(TimeSpan duration)
+    {
+        SkippedTime += duration;
+        foreach (var application in applications) application.Clock.ShortenLongWaits(duration);
+    }
 
     public void Settle() => Executor.Settle();
 

@@ -8,7 +8,7 @@ namespace RxRaft.Testing;
 /// <remarks>The host and RxRaft catch these exceptions, so the log is the one place that all of them reach.</remarks>
 internal sealed class SimulatedLog(SimulatedCluster cluster, VirtualProcess process, bool failOnExceptions) : ILoggerProvider
 {
-    private const string HostCategory = "Microsoft.Extensions.Hosting";
+    public const string HostCategory = "Microsoft.Extensions.Hosting";
 
     public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName);
 

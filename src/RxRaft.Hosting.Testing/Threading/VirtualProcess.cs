@@ -34,7 +34,7 @@ internal sealed class VirtualProcess : IDisposable
 
     public CooperativeExecutor Executor { get; }
 
-    /// <summary>The scheduler that services inject.</summary>
+    /// <summary>The scheduler for code of the host. Services get it within a <see cref="ServiceScheduler"/>.</summary>
     public IScheduler Scheduler { get; }
 
     /// <summary>The same clock and timers as <see cref="Scheduler"/>.</summary>

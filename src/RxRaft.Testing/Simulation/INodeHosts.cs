@@ -11,6 +11,9 @@ internal interface INodeHosts : IDisposable
     /// <summary>Called after a crash that has ended only the process of a node, and not its machine.</summary>
     void OnKilled(NodeId node);
 
+    /// <inheritdoc cref="SimulatedCluster.AdvanceDate"/>
+    void AdvanceDate(TimeSpan duration);
+
     /// <summary>Finishes the work that is due at this instant.</summary>
     /// <exception cref="PropertyViolationException">A service has failed, or has left virtual time. Thrown only once.</exception>
     void Settle();

@@ -26,7 +26,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     private readonly Map<Ascending<NodeId>, NodeId, SimulatedNode> nodesById;
     private readonly Subject<SimulationEvent> events = new();
     private readonly Subject<(NodeId Node, Effect Effect)> startingEffects = new();
-    private readonly ClusterProperties properties;
+    private readonly DeterminismChecks determinism;
+    private ClusterProperties properties;
     private Option<CrashPoint> crashPoint;
     private Term lastLeaderTerm;
     private bool isInRunFor;
@@ -44,7 +45,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         var clockRandom = new SeededRandom(~options.Seed);
         Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), clockRandom, options.Network, toSeq(Nodes), PublishEvent);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
-        if (options.ChecksDeterminism) options = new DeterminismChecks(properties).AddTo(options);
+        determinism = new(properties);
+        if (options.ChecksDeterminism) options = determinism.AddTo(options);
         nodesById = NodeMap.From(Nodes.Select(id =>
             (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).ToList());
         Hosts = options.CreateHosts?.Invoke(this);
@@ -201,6 +203,16 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public void FreezeStateMachine(NodeId node, TimeSpan duration) => nodesById[node].FreezeStateMachine(duration);
 
+    /// <summary>Lets each command take virtual time at a node, running or not, so that commands can queue up.</summary>
+    /// <param name="node">The node. All its state machines share the time, as they share a thread.</param>
+    /// <param name="timePerCommand">On the node's clock. By default zero.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The time is negative.</exception>
+    public void SlowDownStateMachine(NodeId node, TimeSpan timePerCommand)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(timePerCommand, TimeSpan.Zero);
+        nodesById[node].ApplyCost.TimePerCommand = timePerCommand;
+    }
+
     /// <summary>Suspends the machine of a running node: a <see cref="Pause"/> in which its timers stand still, too.</summary>
     /// <param name="node">The node.</param>
     /// <param name="duration">The duration, in simulated time.</param>
@@ -214,6 +226,21 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <param name="node">The node.</param>
     /// <param name="offset">By how much it is ahead of the cluster's scheduler; negative if it is behind. By default 0.</param>
     public void SetWallClockOffset(NodeId node, TimeSpan offset) => nodesById[node].WallClockOffset = offset;
+
+    /// <summary>Moves the date of all nodes and clients ahead, so that a test need not simulate the hours until a nightly job.</summary>
+    /// <remarks>
+    /// Run the cluster for some seconds afterwards: timers of state machines at a date that has passed then fire. Waits of services for
+    /// more than two minutes, on the injected <c>TimeProvider</c> or <c>IScheduler</c>, end earlier by this duration. Shorter waits,
+    /// stopwatches, leases, <see cref="ApplyContext.ElapsedTime"/> and <see cref="Now"/> do not change. Rx's <c>Delay</c> uses a stopwatch.
+    /// </remarks>
+    /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
+    public void AdvanceDate(TimeSpan duration)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
+        Hosts?.Settle();
+        foreach (var node in Nodes) nodesById[node].SkippedTime += duration;
+        Hosts?.AdvanceDate(duration);
+    }
 
     /// <summary>
     /// Fills or frees the disk of a node, running or not. With low space some snapshots do not fit, with exhausted space none.
@@ -267,8 +294,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <inheritdoc cref="RunFor"/>
     public bool RunUntil(Func<SimulatedCluster, bool> condition, TimeSpan limit)
     {
-        var end = Now + limit;
-        while (!condition(this) && Now < end) RunFor(TimeSpan.FromMilliseconds(1));
+        var start = Now;
+        while (!condition(this) && Now - start < limit) RunFor(TimeSpan.FromMilliseconds(1));
         return condition(this);
     }
 
@@ -352,6 +379,20 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         change();
         Restart(node);
     }
+
+    /// <summary>Makes a node the only member of a restored or recovered cluster, and wipes all others. No node may run.</summary>
+    /// <remarks>The new cluster may have other entries at the same indexes, so the checks forget what they have seen.</remarks>
+    internal void ReplaceCluster(NodeId first, StorageBackup storage)
+    {
+        foreach (var node in Nodes) RestoreStorage(node, node == first ? storage : StorageBackup.Blank);
+        properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
+        determinism.Reset(properties);
+    }
+
+    /// <summary>Null if the node does not run. Its host may.</summary>
+    internal RaftNode? FindNode(NodeId node) => nodesById[node].Node;
+
+    internal DateTimeOffset GetWallClock(NodeId node) => nodesById[node].GetWallClock();
 
     internal double GetClockRate(NodeId node) => nodesById[node].ClockRate;
 

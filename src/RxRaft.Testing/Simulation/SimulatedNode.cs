@@ -44,6 +44,7 @@ internal sealed class SimulatedNode
         ClockRate = random.NextBetween(1 - maxDeviation, 1 + maxDeviation);
         clockScheduler = new DriftingScheduler(processScheduler, ClockRate);
         applyScheduler = new PausingScheduler(clockScheduler);
+        ApplyCost = new(applyScheduler);
         stopwatch = clockScheduler.StartStopwatch();
         Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
         Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);
@@ -70,6 +71,11 @@ internal sealed class SimulatedNode
 
     /// <summary>By how much the node's wall clock is ahead of the cluster's scheduler. That clock does not drift, as with NTP.</summary>
     public TimeSpan WallClockOffset { get; set; }
+
+    /// <summary>The sum of all calls of <see cref="SimulatedCluster.AdvanceDate"/>.</summary>
+    public TimeSpan SkippedTime { get; set; }
+
+    public ApplyCost ApplyCost { get; }
 
     public bool IsPaused => processScheduler.IsPaused;
 
@@ -142,12 +148,12 @@ internal sealed class SimulatedNode
             Step             = options.Step,
             InterceptEffects = perform => effect => PerformEffect(run, perform, effect),
         };
-        var node = start(options.CustomizeNode(nodeOptions with
+        var node = start(ApplyCost.AddTo(options.CustomizeNode(nodeOptions with
         {
             Settings   = nodeOptions.Settings with { Seed = run.Seed },
             Journal    = options.JournalFor(id),
             Simulation = hooks,
-        }));
+        })));
         Node = node;
         var stepCount = 0L;
         node.UnguardedTransitions.Subscribe(step => OnTransition(step, isFirst: stepCount++ == 0), OnHalted, () => OnStopped(run));
@@ -199,7 +205,8 @@ internal sealed class SimulatedNode
     public void Close() => StopSilently(Node);
 
     /// <summary>Virtual time begins in the year 1, before which there is no date.</summary>
-    private DateTimeOffset GetWallClock() => new(Math.Max(0, clusterScheduler.Now.UtcTicks + WallClockOffset.Ticks), TimeSpan.Zero);
+    public DateTimeOffset GetWallClock() =>
+        new(Math.Max(0, clusterScheduler.Now.UtcTicks + SkippedTime.Ticks + WallClockOffset.Ticks), TimeSpan.Zero);
 
     private void StopSilently(RaftNode? running)
     {
@@ -227,7 +234,7 @@ internal sealed class SimulatedNode
         if (run.HasEnded) return Observable.Never<Input>();
 
         var crash = onEffectStarting(id, effect);
-        if (crash.IsNone) return perform(effect);
+        if (crash.IsNone) return effect is Effect.Apply apply ? ApplyCost.Perform(apply, perform) : perform(effect);
 
         if (effect is Effect.Persist && crash.Case is CrashMoment moment and not CrashMoment.BeforeEffect)
         {

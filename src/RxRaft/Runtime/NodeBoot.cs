@@ -39,17 +39,16 @@ internal static class NodeBoot
         RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel, bool hasOnlyParts = false)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
-        var settings = options.Settings with { MinTerm = GetMinTerm(options) };
+        var minTerm = IsRealRun(options) ? GetMinTerm(options.Settings, DateTimeOffset.UtcNow) : options.Settings.MinTerm;
+        var settings = options.Settings with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
             options.Simulation.MaxLibraryLevel, [.. options.Parts.Select(part => part.MaxLevel)], hasOnlyParts);
     }
 
     /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>
-    private static ulong? GetMinTerm(RaftNodeOptions options) =>
-        IsRealRun(options) && options.Settings.MinTerm is not 0
-            ? Math.Max(options.Settings.MinTerm ?? 0, (ulong)Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
-            : options.Settings.MinTerm;
+    public static ulong GetMinTerm(ProtocolSettings settings, DateTimeOffset date) =>
+        settings.MinTerm is 0 ? 0 : Math.Max(settings.MinTerm ?? 0, (ulong)Math.Max(1, date.ToUnixTimeMilliseconds()));
 
     public static bool IsRealRun(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler };
 }

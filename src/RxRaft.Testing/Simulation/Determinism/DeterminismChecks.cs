@@ -16,6 +16,13 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
             CustomizeNode = node => options.CustomizeNode(node with { Simulation = node.Simulation with { Decorator = this } }),
         };
 
+    /// <summary>Forgets all commands, and reports to other properties from now on.</summary>
+    public void Reset(ClusterProperties next)
+    {
+        properties = next;
+        checks.Clear();
+    }
+
     public IStateMachine<TState, TCommand, TResult> Decorate<TState, TCommand, TResult>(
         NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
