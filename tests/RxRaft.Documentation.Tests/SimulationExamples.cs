@@ -51,9 +51,8 @@ public sealed class SimulationExamples
     {
         var workload = new WorkloadDefinition<ImmutableDictionary<string, long>, Deposit, long>(
             new Bank(), (random, number, _) => new Deposit(random.NextBool(0.5) ? "ada" : "bob", number));
-        var swarm = new SwarmTest<ImmutableDictionary<string, long>, Deposit, long>(workload);
 
-        Assert.True(swarm.Run(seed).Failure.IsNone);
+        Swarm.Run(seed, swarm => swarm.WithWorkload(workload));
     }
     // end
 }

@@ -23,7 +23,7 @@ public sealed class StateMachineTests
             QueryFor = command => command == Read ? new Func<OrleansState, Answer<bool>>(state => new(state.Revision, false)) : null,
         };
 
-        var failure = new SwarmTest<OrleansState, OrleansCommand, Answer<bool>>(workload).Run(seed).Failure;
+        var failure = new WorkloadSwarm<OrleansState, OrleansCommand, Answer<bool>>(workload).Run(seed).Failure;
 
         Assert.True(failure.IsNone, $"seed {seed}: {failure}");
     }

@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 
 /// <summary>A minimal failing schedule, with the events that it causes.</summary>
 /// <remarks>If any single event is removed from the schedule, it no longer fails in the same way.</remarks>
-public sealed record ShrinkResult
+internal sealed record ShrinkResult
 {
     internal ShrinkResult(
         RecordedRun schedule, SimulationFailure failure, Seq<SimulationEvent> events, int originalEventCount, int attemptCount) =>

@@ -24,9 +24,9 @@ public sealed record SimulationResult
 
     /// <summary>
     /// The full path of the <see cref="ClusterJournal"/> of a failed run, if one was written: see
-    /// <see cref="SwarmTest{TState, TCommand, TResult}.FailureDirectory"/>.
+    /// <see cref="WorkloadSwarm{TState, TCommand, TResult}.FailureDirectory"/>.
     /// </summary>
-    public Option<string> FailureFile { get; init; }
+    internal Option<string> FailureFile { get; init; }
 
     /// <summary>The branches of the algorithm that were taken.</summary>
     internal ReasonCounts Reasons { get; init; }

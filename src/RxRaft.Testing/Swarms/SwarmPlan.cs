@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>The plan of one run of a <see cref="SwarmTest{TState, TCommand, TResult}"/>. It is derived from a seed.</summary>
+/// <summary>The plan of one run of a <see cref="WorkloadSwarm{TState, TCommand, TResult}"/>. It is derived from a seed.</summary>
 /// <param name="Options">The cluster with its settings, and the faults of network, storage and clocks.</param>
 /// <param name="Faults">The kinds of faults to inject.</param>
 /// <param name="FaultCount">The number of faults to inject.</param>

@@ -34,6 +34,8 @@
   href: upgrades.md
 - name: Testing
   href: testing.md
+- name: Swarm tests
+  href: swarm.md
 - name: Random faults
   href: simulation.md
 - name: Serializers

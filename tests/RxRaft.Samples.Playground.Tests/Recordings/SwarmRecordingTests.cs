@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Threading.Tasks;
 using static RxRaft.Samples.Playground.Tests.RecordingSupport;
-using KeyValueSwarm = RxRaft.Testing.SwarmTest<
+using KeyValueSwarm = RxRaft.Testing.WorkloadSwarm<
     LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>,
     RxRaft.Testing.KeyValueCommand, LanguageExt.Option<string>>;
 

@@ -43,7 +43,7 @@ public static class SampleRecordings
     /// <remarks>The title is "Swarm, seed 1", and the text of the first moment shown begins with "Failed. Determinism".</remarks>
     public static string WriteSwarmFailure(string directory)
     {
-        var swarm = new SwarmTest<long, int, long>(new(new Counter(limit: 5), (_, _, _) => 1)) { FailureDirectory = directory };
+        var swarm = new WorkloadSwarm<long, int, long>(new(new Counter(limit: 5), (_, _, _) => 1)) { FailureDirectory = directory };
         var result = swarm.Run(FailingSeed);
         return result.FailureFile.IfNone(() => throw new InvalidOperationException($"The swarm wrote no file: {result}"));
     }

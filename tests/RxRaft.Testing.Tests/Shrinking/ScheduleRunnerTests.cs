@@ -18,7 +18,7 @@ public sealed class ScheduleRunnerTests
         for (var seed = 1UL; seed <= 30; seed++)
         {
             var (recorder, recordedEvents) = (new RunRecorder(), new List<string>());
-            var result = new SwarmTest<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+            var result = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
             {
                 AlgorithmFactory = () => recorder.WrapAlgorithm(Raft.Step),
             }.Run(seed, cluster =>

@@ -17,10 +17,10 @@ public sealed class CustomStateMachineTests
     [Trait(Category.Name, Category.Slow)]
     public void Swarm_test_accepts_any_state_machine()
     {
-        var correct = new SwarmTest<long, int, long>(SumWorkload with { FinalCommands = [0] });
+        var correct = new WorkloadSwarm<long, int, long>(SumWorkload with { FinalCommands = [0] });
         Assert.All(Enumerable.Range(1, 5), seed => Assert.Equal(Option<SimulationFailure>.None, correct.Run((ulong)seed).Failure));
 
-        var wrong = new SwarmTest<long, int, long>(SumWorkload with { Model = new WrongSumModel() });
+        var wrong = new WorkloadSwarm<long, int, long>(SumWorkload with { Model = new WrongSumModel() });
         Assert.Contains(
             Enumerable.Range(1, 5).Select(seed => wrong.Run((ulong)seed).Failure),
             failure => failure.Exists(found => found.Property == SimulationFailure.Linearizability));
@@ -29,7 +29,7 @@ public sealed class CustomStateMachineTests
     [Fact]
     public void Tiny_limit_for_commands_does_not_fail_a_workload_with_larger_ones()
     {
-        var test = new SwarmTest<long, int, long>(new(new SumStateMachine(), (_, _, _) => int.MinValue));       // 11 bytes
+        var test = new WorkloadSwarm<long, int, long>(new(new SumStateMachine(), (_, _, _) => int.MinValue));       // 11 bytes
         var seeds = Enumerable.Range(1, 2_000).Select(seed => (ulong)seed).Where(seed => SwarmPlan.FromSeed(seed).Options is var options
             && options.Configuration.Members.Count == 1 && options.CustomizeSettings(new(1), options.Settings).Limits.MaxCommandBytes < 11);
 
@@ -39,12 +39,12 @@ public sealed class CustomStateMachineTests
     [Fact]
     public void Failure_with_any_state_machine_can_be_shrunk()
     {
-        var test = new SwarmTest<long, int, long>(SumWorkload) { AlgorithmFactory = () => Defects.ReplyBeforePersisting };
+        var test = new WorkloadSwarm<long, int, long>(SumWorkload) { AlgorithmFactory = () => Defects.ReplyBeforePersisting };
 
         var shrunk = test.Shrink(1).Single();
         Assert.Equal("Durable before sent", shrunk.Failure.Property);
         Assert.True(shrunk.Schedule.Events.Count <= 11, string.Join('\n', shrunk.Transcript));
-        Assert.True(new SwarmTest<long, int, long>(SumWorkload).Shrink(1).IsNone);
+        Assert.True(new WorkloadSwarm<long, int, long>(SumWorkload).Shrink(1).IsNone);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class CustomStateMachineTests
             StateComparer = EqualityComparer<List<int>>.Default,
         };
 
-        var failure = new SwarmTest<List<int>, int, int>(workload).Run(1).Failure.Single();
+        var failure = new WorkloadSwarm<List<int>, int, int>(workload).Run(1).Failure.Single();
 
         Assert.Contains("has the same bytes as another node's, but is not equal to it", failure.Detail, StringComparison.Ordinal);
         Assert.Contains(typeof(List<int>).ToString(), failure.Detail, StringComparison.Ordinal);
@@ -84,7 +84,7 @@ public sealed class CustomStateMachineTests
     public void Recorder_requires_that_the_cluster_uses_its_wrapped_algorithm()
     {
         var recorder = new RunRecorder();
-        new SwarmTest<long, int, long>(SumWorkload).Run(1, cluster => recorder.Attach(cluster));
+        new WorkloadSwarm<long, int, long>(SumWorkload).Run(1, cluster => recorder.Attach(cluster));
 
         var exception = Assert.Throws<InvalidOperationException>(() => recorder.RecordedRun);
         Assert.Contains("WrapAlgorithm", exception.Message, StringComparison.Ordinal);
@@ -93,7 +93,7 @@ public sealed class CustomStateMachineTests
 
     private static Option<SimulationFailure> RunRegisters(
         WorkloadDefinition<ImmutableDictionary<string, int>, int, ImmutableList<int>> workload, ulong seed) =>
-        new SwarmTest<ImmutableDictionary<string, int>, int, ImmutableList<int>>(workload).Run(seed).Failure;
+        new WorkloadSwarm<ImmutableDictionary<string, int>, int, ImmutableList<int>>(workload).Run(seed).Failure;
 
     /// <summary>Keeps the last even and the last odd command, and returns the old value and the new one.</summary>
     private sealed class Registers : JsonStateMachine<ImmutableDictionary<string, int>, int, ImmutableList<int>>

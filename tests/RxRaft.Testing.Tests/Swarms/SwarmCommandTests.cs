@@ -118,7 +118,7 @@ public sealed class SwarmCommandTests
     public void Liveness_failure_can_be_shrunk()
     {
         var seed = new SeedRange(1, 100).Seeds.First(candidate =>
-            new SwarmTest<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+            new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
             {
                 AlgorithmFactory = () => Defects.NeverDecreaseNextIndex,
             }.Run(candidate).Failure.Exists(failure => failure.Property == SimulationFailure.Liveness));

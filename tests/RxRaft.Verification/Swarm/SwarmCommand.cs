@@ -28,7 +28,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     /// <summary>Creates the algorithm of each run. Tests use variants with planted defects.</summary>
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
-    private SwarmTest<StringMap, KeyValueCommand, Option<string>> SwarmTest =>
+    private WorkloadSwarm<StringMap, KeyValueCommand, Option<string>> WorkloadSwarm =>
         new(WorkloadDefinitions.KeyValue)
         {
             AlgorithmFactory = AlgorithmFactory,
@@ -78,7 +78,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
         SwarmReport.WriteResult(output, result);
         if (result.Failure.Case is not SimulationFailure failure) return ExitCode.Success;
 
-        SwarmTest.Shrink(seed).Match(
+        WorkloadSwarm.Shrink(seed).Match(
             shrunk => SwarmReport.WriteShrunkFailure(output, failure, shrunk),
             () => output.WriteLine("Cannot shrink this failure: the recorded events alone do not reproduce it"));
         return ExitCode.Failure;
@@ -92,7 +92,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     /// <summary>Some seeds run a second time, with a state machine that has timers and an outbox.</summary>
     private SimulationResult Simulate(ulong seed, Action<SimulatedCluster>? onCreated)
     {
-        var result = SwarmTest.Run(seed, onCreated);
+        var result = WorkloadSwarm.Run(seed, onCreated);
         return result.Failure.IsNone && BackgroundWorkRun.IsPartOfSwarm(seed)
             ? result with { Failure = new BackgroundWorkRun(seed) { Step = AlgorithmFactory(), OnCreated = onCreated }.Run() }
             : result;

@@ -3,7 +3,7 @@ using System.Linq;
 
 namespace RxRaft.Tests;
 
-public sealed class SwarmTestTests
+public sealed class WorkloadSwarmTests
 {
     [Fact]
     public void Unexpected_exception_of_a_client_is_a_failure()
@@ -15,7 +15,7 @@ public sealed class SwarmTestTests
                 ? throw new InvalidOperationException("a client failed")
                 : WorkloadDefinitions.KeyValue.QueryFor(command),
         };
-        var failure = new SwarmTest<StringMap, KeyValueCommand, Option<string>>(definition).Run(1).Failure.Single();
+        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(1).Failure.Single();
 
         Assert.Contains("a client failed", failure.Detail, StringComparison.Ordinal);
     }
@@ -48,7 +48,7 @@ public sealed class SwarmTestTests
             && plan.Options.Settings.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
         var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), ChecksDeterminism = false };
 
-        var failure = new SwarmTest<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
+        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
 
         Assert.Equal(SimulationFailure.StateIntegrity, failure.Property);
         Assert.Contains(alarm, failure.Detail, StringComparison.Ordinal);

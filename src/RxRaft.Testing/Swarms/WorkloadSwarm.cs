@@ -15,13 +15,12 @@ namespace RxRaft.Testing;
 /// rejection, and streams of commands must have kept their order. Some runs upgrade the nodes to an imitated next version of the state
 /// machine. A run uses one thread and is independent of others, so several can run in parallel.
 /// </remarks>
-public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
+internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
 {
     /// <summary>
     /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
     /// whether the test detects it.
     /// </summary>
-    [Experimental("RXRAFT001")]
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
     /// <summary>
@@ -79,7 +78,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     public Option<ShrinkResult> Shrink(ulong seed)
     {
         var recorder = new RunRecorder();
-        var recordedTest = new SwarmTest<TState, TCommand, TResult>(definition)
+        var recordedTest = new WorkloadSwarm<TState, TCommand, TResult>(definition)
         {
             AlgorithmFactory = () => recorder.WrapAlgorithm(AlgorithmFactory()),
         };
@@ -120,7 +119,7 @@ public sealed class SwarmTest<TState, TCommand, TResult>(WorkloadDefinition<TSta
     private SimulationResult WriteFailureFile(SimulationResult result, string directory)
     {
         var journal = new ClusterJournal();
-        var repeated = new SwarmTest<TState, TCommand, TResult>(definition)
+        var repeated = new WorkloadSwarm<TState, TCommand, TResult>(definition)
         {
             AlgorithmFactory = () => journal.WrapAlgorithm(AlgorithmFactory()),
         }.Run(result.Seed, journal.Attach);

@@ -1,0 +1,74 @@
+namespace RxRaft.Testing;
+
+/// <summary>Sends requests to one process, one after another or in a burst, and remembers how the last one has ended.</summary>
+internal sealed class Caller(Site site, SwarmProcess process, RequestSource source)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Above the default <c>RequestTimeout</c>, so that the error of a request that times out is seen first.</summary>
+    private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromSeconds(15);
+
+    /// <summary>After this time, a trouble no longer excuses an exception of the application.</summary>
+    private static readonly TimeSpan CalmTime = TimeSpan.FromMinutes(1);
+
+    private readonly List<Task> pending = [];
+    private Task? last;
+    private TimeSpan sentAt, waitingSince;
+    private int start;
+
+    public SwarmProcess Process => process;
+
+    public bool IsActive => process.IsServing && source.IsTarget(process);
+
+    public bool IsAnswered => last is { IsCompletedSuccessfully: true } && !IsOverdue;
+
+    /// <summary>Whether requests of a burst are waiting, and still get answers.</summary>
+    public bool IsDraining => pending.Count > 1 && !IsOverdue;
+
+    /// <summary>Whether the last request has failed because of the cluster, and not within the application.</summary>
+    public bool IsFailedByCluster => last?.Exception?.InnerException is RaftRequestException;
+
+    public string Problem =>
+        IsOverdue || last is null ? $"{process} has given no answer since {Story.Format(waitingSince)}, with {pending.Count} waiting"
+        : last.Exception?.InnerException is { } error ? $"{process} answers with {Story.Format(error)}"
+        : $"{process} cancels its requests";
+
+    private TimeSpan Now => site.Cluster.Now;
+
+    private bool IsOverdue => pending is not [] && Now - waitingSince > MaxAnswerTime;
+
+    public void Tick()
+    {
+        foreach (var answer in pending.Where(request => request.IsCompleted)) OnAnswer(answer);
+        pending.RemoveAll(request => request.IsCompleted);
+        if (start != process.StartCount)
+        {
+            start = process.StartCount;
+            pending.Clear();
+            last = null;
+        }
+        if (pending is [] && Now >= sentAt + Interval && IsActive) Send();
+    }
+
+    public void Send()
+    {
+        sentAt = waitingSince = Now;
+        pending.Add(process.CallAsync(source.Send));
+    }
+
+    /// <summary>The test frameworks have no common type for it.</summary>
+    private static bool IsAssertion(Exception error) =>
+        error.GetType() is var type && (type.Namespace == "Xunit.Sdk" || type.Name.Contains("Assert", StringComparison.Ordinal));
+
+    private void OnAnswer(Task answer)
+    {
+        last = answer;
+        waitingSince = Now;
+        if (answer.Exception?.InnerException is not { } error || IsFailedByCluster) return;
+
+        if (IsAssertion(error))
+            site.Story.Fail(SwarmJudge.Safety, "the assertions of requests hold", Problem);
+        else if (process.IsServing && site.Incidents.TrueForAll(incident => incident.EndedAt < Now - CalmTime))
+            site.Story.Fail(SwarmJudge.Progress, "requests succeed while nothing fails", Problem);
+    }
+}

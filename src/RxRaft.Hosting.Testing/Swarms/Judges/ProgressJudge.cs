@@ -1,0 +1,95 @@
+namespace RxRaft.Testing;
+
+/// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft nothing.</summary>
+internal sealed class ProgressJudge
+{
+    private const string UptimeRule = "healthy processes keep running";
+
+    /// <summary>After an exception has ended a process, it must run for this long. That shows a slow crash loop.</summary>
+    private static readonly TimeSpan Probation = TimeSpan.FromMinutes(1);
+
+    /// <summary>A process that never gets older is in a crash loop.</summary>
+    private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Enough for a shutdown that has to be killed, and for the next start.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(50);
+
+    /// <summary>Enough for a request that times out, a failover, and the next request.</summary>
+    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), IdleLimit = TimeSpan.FromSeconds(90);
+
+    private readonly SwarmRun run;
+    private readonly List<(Rule Rule, TimeSpan Limit)> goals;
+
+    public ProgressJudge(SwarmRun run)
+    {
+        this.run = run;
+        goals =
+        [
+            .. Site.Processes.Select(process => (CreateUptimeRule(process), StartLimit)),
+            .. Site.Processes.Select(process => (CreateProbationRule(process), AnswerLimit + Probation)),
+            .. Site.Callers.Select(caller => (CreateAnswerRule(caller), AnswerLimit)),
+            .. Site.Swarm.Definition.Goals,
+        ];
+    }
+
+    private Site Site => run.Site;
+
+    public void RequireStart()
+    {
+        if (run.WaitUntil(() => Site.Leader is not null && Site.Deployed.All(process => process.IsServing), StartLimit)) return;
+
+        var waiting = Site.Deployed.Find(process => process.LastExit is not null) ?? Site.Deployed.Find(process => !process.IsServing);
+        run.Abort(SwarmJudge.Progress, "the application starts", waiting is null ? "there is no leader" : DescribeDowntime(waiting));
+    }
+
+    /// <param name="start">When the troubles were healed.</param>
+    /// <returns>Whether each rule has failed, or has held at <paramref name="end"/> or later.</returns>
+    public bool Check(TimeSpan start, TimeSpan end)
+    {
+        var isDecided = true;
+        foreach (var (rule, limit) in goals.Where(goal => run.Story.Find(goal.Rule.Name) is null))
+        {
+            if (rule.MeasureBreach(run, start) > limit)
+                run.Story.Fail(SwarmJudge.Progress, rule.Name, $"it was false for {Story.Format(limit)}. {rule.Describe()}".TrimEnd());
+            isDecided &= rule.HeldAt >= end;
+        }
+        return isDecided;
+    }
+
+    public void RequireIdleLog()
+    {
+        if (Site.Swarm.Definition.StopWork is not { } stopWork) return;
+
+        run.Story.Add("the application becomes idle");
+        Site.Callers.Clear();
+        stopWork();
+        var first = CountEntries();
+        for (var end = run.Now + IdleLimit; run.Now < end;)
+        {
+            var before = CountEntries();
+            if (!run.WaitUntil(() => CountEntries() != before, IdleTime)) return;
+        }
+        run.Story.Fail(SwarmJudge.Progress, "an idle log stops growing", $"it has got {CountEntries() - first} entries");
+    }
+
+    private static Rule CreateUptimeRule(SwarmProcess process) => new(
+        UptimeRule,
+        () => !process.IsHealthy || (process.IsServing && process.Uptime >= MinUptime),
+        () => DescribeDowntime(process));
+
+    private static Rule CreateAnswerRule(Caller caller) =>
+        new("requests are answered", () => caller.IsAnswered || !caller.IsActive || !caller.Process.IsHealthy, () => caller.Problem);
+
+    private static string DescribeDowntime(SwarmProcess process) => process.Uptime < MinUptime && process.LastExit is { } exit
+        ? exit
+        : $"{process} does not finish its start or its shutdown";
+
+    private Rule CreateProbationRule(SwarmProcess process) => new(
+        UptimeRule,
+        () => !process.IsHealthy || process.FailedAt is null || run.Now - process.FailedAt > Probation,
+        () => process.LastExit!);
+
+    private ulong CountEntries() => Site.Members.Max(member => Site.Cluster.GetDurableState(member.Node).Log.LastIndex.Value);
+}

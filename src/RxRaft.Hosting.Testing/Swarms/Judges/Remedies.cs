@@ -1,0 +1,57 @@
+namespace RxRaft.Testing;
+
+/// <summary>Does what reference/alarms.md advises for each alarm, and nothing else. The alarms must then end.</summary>
+internal sealed class Remedies(SwarmRun run)
+{
+    private readonly HashSet<(SwarmProcess, AlarmKind)> treated = [];
+    private bool hasChangedRelease;
+
+    private IEnumerable<(SwarmProcess Node, Alarm Alarm)> Alarms =>
+        run.Site.Members.Where(node => !node.IsPaused).SelectMany(node => node.Alarms.Select(alarm => (node, alarm)));
+
+    /// <returns>Whether there was an alarm.</returns>
+    public bool ApplyAll()
+    {
+        while (Alarms.Any())
+        {
+            if (FindUntreated() is ({ } node, var alarm)) Apply(node, alarm.Kind);
+            else if (!run.WaitUntil(() => !Alarms.Any() || FindUntreated().Node is not null, HonestyJudge.SilenceLimit)) Fail();
+        }
+        return treated.Count > 0;
+    }
+
+    private (SwarmProcess? Node, Alarm Alarm) FindUntreated() =>
+        Alarms.FirstOrDefault(raised => !treated.Contains((raised.Node, raised.Alarm.Kind)));
+
+    private void Apply(SwarmProcess node, AlarmKind alarm)
+    {
+        treated.Add((node, alarm));
+        run.Story.Add($"the operator follows the advice for {alarm} at {node}");
+        if (alarm == AlarmKind.LowDiskSpace && node == run.Site.Leader) run.Operator.TransferLeadership();
+
+        // Most advice is to remove the cause: free some space, repair the network, correct the clock.
+        run.Schedule.EndAll(incident => incident.Trouble.Alarms.Contains(alarm));
+        switch (alarm)
+        {
+            case AlarmKind.StateMachineStalled or AlarmKind.LeaderWorkStuck:
+                run.Operator.Restart(node);
+                break;
+            case AlarmKind.SnapshotDamaged or AlarmKind.NoLeaderWork:
+                run.Operator.TransferLeadership();
+                break;
+            case AlarmKind.IdentityRejected or AlarmKind.LogDamaged:
+                run.Operator.ReplaceDisk(node);
+                break;
+            case AlarmKind.ApplyStopped when run.Rollout.HasBegun && !hasChangedRelease:
+                hasChangedRelease = true;
+                run.Rollout.Deploy(isNext: !node.HasNextRelease);
+                break;
+        }
+    }
+
+    private void Fail()
+    {
+        var (node, alarm) = Alarms.First();
+        run.Abort(SwarmJudge.Honesty, $"the remedy for {alarm.Kind} works", $"{node} still says: {alarm.Message}");
+    }
+}

@@ -1,0 +1,117 @@
+using System.Reactive.Concurrency;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Protocol;
+
+namespace RxRaft.Testing;
+
+/// <summary>One installation of the application of a swarm: its cluster, its processes and their requests.</summary>
+internal sealed class Site : IDisposable
+{
+    private static readonly DateTimeOffset FirstDay = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private Site(Swarm swarm, SimulatedClusterOptions options, Site? production, Action<string>? trace)
+    {
+        Swarm = swarm;
+        options = options.WithServices(RegisterNode) with
+        {
+            CreateHosts = cluster => new SimulatedHosts(cluster, RegisterNode, failOnExceptions: false, production?.Network),
+            CustomizeNode = StartTermsAtDate,
+            Storage = StorageFaults.None with { CanFillUp = true },
+            MaxClockDrift = ProtocolSettings.Default.ClockDriftBound,
+        };
+        Cluster = new(options, production?.Cluster.Scheduler ?? new HistoricalScheduler(FirstDay));
+        Story = new(() => Cluster.Now, trace);
+        foreach (var node in Cluster.Nodes)
+            Processes.Add(new(this, swarm.Definition.Nodes!, node) { IsDeployed = !options.NewMembers.Contains(node) });
+        if (production is null) AddClients();
+
+        Callers = [.. swarm.Definition.Requests.SelectMany(source => Processes.Select(process => new Caller(this, process, source)))];
+        Network.CreateTls = name => new(Find(name).Node) { CheckTime = Find(name).HandshakeTime };
+        if (trace is not null) Transcript.Describe(Cluster).Subscribe(trace);
+        Cluster.Events.Subscribe(OnEvent);
+        swarm.Attach(this);
+    }
+
+    public Swarm Swarm { get; }
+
+    public SimulatedCluster Cluster { get; }
+
+    public Story Story { get; }
+
+    public List<SwarmProcess> Processes { get; } = [];
+
+    public List<Incident> Incidents { get; } = [];
+
+    public List<Caller> Callers { get; }
+
+    /// <summary>When a process has last logged an exception; null if none has.</summary>
+    public TimeSpan? LastErrorAt { get; private set; }
+
+    public ClientNetwork Network => SimulatedHosts.Of(Cluster).Network;
+
+    public List<SwarmProcess> Deployed => Processes.FindAll(process => process.IsDeployed);
+
+    public List<SwarmProcess> Members => Processes.FindAll(process => process is { IsDeployed: true, IsNode: true });
+
+    public SwarmProcess? Leader => Cluster.Leader.Case is NodeId leader ? Find($"{leader}") : null;
+
+    public static Site CreateProduction(Swarm swarm, bool hasSpareNode, Action<string>? trace)
+    {
+        var count = swarm.Definition.Nodes!.Count;
+        var options = SimulatedClusterOptions.Create(count, swarm.Seed) with
+        {
+            NewMembers = hasSpareNode ? [new((ulong)count + 1)] : [],
+            ChecksDeterminism = swarm.Seed % 8 == 1,        // it takes longer than all the rest
+        };
+        return new(swarm, options, production: null, trace);
+    }
+
+    /// <summary>Creates a cluster of one node, in the same network and the same virtual time as this one.</summary>
+    /// <param name="swarm">Has other fakes than this site.</param>
+    public Site CreateStaging(Swarm swarm, ulong seed) =>
+        new(swarm, SimulatedClusterOptions.Create(nodes: 1, seed) with { ChecksDeterminism = false }, this, trace: null);
+
+    public void Tick()
+    {
+        foreach (var process in Processes) process.Supervise();
+        foreach (var caller in Callers) caller.Tick();
+    }
+
+    public void Dispose()
+    {
+        using (Swarm.Definition) Cluster.Dispose();
+    }
+
+    private SwarmProcess Find(string name) => Processes.Find(process => process.Name == name)!;
+
+    private void RegisterNode(NodeId node, IServiceCollection services) => Find($"{node}").Register(services);
+
+    private void AddClients()
+    {
+        var groups = Swarm.Definition.Clients.SelectMany(group => Enumerable.Repeat(group, group.Count));
+        foreach (var (index, group) in groups.Index()) Processes.Add(new(this, group, $"client {index + 1}"));
+    }
+
+    /// <summary>As on a real node. Fencing tokens after a restore depend on it, and so do those of two clusters.</summary>
+    private RaftNodeOptions StartTermsAtDate(RaftNodeOptions node) =>
+        node with { Settings = node.Settings with { MinTerm = NodeBoot.GetMinTerm(node.Settings, Cluster.GetWallClock(node.Id)) } };
+
+    private void OnError(SimulationEvent.Logged line, Exception error)
+    {
+        LastErrorAt = line.At;
+        if (line.Category.StartsWith(SimulatedLog.HostCategory, StringComparison.Ordinal)) Find(line.Process).HostFailure ??= error;
+        else Story.AddDetail($"{line.Process} logs {Story.Format(error)}");
+    }
+
+    private void OnEvent(SimulationEvent happened)
+    {
+        if (happened is SimulationEvent.Logged { Exception: { } error } line) OnError(line, error);
+        if (happened is not SimulationEvent.Stepped { Transition.State.Alarms: { IsEmpty: false } alarms } step) return;
+
+        foreach (var alarm in alarms.Where(alarm => !step.StateBefore.HasAlarm(alarm.Kind)))
+        {
+            Story.Alarms.Add(alarm.Kind);
+            Story.AddDetail($"{step.Node} raises {alarm.Kind}");
+        }
+    }
+}

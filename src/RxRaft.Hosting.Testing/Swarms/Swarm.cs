@@ -1,0 +1,220 @@
+using System.Reactive.Linq;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Testing;
+
+/// <summary>A test of a whole application under random troubles, in virtual time. A seed chooses the troubles, and repeats a run.</summary>
+/// <remarks>
+/// A run has a minute of troubles. Then a majority of the nodes and some clients are healed, while the others stay sick. Later an operator
+/// applies the remedies of the alarms, and at last all troubles end. Each seed leaves most kinds of troubles out (Groce et al., <i>Swarm
+/// Testing</i>, 2012). All code of a run executes one piece at a time, so fakes need no locks. Several runs can execute in parallel.
+/// </remarks>
+public sealed class Swarm
+{
+    private Site? site;
+
+    private Swarm(ulong seed) => (Seed, Random) = (seed, new SeededRandom(seed ^ 0xA991).Fork());
+
+    /// <summary>Random numbers for the application and its fakes, which the seed repeats.</summary>
+    public SeededRandom Random { get; }
+
+    /// <summary>The virtual time since the start of the run. Unlike the clocks of the processes, it does not drift.</summary>
+    public TimeSpan Now => site?.Cluster.Now ?? TimeSpan.Zero;
+
+    /// <summary>All nodes and then all clients, running or not. Empty before the run starts.</summary>
+    public IReadOnlyList<SwarmProcess> Processes => site?.Processes ?? [];
+
+    /// <summary>The troubles that have begun so far, oldest first. Those that have ended are included.</summary>
+    public IReadOnlyList<Incident> Incidents => site?.Incidents ?? [];
+
+    /// <summary>Emits an earlier <see cref="Now"/> at each restore, and zero at a recovery. Commands since then may be lost.</summary>
+    public IObservable<TimeSpan> DataLosses => Definition.DataLosses.AsObservable();
+
+    internal ulong Seed { get; }
+
+    internal SwarmDefinition Definition { get; } = new();
+
+    /// <summary>Runs one seed. If it fails, repeats it with fewer troubles to find those that matter.</summary>
+    /// <param name="seed">Any number.</param>
+    /// <param name="configure">Describes the application and its rules. Called for each repetition, so create all fakes within it.</param>
+    /// <exception cref="SwarmFailedException">A rule is broken. The message has the seed and a short story.</exception>
+    /// <exception cref="InvalidOperationException">The swarm has no nodes, or a registration has no node or client.</exception>
+    public static void Run(ulong seed, Action<Swarm> configure)
+    {
+        var result = Evaluate(seed, configure);
+        if (result.Failures is [var first, ..]) throw new SwarmFailedException(result.Explain(first), first);
+    }
+
+    /// <summary>Runs one seed once, and returns its failures instead of throwing them. For searches of many seeds.</summary>
+    /// <param name="seed">Any number.</param>
+    /// <param name="configure">As for <see cref="Run"/>.</param>
+    /// <param name="trace">Gets each line of the <see cref="Transcript"/> and of the story; null for none.</param>
+    /// <exception cref="InvalidOperationException">The swarm has no nodes, or a registration has no node or client.</exception>
+    public static SwarmResult Evaluate(ulong seed, Action<Swarm> configure, Action<string>? trace = null)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        if (configure.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false))
+            throw new ArgumentException("The function is async, so the run would start before it ends: remove 'async'", nameof(configure));
+
+        return new SwarmCase(seed, configure).Run(trace);
+    }
+
+    /// <summary>Sets the services of three nodes.</summary>
+    /// <inheritdoc cref="WithNodes(int, Action{SwarmProcess, IServiceCollection})"/>
+    public Swarm WithNodes(Action<IServiceCollection> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return WithNodes(3, (_, services) => register(services));
+    }
+
+    /// <summary>Sets the number and the services of the nodes. Exceptions of services are handled as in production.</summary>
+    /// <param name="count">The number of voters, at least 1. A change of members uses one more node.</param>
+    /// <param name="register">Must call <c>AddRaft</c>. Called for every start, as in <see cref="SimulatedServices.WithServices"/>.</param>
+    /// <exception cref="InvalidOperationException">The nodes were already set.</exception>
+    public Swarm WithNodes(int count, Action<SwarmProcess, IServiceCollection> register)
+    {
+        if (Definition.Nodes is not null)
+            throw new InvalidOperationException($"The swarm has nodes already: call {nameof(WithNodes)} only once");
+
+        return Change(() => Definition.Nodes = ProcessGroup.Create(count, register));
+    }
+
+    /// <inheritdoc cref="WithClients(int, Action{SwarmProcess, IServiceCollection})"/>
+    public Swarm WithClients(int count, Action<IServiceCollection> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return WithClients(count, (_, services) => register(services));
+    }
+
+    /// <summary>Adds processes outside the cluster. At least one of each call is healthy while progress is judged.</summary>
+    /// <param name="count">At least 1.</param>
+    /// <param name="register">Must call <c>AddRaftClient</c>. Called for every start.</param>
+    public Swarm WithClients(int count, Action<SwarmProcess, IServiceCollection> register) =>
+        Change(() => Definition.Clients.Add(ProcessGroup.Create(count, register)));
+
+    /// <summary>Gives processes a caller, which sends a request each second unless it still waits for an answer.</summary>
+    /// <param name="request">Gets a new scope of services. It may throw during troubles, but must succeed within 30 s afterwards.</param>
+    /// <param name="at">Selects the processes. By default all clients, or all nodes if there are no clients.</param>
+    public Swarm WithRequests(Func<IServiceProvider, Task> request, Func<SwarmProcess, bool>? at = null)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return Change(() => Definition.Requests.Add(new(request, at ?? (process => !process.IsNode || Definition.Clients is []))));
+    }
+
+    /// <summary>Tests a state machine without hosts, on clusters of random size and settings. Its results must be linearizable.</summary>
+    /// <param name="workload">The state machine and the commands of its clients.</param>
+    /// <param name="failureDirectory">Gets a file for a failed run, which the playground opens; null for none.</param>
+    /// <remarks>Such a run is much shorter, and has its own faults and rules. It cannot be combined with the other methods.</remarks>
+    public Swarm WithWorkload<TState, TCommand, TResult>(
+        WorkloadDefinition<TState, TCommand, TResult> workload, string? failureDirectory = null)
+    {
+        ArgumentNullException.ThrowIfNull(workload);
+        var test = new WorkloadSwarm<TState, TCommand, TResult>(workload) { FailureDirectory = failureDirectory };
+        return Change(() => Definition.RunWorkload = trace => WorkloadRun.Run(test, Seed, trace));
+    }
+
+    /// <summary>Adds to the troubles that a seed may choose, which are <see cref="Troubles.Default"/> at first.</summary>
+    /// <param name="troubles">Each replaces one with the same name.</param>
+    public Swarm With(params IReadOnlyList<Trouble> troubles)
+    {
+        ArgumentNullException.ThrowIfNull(troubles);
+        foreach (var trouble in troubles) Without(trouble).Definition.Troubles.Add(trouble);
+        return this;
+    }
+
+    /// <summary>Removes the troubles with these names from those that a seed may choose.</summary>
+    public Swarm Without(params IReadOnlyList<Trouble> troubles)
+    {
+        ArgumentNullException.ThrowIfNull(troubles);
+        return Change(() => Definition.Troubles.RemoveAll(troubles.Contains));
+    }
+
+    /// <summary>Adds a rule of safety, which must hold during all troubles.</summary>
+    /// <param name="rule">Its name, such as <c>no order has two invoices</c>.</param>
+    /// <param name="holds">Called every 0.1 s of virtual time. For what can be wrong more briefly, use <see cref="Assert"/>.</param>
+    /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
+    public Swarm Always(string rule, Func<bool> holds, Func<string>? describe = null) =>
+        Change(() => Definition.Invariants.Add(new(rule, holds, describe)));
+
+    /// <summary>Adds a rule of safety that is checked only in a <see cref="Troubles.CopyForTests"/>, which has its own fakes.</summary>
+    /// <inheritdoc cref="Always"/>
+    public Swarm AlwaysInCopy(string rule, Func<bool> holds) => Change(() => Definition.CopyInvariants.Add(new(rule, holds)));
+
+    /// <summary>Adds a rule of progress. Once a majority and some clients are healed, it is never false for longer than a limit.</summary>
+    /// <param name="rule">Its name, such as <c>all orders have an invoice</c>.</param>
+    /// <param name="holds">Called every 0.1 s of virtual time.</param>
+    /// <param name="within">The limit in virtual time, from 0 to an hour.</param>
+    /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
+    public Swarm Eventually(string rule, Func<bool> holds, TimeSpan within, Func<string>? describe = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(within, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(within, TimeSpan.FromHours(1));
+        return Change(() => Definition.Goals.Add((new(rule, holds, describe), within)));
+    }
+
+    /// <summary>Adds a rule of honesty. If it is false for a minute, an alarm or a health check must say so within 15 s.</summary>
+    /// <param name="rule">Its name, such as <c>mails are sent</c>.</param>
+    /// <param name="holds">Called every 0.1 s of virtual time, once a majority and some clients are healed.</param>
+    /// <param name="subject">Must begin a word, in any case, in the name or text of an alarm, or of a check that is not healthy.</param>
+    public Swarm HoldsOrIsReported(string rule, Func<bool> holds, string subject)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(subject);
+        return Change(() => Definition.Promises.Add(new(new(rule, holds), report => report.Mentions(subject))));
+    }
+
+    /// <summary>Ends the run without requests. Within 90 s, the log must then stop growing for at least 30 s.</summary>
+    /// <param name="stopWork">Stops the application's commands, and ends the leases of nodes: followers renew them in the log.</param>
+    public Swarm WithIdleEnd(Action stopWork)
+    {
+        ArgumentNullException.ThrowIfNull(stopWork);
+        return Change(() => Definition.StopWork += stopWork);
+    }
+
+    /// <summary>Disposes of a fake, such as a database connection, at the end of the run.</summary>
+    /// <returns>The argument.</returns>
+    public T Use<T>(T resource) where T : IDisposable
+    {
+        Definition.Resources.Push(resource);
+        return resource;
+    }
+
+    /// <summary>Checks a rule of safety now, from a fake or a service. It does not throw, so no service can hide the failure.</summary>
+    /// <remarks>It has no effect in a second cluster, such as a copy for tests, whose fakes do not know its past.</remarks>
+    /// <exception cref="InvalidOperationException">The run has not started.</exception>
+    public void Assert(string rule, bool holds, string detail = "")
+    {
+        if (site is null) throw new InvalidOperationException($"The run has not started: to add a rule, call {nameof(Always)}");
+        if (!holds) site.Story.Fail(SwarmJudge.Safety, rule, detail);
+    }
+
+    /// <summary>Adds a line to the story of a failure, such as <c>partition 3 moves to client 1</c>.</summary>
+    public void Note(string text) => site?.Story.AddDetail(text);
+
+    internal static Swarm Create(ulong seed, Action<Swarm> configure)
+    {
+        var swarm = new Swarm(seed);
+        try
+        {
+            configure(swarm);
+            swarm.Definition.Validate();
+            return swarm;
+        }
+        catch (Exception)
+        {
+            swarm.Definition.Dispose();
+            throw;
+        }
+    }
+
+    internal void Attach(Site running) => site = running;
+
+    private Swarm Change(Action change)
+    {
+        if (site is not null) throw new InvalidOperationException("The run has started: add all processes, troubles and rules before");
+
+        change();
+        Definition.ChangeCount++;
+        return this;
+    }
+}

@@ -1,0 +1,64 @@
+using System.Reactive.Subjects;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Testing;
+
+/// <summary>What a test has told its <see cref="Swarm"/>. It refers to fakes, so it serves for one run.</summary>
+internal sealed class SwarmDefinition : IDisposable
+{
+    public ProcessGroup? Nodes { get; set; }
+
+    public List<ProcessGroup> Clients { get; } = [];
+
+    public List<RequestSource> Requests { get; } = [];
+
+    public List<Trouble> Troubles { get; } = [.. Testing.Troubles.Default];
+
+    public List<Rule> Invariants { get; } = [];
+
+    public List<Rule> CopyInvariants { get; } = [];
+
+    public List<(Rule Rule, TimeSpan Limit)> Goals { get; } = [];
+
+    public List<Promise> Promises { get; } = [];
+
+    public Subject<TimeSpan> DataLosses { get; } = new();
+
+    public Action? StopWork { get; set; }
+
+    /// <summary>Runs a state machine without hosts, with a trace or none.</summary>
+    public Func<Action<string>?, SwarmResult>? RunWorkload { get; set; }
+
+    public Stack<IDisposable> Resources { get; } = [];
+
+    public int ChangeCount { get; set; }
+
+    public void Validate()
+    {
+        if (Nodes is null && RunWorkload is null)
+            throw new InvalidOperationException(
+                $"The swarm has no nodes: call {nameof(Swarm.WithNodes)}, or {nameof(Swarm.WithWorkload)} to test only a state machine");
+        if (RunWorkload is not null && ChangeCount > 1)
+            throw new InvalidOperationException($"{nameof(Swarm.WithWorkload)} has its own nodes, faults and rules: call it alone, "
+                + $"or use {nameof(Swarm.WithNodes)} and {nameof(Swarm.WithRequests)} instead");
+    }
+
+    public void Dispose()
+    {
+        while (Resources.TryPop(out var resource)) resource.Dispose();
+    }
+}
+
+/// <summary>Processes with the same services.</summary>
+internal sealed record ProcessGroup(int Count, Action<SwarmProcess, IServiceCollection> Register)
+{
+    public static ProcessGroup Create(int count, Action<SwarmProcess, IServiceCollection> register)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+        ArgumentNullException.ThrowIfNull(register);
+        return new(count, register);
+    }
+}
+
+/// <summary>One call of <see cref="Swarm.WithRequests"/>.</summary>
+internal sealed record RequestSource(Func<IServiceProvider, Task> Send, Func<SwarmProcess, bool> IsTarget);

@@ -1,0 +1,191 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RxRaft.Hosting;
+
+namespace RxRaft.Testing;
+
+/// <summary>A node or a client of a <see cref="Swarm"/>, through all its restarts. Its services can inject it.</summary>
+/// <remarks>A supervisor starts it again a second after it has ended.</remarks>
+public sealed class SwarmProcess
+{
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>The supervisor kills a process whose shutdown takes longer. The default <c>ShutdownTimeout</c> of a host is 30 s.</summary>
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(35);
+
+    private readonly Site site;
+    private readonly SimulatedClient? client;
+    private TimeSpan startedAt;
+    private TimeSpan? endedAt = -RestartDelay;
+    private TimeSpan? killAt;
+
+    internal SwarmProcess(Site site, ProcessGroup group, NodeId node) => (this.site, Group, Node, Name) = (site, group, node, $"{node}");
+
+    internal SwarmProcess(Site site, ProcessGroup group, string name)
+    {
+        (this.site, Group, Name) = (site, group, name);
+        client = new(SimulatedHosts.Of(Cluster), name, Register);
+    }
+
+    /// <summary>Its name in stories, such as <c>S1</c> or <c>client 2</c>.</summary>
+    public string Name { get; }
+
+    /// <summary>False for a client.</summary>
+    public bool IsNode => client is null;
+
+    /// <summary>Whether it has the next release of the application. Let the registration depend on it to test an upgrade.</summary>
+    public bool HasNextRelease { get; internal set; }
+
+    /// <summary>The number of its starts so far, with the one that is being registered.</summary>
+    public int StartCount { get; private set; }
+
+    /// <summary>Whether it runs at the moment. One that is paused, starts or shuts down does.</summary>
+    public bool IsRunning => client?.IsRunning ?? Cluster.IsRunning(Node);
+
+    /// <summary>Whether it should work: no trouble affects it, and the operator has not stopped it. This asks no health check.</summary>
+    public bool IsHealthy => IsEnabled && !site.Incidents.Exists(incident => incident.Affects(this));
+
+    /// <summary>0 for a client.</summary>
+    internal NodeId Node { get; }
+
+    internal ProcessGroup Group { get; }
+
+    /// <summary>False for the node that waits for a change of members.</summary>
+    internal bool IsDeployed { get; set; } = true;
+
+    /// <summary>The number of reasons for which the supervisor must not start it.</summary>
+    internal int KeepDownCount { get; set; }
+
+    /// <summary>What the operator has set for the next starts; null to keep the option of the application.</summary>
+    internal int? FeatureLevelLimit { get; set; }
+
+    internal TimeSpan HandshakeTime
+    {
+        get;
+        set
+        {
+            field = value;
+            Application?.Sockets.Tls!.CheckTime = value;
+        }
+    }
+
+    /// <summary>The exception that stops its current or last host; null if there is none.</summary>
+    internal Exception? HostFailure { get; set; }
+
+    /// <summary>Why it has last ended by itself; null if it never has.</summary>
+    internal string? LastExit { get; private set; }
+
+    /// <summary>When an exception has last ended it; null if none has.</summary>
+    internal TimeSpan? FailedAt { get; private set; }
+
+    internal bool IsEnabled => IsDeployed && KeepDownCount == 0;
+
+    internal bool IsPaused => client?.IsPaused ?? Cluster.IsPaused(Node);
+
+    internal bool IsServing => Application is { IsServing: true };
+
+    internal TimeSpan Uptime => IsRunning ? Cluster.Now - startedAt : TimeSpan.Zero;
+
+    /// <summary>Null for a client, and while the node does not run.</summary>
+    internal RaftNode? RunningNode => IsNode ? Cluster.FindNode(Node) : null;
+
+    internal IEnumerable<Alarm> Alarms => RunningNode is null ? [] : Cluster.GetState(Node).Alarms;
+
+    private SimulatedCluster Cluster => site.Cluster;
+
+    private SimulatedApplication? Application =>
+        !IsRunning ? null : client?.Application ?? ((SimulatedHost)Cluster.GetHost(Node)!).Application;
+
+    /// <summary>Returns the <see cref="Name"/>.</summary>
+    public override string ToString() => Name;
+
+    internal void Register(IServiceCollection services)
+    {
+        Group.Register(this, services);
+        services.AddSingleton(this).AddHealthChecks().AddRaft("swarm-readiness");
+
+        // These logs contain durations in real time, which a seed does not repeat.
+        services.AddLogging(logging => logging.AddFilter<SimulatedLog>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None));
+        if (FeatureLevelLimit is { } limit)
+            services.PostConfigure<RaftOptions>(options => options.Settings = options.Settings with { FeatureLevelLimit = limit });
+    }
+
+    internal void Supervise()
+    {
+        if (Cluster.Now >= killAt) Kill();
+        if (IsRunning) return;
+
+        if (endedAt is null && killAt is null)
+        {
+            LastExit = HostFailure is { } error ? $"{Name} has ended after {Story.Format(error)}" : $"{Name} has ended";
+            site.Story.AddDetail(LastExit);
+            if (HostFailure is not null) FailedAt = Cluster.Now;
+        }
+        endedAt ??= Cluster.Now;
+        if (IsEnabled && Cluster.Now >= endedAt + RestartDelay) Start();
+    }
+
+    /// <summary>Calls its services in a new scope, as soon as it is not paused.</summary>
+    /// <returns>Never completes if the process is not running, or ends first.</returns>
+    internal Task CallAsync(Func<IServiceProvider, Task> call)
+    {
+        var started = new TaskCompletionSource<Task>();
+        Application?.Post(services => started.SetResult(CallInScopeAsync(services)));
+        return started.Task.Unwrap();
+
+        async Task CallInScopeAsync(IServiceProvider services)
+        {
+            await using var scope = services.CreateAsyncScope();
+            await call(scope.ServiceProvider);
+        }
+    }
+
+    internal void Stop()
+    {
+        if (!IsRunning || killAt is not null) return;
+
+        killAt = Cluster.Now + GracePeriod;
+        Application!.Stop();
+    }
+
+    internal void Kill() => End(Cluster.Kill, Cluster.Kill);
+
+    internal void Crash() => End(Cluster.Crash, Cluster.Crash);
+
+    /// <summary>Replaces a current pause, so zero ends it.</summary>
+    internal void Pause(TimeSpan duration)
+    {
+        if (IsRunning) Do(node => Cluster.Pause(node, duration), other => other.Pause(duration));
+    }
+
+    internal void ResetConnections()
+    {
+        foreach (var socket in Application?.Sockets.OpenSockets ?? []) socket.Reset();
+    }
+
+    internal void Isolate() => Do(Cluster.Network.IsolateNode, Cluster.Isolate);
+
+    internal void Reconnect() => Do(Cluster.Network.ReconnectNode, Cluster.Reconnect);
+
+    private void Start()
+    {
+        startedAt = Cluster.Now;
+        (endedAt, killAt, HostFailure) = (null, null, null);
+        StartCount++;
+        Do(Cluster.Restart, Cluster.Restart);
+    }
+
+    private void End(Action<NodeId> endNode, Action<SimulatedClient> endClient)
+    {
+        if (!IsRunning) return;
+
+        endedAt = Cluster.Now;
+        Do(endNode, endClient);
+    }
+
+    private void Do(Action<NodeId> toNode, Action<SimulatedClient> toClient)
+    {
+        if (client is null) toNode(Node);
+        else toClient(client);
+    }
+}

@@ -1,0 +1,70 @@
+namespace RxRaft.Testing;
+
+/// <summary>The outcome of one run of a <see cref="Swarm"/>. It is the same in every process.</summary>
+public sealed class SwarmResult
+{
+    private readonly Func<SwarmFailure, string> explain;
+    private readonly Func<IReadOnlyList<string>, SwarmResult> repeatWithout;
+
+    internal SwarmResult(Func<SwarmFailure, string> explain, Func<IReadOnlyList<string>, SwarmResult> repeatWithout) =>
+        (this.explain, this.repeatWithout) = (explain, repeatWithout);
+
+    /// <summary>The first failure of each broken rule, oldest first. Empty if the run passed. A safety failure ends the run.</summary>
+    public IReadOnlyList<SwarmFailure> Failures { get; internal init; } = [];
+
+    /// <summary>The <see cref="Trouble.Name"/> of each trouble that has begun, oldest first, with repetitions.</summary>
+    public IReadOnlyList<string> Troubles { get; internal init; } = [];
+
+    /// <summary>An item for each time that a node has raised an alarm, oldest first.</summary>
+    public IReadOnlyList<AlarmKind> Alarms { get; internal init; } = [];
+
+    /// <summary>The length of the run in virtual time.</summary>
+    public TimeSpan Duration { get; internal init; }
+
+    /// <summary>The number of effects of all nodes. It almost certainly differs between two runs that are not the same.</summary>
+    public long EffectCount { get; internal init; }
+
+    /// <summary>Repeats the run with fewer and fewer troubles, and returns the story of the smallest run that breaks a rule.</summary>
+    /// <param name="failure">One of the <see cref="Failures"/>.</param>
+    /// <exception cref="ArgumentException">It is from another run.</exception>
+    public string Explain(SwarmFailure failure) => Failures.Contains(failure)
+        ? explain(failure)
+        : throw new ArgumentException($"This run does not have that failure: pass one of its {nameof(Failures)}", nameof(failure));
+
+    /// <summary>Repeats the run without some troubles, to see what a known failure hides. The others keep their planned times.</summary>
+    /// <param name="troubles">Their names.</param>
+    public SwarmResult RepeatWithout(params IReadOnlyList<string> troubles)
+    {
+        ArgumentNullException.ThrowIfNull(troubles);
+        return repeatWithout(troubles);
+    }
+}
+
+/// <summary>A broken rule.</summary>
+/// <param name="Judge">The kind of the rule.</param>
+/// <param name="Rule">Its name, which is the same for all seeds.</param>
+/// <param name="At">The virtual time since the start of the run.</param>
+/// <param name="Detail">What was seen. It may be empty.</param>
+public sealed record SwarmFailure(SwarmJudge Judge, string Rule, TimeSpan At, string Detail);
+
+/// <summary>The kinds of rules that a <see cref="Swarm"/> checks.</summary>
+public enum SwarmJudge
+{
+    /// <summary>Nothing wrong happens, whatever fails.</summary>
+    Safety,
+
+    /// <summary>The work gets done while a majority of the nodes and some clients are healthy.</summary>
+    Progress,
+
+    /// <summary>Alarms and health checks say what is true, and their remedies work.</summary>
+    Honesty,
+}
+
+/// <summary>Reports a broken rule of a <see cref="Swarm"/>. The message has the seed, and the troubles that matter.</summary>
+public sealed class SwarmFailedException : Exception
+{
+    internal SwarmFailedException(string story, SwarmFailure failure) : base(story) => Failure = failure;
+
+    /// <summary>The first failure of the run with all its troubles.</summary>
+    public SwarmFailure Failure { get; }
+}

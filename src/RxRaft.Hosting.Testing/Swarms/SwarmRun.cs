@@ -1,0 +1,152 @@
+namespace RxRaft.Testing;
+
+/// <summary>One run of a swarm of hosts, from its first phase to its last. Only this class advances the time.</summary>
+internal sealed class SwarmRun : IDisposable
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Above the default lifetime of a lease, whose end is the last effect of most troubles.</summary>
+    private static readonly TimeSpan MinJudgedTime = TimeSpan.FromSeconds(15);
+
+    private readonly SwarmCase test;
+    private readonly ProgressJudge progress;
+    private readonly HonestyJudge honesty;
+    private readonly List<Site> sites;
+
+    private SwarmRun(SwarmCase test, Swarm swarm, Action<string>? trace)
+    {
+        this.test = test;
+        var plan = PlannedTrouble.Choose(test.Seed, swarm.Definition);
+        Site = Site.CreateProduction(swarm, hasSpareNode: plan.Exists(planned => planned.Trouble.NeedsSpareNode), trace);
+        sites = [Site];
+        Schedule = new(this, plan.FindAll(planned => !test.Omitted.Contains(planned.Number)));
+        Operator = new(this);
+        Rollout = new(this);
+        progress = new(this);
+        honesty = new(this);
+    }
+
+    public Site Site { get; }
+
+    public TroubleSchedule Schedule { get; }
+
+    public Operator Operator { get; }
+
+    public Rollout Rollout { get; }
+
+    public Story Story => Site.Story;
+
+    public TimeSpan Now => Site.Cluster.Now;
+
+    public static RunOutcome Play(SwarmCase test, Swarm swarm, Action<string>? trace)
+    {
+        using var run = new SwarmRun(test, swarm, trace);
+        try
+        {
+            run.PlayPhases();
+        }
+        catch (PropertyViolationException violation)
+        {
+            run.Story.Fail(SwarmJudge.Safety, GetRule(violation), violation.Message);
+        }
+        catch (RunEndedException)
+        {
+            // The story has the failure.
+        }
+        catch (Exception failure) when (run.Now > TimeSpan.Zero)        // a mistake in the first registrations needs no story
+        {
+            run.Story.Fail(SwarmJudge.Safety, "the code of the test does not throw", $"{failure}");
+        }
+        var begun = run.Site.Incidents.ConvertAll(incident => incident.Plan);
+        return new(run.Story, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
+    }
+
+    /// <summary>Advances the time until a condition holds.</summary>
+    /// <returns>False if it does not within the limit.</returns>
+    public bool WaitUntil(Func<bool> condition, TimeSpan limit)
+    {
+        for (var end = Now + limit; !condition(); Tick())
+            if (Now >= end) return false;
+        return true;
+    }
+
+    public void Wait(TimeSpan duration) => WaitUntil(() => false, duration);
+
+    /// <summary>Records a failure after which the rest of the run would mean nothing, and ends the run.</summary>
+    public void Abort(SwarmJudge judge, string rule, string detail)
+    {
+        Story.Fail(judge, rule, detail);
+        throw new RunEndedException();
+    }
+
+    public void CheckSafety(List<Rule> rules)
+    {
+        foreach (var rule in rules)
+            if (!rule.Holds(this)) Abort(SwarmJudge.Safety, rule.Name, rule.Describe());
+    }
+
+    /// <summary>Adds another cluster of the same application, with fakes of its own. It starts with the next tick.</summary>
+    public Site AddStaging(SeededRandom random)
+    {
+        var staging = Site.CreateStaging(Swarm.Create(test.Seed, test.Configure), random.NextUInt64());
+        staging.Processes[0].HasNextRelease = Site.Members[0].HasNextRelease;
+        sites.Add(staging);
+        return staging;
+    }
+
+    public void Dispose()
+    {
+        foreach (var site in sites) site.Dispose();
+    }
+
+    /// <summary>All halts share one rule name, because another node may halt when troubles are left out.</summary>
+    private static string GetRule(PropertyViolationException violation) =>
+        violation is { InnerException: not null, Property: not VirtualProcess.ServiceHealth } ? "no node halts" : violation.Property;
+
+    private void PlayPhases()
+    {
+        progress.RequireStart();
+        Schedule.Play();
+
+        var hasLastingTroubles = Schedule.HealMajority();
+        Judge(hasLastingTroubles ? HonestyJudge.ReportLimit : MinJudgedTime);
+
+        var hadAlarms = new Remedies(this).ApplyAll();
+        if (hasLastingTroubles || hadAlarms)
+        {
+            Schedule.EndAll(_ => true);
+            Judge(MinJudgedTime);
+        }
+        if (Story.Failures is not []) return;
+
+        honesty.RequireSilence();
+        progress.RequireIdleLog();
+    }
+
+    /// <summary>Watches for at least a duration, and then until each rule has held once more or has failed.</summary>
+    private void Judge(TimeSpan duration)
+    {
+        Wait(Schedule.RemainingAftermath);
+        var (start, end) = (Now, Now + duration);
+        while (true)
+        {
+            var isProgressDecided = progress.Check(start, end);
+            var isHonestyDecided = honesty.Check(start, end);
+            if (Now >= end && isProgressDecided && isHonestyDecided) return;
+
+            Tick();
+        }
+    }
+
+    private void Tick()
+    {
+        Schedule.Tick();
+        foreach (var site in sites) site.Tick();
+        Site.Cluster.RunFor(TickInterval);
+        CheckSafety(Site.Swarm.Definition.Invariants);
+        if (Story.Failures.Exists(failure => failure.Judge == SwarmJudge.Safety || failure.Rule == test.SoughtRule))
+            throw new RunEndedException();
+    }
+
+    private sealed class RunEndedException : Exception;
+}

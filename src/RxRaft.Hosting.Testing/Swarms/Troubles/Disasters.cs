@@ -1,0 +1,124 @@
+using System.IO;
+using RxRaft.Hosting;
+using RxRaft.Protocol;
+using RxRaft.Storage;
+
+namespace RxRaft.Testing;
+
+/// <summary>The procedures of operations/recovering.md, each with the loss that calls for it.</summary>
+internal static class Disasters
+{
+    /// <summary>The guide to locks asks for the lifetime of a lease between two clusters. By default that is 10 s.</summary>
+    private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan CopyLifetime = TimeSpan.FromSeconds(15);
+
+    public static void DamageSnapshot(Incident incident)
+    {
+        var (run, node) = (incident.Run, ChooseMember(incident));
+        run.Operator.TakeSnapshots();
+        run.Story.Add($"a bit flips in the snapshot of {node}");
+        var storage = incident.Cluster.GetStorage(node.Node);
+        storage.DamageSnapshot();
+        if (incident.Random.NextBool(0.5)) node.Kill();
+        else _ = node.CallAsync(CheckFilesAsync);
+
+        Task CheckFilesAsync(IServiceProvider _)
+        {
+            storage.CheckFiles();
+            return Task.CompletedTask;
+        }
+    }
+
+    public static void LoseDisk(Incident incident)
+    {
+        var node = ChooseMember(incident);
+        incident.Run.Story.Add($"{node} loses its disk");
+        node.Crash();
+        incident.Run.Operator.ReplaceDisk(node);
+    }
+
+    public static void Restore(Incident incident)
+    {
+        var (run, first, takenAt) = (incident.Run, ChooseMember(incident), incident.Run.Now);
+        var backup = TakeBackup(run);
+        run.Wait(TimeSpan.FromSeconds(incident.Random.NextBetween(0, 10)));
+        run.Story.Add($"the operator stops all nodes, and restores the backup at {first}");
+        Replace(incident, first, () => backup, lostSince: takenAt);
+    }
+
+    public static void Recover(Incident incident)
+    {
+        var (run, survivor) = (incident.Run, ChooseMember(incident));
+        run.Story.Add($"all nodes but {survivor} lose their disks");
+        foreach (var lost in run.Site.Members.Except([survivor])) lost.Crash();
+
+        // The survivor may be behind by any time.
+        Replace(incident, survivor, () => incident.Cluster.BackUpStorage(survivor.Node), lostSince: TimeSpan.Zero);
+    }
+
+    public static void Copy(Incident incident)
+    {
+        var run = incident.Run;
+        var backup = TakeBackup(run);
+        var copy = run.AddStaging(incident.Random);
+        var node = copy.Processes[0];
+        node.FeatureLevelLimit = run.Site.Members[0].FeatureLevelLimit;
+        Found(copy, node, backup, incident.Random, isCopy: true);
+
+        incident.OnTick = () => run.CheckSafety(copy.Swarm.Definition.CopyInvariants);
+        run.Operator.RequireAt(node, "read the copy", async operations => (await operations.CreateBackupAsync()).Dispose());
+        run.Wait(CopyLifetime);
+        incident.OnTick = null;
+
+        run.Operator.RequireAt(node, "start the outbox of the copy", operations => operations.StartOutboxAsync());
+        if (!run.WaitUntil(() => node.Alarms.All(alarm => alarm.Kind != AlarmKind.OutboxPaused), CopyLifetime))
+            run.Story.Fail(SwarmJudge.Honesty, $"the remedy for {AlarmKind.OutboxPaused} works", "the copy still has that alarm");
+        run.Story.Alarms.AddRange(copy.Story.Alarms);
+        node.IsDeployed = false;
+        node.Kill();
+    }
+
+    private static SwarmProcess ChooseMember(Incident incident) => incident.Choose<SwarmProcess>(incident.Run.Site.Members);
+
+    /// <summary>Writes the real format of the file, and reads it back.</summary>
+    private static StorageBackup TakeBackup(SwarmRun run)
+    {
+        var file = new MemoryStream();
+        run.Operator.Require("take a backup", async operations =>
+        {
+            using var backup = await operations.CreateBackupAsync();
+            file = new();
+            await backup.WriteToAsync(file);
+        });
+        file.Position = 0;
+        var contents = BackupFile.Read(file, "the backup", onProgress: _ => { });
+        var snapshot = new byte[contents.Log.Snapshot.Size];
+        file.ReadExactly(snapshot);
+        return new(PersistentState.Empty with { CurrentTerm = contents.Term, Log = contents.Log }, snapshot);
+    }
+
+    private static void Replace(Incident incident, SwarmProcess first, Func<StorageBackup> getData, TimeSpan lostSince)
+    {
+        var (run, members) = (incident.Run, incident.Run.Site.Members);
+        run.Operator.WhileStopped(members, () =>
+        {
+            run.Wait(Downtime);
+            Found(run.Site, first, getData(), incident.Random, isCopy: false);
+            run.Site.Swarm.Definition.DataLosses.OnNext(lostSince);
+        });
+        run.Operator.Require("get all voters back", async operations =>
+        {
+            var status = await operations.GetStatusAsync();
+            var voters = status.Members.Count(member => member is { IsVoter: true, IsAvailable: true });
+            if (voters < members.Count) throw new RaftOperationException(RaftOperationFailure.Unavailable, $"only {voters} have joined");
+        });
+    }
+
+    private static void Found(Site site, SwarmProcess first, StorageBackup old, SeededRandom random, bool isCopy)
+    {
+        var date = site.Cluster.GetWallClock(first.Node);
+        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, first.Node, date, isCopy, random.NextUInt64);
+        site.Cluster.ReplaceCluster(first.Node, old with { State = state });
+    }
+}

@@ -1,0 +1,85 @@
+namespace RxRaft.Testing;
+
+/// <summary>One occurrence of a <see cref="Testing.Trouble"/>.</summary>
+public sealed class Incident
+{
+    private Action? repair;
+
+    internal Incident(SwarmRun run, PlannedTrouble plan, SwarmProcess? target, SeededRandom random)
+    {
+        (Run, Plan, Target, Random) = (run, plan, target, random);
+        StartedAt = run.Now;
+        Duration = plan.Duration;
+    }
+
+    /// <summary>Its kind.</summary>
+    public Trouble Trouble => Plan.Trouble;
+
+    /// <summary>The process that it affects.</summary>
+    /// <exception cref="InvalidOperationException">The trouble has no <see cref="Trouble.Targets"/>.</exception>
+    public SwarmProcess Process =>
+        Target ?? throw new InvalidOperationException($"The trouble \"{Trouble}\" affects no process: set its {nameof(Trouble.Targets)}");
+
+    /// <summary>Random numbers that stay the same when other troubles are left out.</summary>
+    public SeededRandom Random { get; }
+
+    /// <summary>The <see cref="Swarm.Now"/> at its beginning.</summary>
+    public TimeSpan StartedAt { get; }
+
+    /// <summary>The <see cref="Swarm.Now"/> at its end; <see cref="TimeSpan.MaxValue"/> while it lasts.</summary>
+    public TimeSpan EndedAt { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>Whether it has not ended yet.</summary>
+    public bool IsActive => EndedAt == TimeSpan.MaxValue;
+
+    /// <summary>What the story says in addition to its name and process. Set it at the beginning. By default empty.</summary>
+    public string Detail { get; set; } = "";
+
+    internal SwarmRun Run { get; }
+
+    internal PlannedTrouble Plan { get; }
+
+    internal SwarmProcess? Target { get; }
+
+    /// <summary>Another process that may be unable to work, although it still counts for the majority.</summary>
+    internal SwarmProcess? Bystander { get; set; }
+
+    /// <summary>Null if it lasts until it is healed.</summary>
+    internal TimeSpan? Duration { get; set; }
+
+    /// <summary>Whether the cluster can take one failure less than it promises, so that an operator must learn of it.</summary>
+    internal bool MustBeReported { get; set; }
+
+    /// <summary>For how long the machine may still be sick after the end, as with a slow write that has already started.</summary>
+    internal TimeSpan Aftermath { get; set; }
+
+    /// <summary>Returns whether it continues beyond its <see cref="Duration"/>.</summary>
+    internal Func<bool> IsProlonged { get; set; } = () => false;
+
+    internal Action? OnTick { get; set; }
+
+    internal SimulatedCluster Cluster => Run.Site.Cluster;
+
+    /// <summary>Adds an action that undoes the trouble. It is not called if the run ends first.</summary>
+    public void OnEnd(Action repair)
+    {
+        ArgumentNullException.ThrowIfNull(repair);
+        this.repair += repair;
+    }
+
+    /// <summary>Returns a text such as <c>pause at client 2</c>.</summary>
+    public override string ToString() => Target is null ? Trouble.Name : $"{Trouble} at {Target}";
+
+    internal bool Affects(SwarmProcess process) => IsActive && (Target == process || Bystander == process);
+
+    internal T Choose<T>(params IReadOnlyList<T> choices) => choices[Random.NextInt(choices.Count)];
+
+    internal void End()
+    {
+        if (!IsActive) return;
+
+        EndedAt = Run.Now;
+        Run.Story.Add($"end of {this}");
+        repair?.Invoke();
+    }
+}

@@ -1,0 +1,182 @@
+namespace RxRaft.Testing;
+
+/// <summary>The troubles of machines and the procedures of operators that a <see cref="Swarm"/> has built in.</summary>
+public static class Troubles
+{
+    private static readonly AlarmKind[] Unreachable = [AlarmKind.MemberUnreachable];
+    private static readonly AlarmKind[] OutOfSpace = [AlarmKind.LowDiskSpace, AlarmKind.SnapshotFailed, AlarmKind.IncomingSnapshotDropped];
+
+    /// <summary>The machine of a process loses power, and is silent.</summary>
+    public static Trouble Crash { get; } = new("crash", Faults.Crash) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+
+    /// <summary>A process is killed, and its machine closes its connections.</summary>
+    public static Trouble Kill { get; } = new("kill", Faults.Kill) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+
+    /// <summary>A process shuts down gracefully, and stays down for a while.</summary>
+    public static Trouble Stop { get; } = new("stop", Faults.Stop) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+
+    /// <summary>A node crashes between two effects of a step, or in a write.</summary>
+    public static Trouble CrashWithinStep { get; } = new("crash within a step", Faults.CrashWithinStep);
+
+    /// <summary>A process dies 1 to 4 s after each start.</summary>
+    public static Trouble CrashLoop { get; } =
+        new("crash loop", Faults.KillAfterEachStart) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+
+    /// <summary>All nodes lose power.</summary>
+    public static Trouble Outage { get; } = new("outage of all nodes", Faults.CrashAllNodes) { Weight = 2 };
+
+    /// <summary>A process is paused, as by SIGSTOP or a long garbage collection.</summary>
+    public static Trouble Pause { get; } = new("pause", Faults.Pause)
+    {
+        Targets = process => process is { IsRunning: true, IsPaused: false },
+        CanLast = true,
+        Weight = 10,        // no other trouble shows a store that ignores fencing tokens
+        Alarms = Unreachable,
+    };
+
+    /// <summary>The machine of a node is suspended for 3 s, which also delays its timers.</summary>
+    public static Trouble Suspend { get; } =
+        new("suspend", Faults.Suspend) { Targets = process => process is { IsNode: true, IsRunning: true, IsPaused: false } };
+
+    /// <summary>A process is cut off from all others.</summary>
+    public static Trouble Isolation { get; } =
+        new("isolation", Faults.Isolate) { Targets = _ => true, CanLast = true, Weight = 2, Alarms = Unreachable };
+
+    /// <summary>A node is cut off from the other nodes, while clients reach both sides.</summary>
+    public static Trouble Partition { get; } = new("network partition", Faults.Partition)
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = Unreachable,
+        IsPossible = HasThreeNodes,
+    };
+
+    /// <summary>The links between a node and one or all others are cut in one direction.</summary>
+    public static Trouble OneWayCut { get; } = new("one-way cut", Faults.CutOneWay)
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = Unreachable,
+        IsPossible = HasThreeNodes,
+    };
+
+    /// <summary>The network between the nodes is <see cref="NetworkFaults.Unreliable"/>.</summary>
+    public static Trouble LossyNetwork { get; } = new("lossy network", Faults.LoseMessages);
+
+    /// <summary>A process loses its connections between clients and nodes, and needs up to 3 s for each new handshake.</summary>
+    public static Trouble SlowHandshakes { get; } =
+        new("slow handshakes", Faults.SlowDownHandshakes) { Targets = _ => true, CanLast = true };
+
+    /// <summary>A node is down, and its name leads clients to a younger cluster of the same application.</summary>
+    public static Trouble ReusedAddress { get; } = new("reused address", Faults.ReuseAddress)
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = Unreachable,
+        IsPossible = swarm => swarm.Clients is not [],
+    };
+
+    /// <summary>The free space of a node is below its reserve.</summary>
+    public static Trouble LowDisk { get; } = new("low disk", incident => Faults.FillDisk(incident, DiskSpace.Low))
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = OutOfSpace,
+    };
+
+    /// <summary>The disk of a node is full.</summary>
+    public static Trouble FullDisk { get; } = new("full disk", incident => Faults.FillDisk(incident, DiskSpace.Exhausted))
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = OutOfSpace,
+    };
+
+    /// <summary>Each write of a node takes from 0.1 to 25 s.</summary>
+    public static Trouble SlowDisk { get; } = new("slow disk", Faults.SlowDownDisk)
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = [AlarmKind.TimeoutsTooShort, AlarmKind.WritesStalled],
+    };
+
+    /// <summary>The state machines of a node hang. A restart ends that.</summary>
+    public static Trouble StalledApply { get; } =
+        new("stalled Apply", Faults.StallApply) { Targets = Faults.HasStateMachine, CanLast = true };
+
+    /// <summary>The date of a node is wrong, by 10 s to a day.</summary>
+    public static Trouble WrongClock { get; } = new("wrong clock", Faults.SetClock)
+    {
+        Targets = process => process.IsNode,
+        CanLast = true,
+        Alarms = [AlarmKind.WallClockDisagrees],
+    };
+
+    /// <summary>One process gets 1,000 to 3,000 requests at once, while each command takes 6 ms at every node.</summary>
+    public static Trouble Burst { get; } = new("burst of requests", Faults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
+
+    /// <summary>The operator transfers the leadership.</summary>
+    public static Trouble LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.TransferLeadership())
+    {
+        IsProcedure = true,
+        IsPossible = HasThreeNodes,
+    };
+
+    /// <summary>The operator takes a snapshot at each node.</summary>
+    public static Trouble Snapshots { get; } = new("snapshots", incident => incident.Run.Operator.TakeSnapshots()) { IsProcedure = true };
+
+    /// <summary>A bit flips in the snapshot of a node, which often restarts with it.</summary>
+    public static Trouble DamagedSnapshot { get; } =
+        new("damaged snapshot", Disasters.DamageSnapshot) { IsProcedure = true, IsPossible = HasThreeNodes };
+
+    /// <summary>The operator restarts one process at a time, and asks before each node whether it may stop.</summary>
+    public static Trouble RollingRestart { get; } =
+        new("rolling restart", incident => incident.Run.Rollout.RestartEach()) { IsProcedure = true };
+
+    /// <summary>The operator stops all processes, and starts them again.</summary>
+    public static Trouble FullRestart { get; } =
+        new("full restart", incident => incident.Run.Operator.RestartAll()) { IsProcedure = true };
+
+    /// <summary>The operator adds a new voter, and removes an old one.</summary>
+    public static Trouble MemberChange { get; } =
+        new("change of members", incident => incident.Run.Operator.ExchangeMember(incident)) { IsProcedure = true, NeedsSpareNode = true };
+
+    /// <summary>A node starts with an empty disk, and the operator replaces it.</summary>
+    public static Trouble LostDisk { get; } = new("lost disk", Disasters.LoseDisk) { IsProcedure = true, IsPossible = HasThreeNodes };
+
+    /// <summary>The operator deploys the next release with a held feature level, and then lifts the limit.</summary>
+    public static Trouble Upgrade { get; } = new("upgrade", incident => incident.Run.Rollout.Upgrade()) { IsProcedure = true };
+
+    /// <summary>The operator deploys the next release with a held feature level and rolls it back. Often an upgrade follows.</summary>
+    public static Trouble Rollback { get; } =
+        new("rollback", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: true)) { IsProcedure = true };
+
+    /// <summary>A <see cref="Rollback"/> without a held feature level, for a release that raises none.</summary>
+    public static Trouble RollbackWithoutLimit { get; } =
+        new("rollback without a limit", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: false)) { IsProcedure = true };
+
+    /// <summary>The operator takes a backup, and restores it some seconds later. See <see cref="Swarm.DataLosses"/>.</summary>
+    public static Trouble Restore { get; } = new("restore", Disasters.Restore) { IsProcedure = true };
+
+    /// <summary>All disks but one are lost, and the operator recovers from that one. See <see cref="Swarm.DataLosses"/>.</summary>
+    public static Trouble Recovery { get; } = new("recovery", Disasters.Recover) { IsProcedure = true, IsPossible = HasThreeNodes };
+
+    /// <summary>The operator restores a backup as a copy beside the cluster. See <see cref="Swarm.AlwaysInCopy"/>.</summary>
+    public static Trouble CopyForTests { get; } = new("copy for tests", Disasters.Copy) { IsProcedure = true };
+
+    /// <summary>The troubles of a new swarm: those that lose no data, need no second release, and that RxRaft itself survives.</summary>
+    public static IReadOnlyList<Trouble> Default { get; } =
+    [
+        Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
+        SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
+    ];
+
+    /// <summary>All built-in troubles except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
+    public static IReadOnlyList<Trouble> All { get; } =
+    [
+        .. Default, CrashLoop, ReusedAddress, LowDisk, FullDisk, StalledApply, Burst, DamagedSnapshot,
+        Upgrade, Rollback, Restore, Recovery, CopyForTests,
+    ];
+
+    private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;
+}

@@ -1,0 +1,150 @@
+using System.Reactive.Concurrency;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Documentation;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+
+namespace Examples;
+
+public sealed class SwarmExamples
+{
+    private readonly IConfiguration section = new ConfigurationBuilder().Build();
+
+    // example
+    [Theory]
+    [InlineData(1), InlineData(2), InlineData(3)]
+    public void Each_order_gets_one_invoice(ulong seed) => Swarm.Run(seed, swarm =>
+    {
+        var database = new Database(orders: 240);       // a fake that all processes share
+        swarm.WithNodes(services => services.AddRaft(section).AddWorkers())
+            .WithClients(3, services => services.AddSingleton(database).AddHostedService<Invoicer>().AddRaftClient(section).AddWorkers())
+            .Always("no order has two invoices", () => database.Duplicates == 0)
+            .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(2));
+    });
+    // end
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Guide_shows_the_story_of_a_database_that_ignores_fencing_tokens()
+    {
+        var failure = Enumerable.Range(1, 30)
+            .Select(seed => Record.Exception(() => Swarm.Run((ulong)seed, swarm => Configure(swarm, new(240) { ChecksTokens = false }))))
+            .First(thrown => thrown is not null);
+
+        var guide = Page.All.Single(page => page.Path == "src/docs/guides/swarm.md");
+        Assert.True(guide.Text.Contains(failure.Message, StringComparison.Ordinal), $"The guide should show:\n{failure.Message}");
+    }
+
+    [Fact]
+    public void Invoices_continue_after_an_outage_of_the_database()
+    {
+        var result = Swarm.Evaluate(seed: 1, swarm =>
+        {
+            var database = new Database(orders: 240);
+            Configure(swarm.Without(Troubles.Default), database);
+            // example
+            swarm.With(new Trouble("the database is down", incident =>
+            {
+                database.IsDown = true;
+                incident.OnEnd(() => database.IsDown = false);
+            }));
+            // end
+        });
+
+        Assert.Contains("the database is down", result.Troubles);
+        Assert.Empty(result.Failures);
+    }
+
+    [Fact]
+    public void Nightly_job_runs_seven_times_in_a_week()
+    {
+        var reports = new List<DateTimeOffset>();
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42)
+            .WithServices((_, services) => services.AddSingleton(reports).AddRaft(section).AddLeaderService<NightlyReport>());
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        // example
+        cluster.RunFor(TimeSpan.FromSeconds(5));        // it is midnight, and the job starts to wait for 3 o'clock
+        for (var day = 0; day < 7; day++)
+        {
+            cluster.AdvanceDate(TimeSpan.FromHours(day == 0 ? 3 : 24));
+            cluster.RunFor(TimeSpan.FromSeconds(30));   // enough for one run of the job
+        }
+        // end
+
+        Assert.Equal(Enumerable.Range(1, 7).Select(day => (day, 3)), reports.Select(date => (date.Day, date.Hour)));
+    }
+
+    private void Configure(Swarm swarm, Database database) => swarm
+        .WithNodes(services => services.AddRaft(section).AddWorkers())
+        .WithClients(3, services => services.AddSingleton(database).AddHostedService<Invoicer>().AddRaftClient(section).AddWorkers())
+        .Always("no order has two invoices", () => database.Duplicates == 0)
+        .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(2));
+
+    private sealed class NightlyReport(TimeProvider time, List<DateTimeOffset> reports) : ILeaderService
+    {
+        public async Task ExecuteAsync(RxRaft.Leadership leadership, CancellationToken leadershipLost)
+        {
+            while (true)
+            {
+                var sinceThree = time.GetUtcNow().AddHours(-3).TimeOfDay;
+                await Task.Delay(TimeSpan.FromDays(1) - sinceThree, time, leadershipLost);
+                reports.Add(time.GetUtcNow());
+            }
+        }
+    }
+
+    private sealed class Invoicer(RaftWorkers workers, Database database, TimeProvider time) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+            workers.Join("invoicers", Database.Partitions).RunWhileOwnerAsync(InvoiceAsync, stoppingToken);
+
+        private async Task InvoiceAsync(OwnedPartition partition, CancellationToken stop)
+        {
+            while (database.FindOpenOrder(partition) is { } order)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), time, stop);
+                database.AddInvoice(partition, order);
+            }
+        }
+    }
+
+    private sealed class Database(int orders)
+    {
+        public const int Partitions = 4;
+
+        private readonly int[] invoices = new int[orders];
+        private readonly long[] tokens = new long[Partitions];
+
+        public bool ChecksTokens { get; init; } = true;
+
+        public bool IsDown { get; set; }
+
+        public int Duplicates => invoices.Count(count => count > 1);
+
+        public int OpenOrders => invoices.Count(count => count == 0);
+
+        public int? FindOpenOrder(OwnedPartition partition)
+        {
+            Admit(partition);
+            for (var order = partition.Number; order < invoices.Length; order += Partitions)
+                if (invoices[order] == 0) return order;
+            return null;
+        }
+
+        public void AddInvoice(OwnedPartition partition, int order)
+        {
+            Admit(partition);
+            invoices[order]++;
+        }
+
+        private void Admit(OwnedPartition partition)
+        {
+            if (IsDown) throw new IOException("The database is down");
+            if (ChecksTokens && partition.FencingToken < tokens[partition.Number]) throw new IOException("The token is old");
+
+            tokens[partition.Number] = partition.FencingToken;
+        }
+    }
+}

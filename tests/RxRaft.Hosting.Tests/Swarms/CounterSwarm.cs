@@ -1,0 +1,43 @@
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting.Simulation;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting.Swarms;
+
+/// <summary>Swarms of a replicated counter, with only the troubles that a test adds.</summary>
+internal static class CounterSwarm
+{
+    public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    public static Swarm WithCounter(this Swarm swarm, int nodes = 1, Action<RaftBuilder>? register = null) =>
+        swarm.Without(Troubles.Default).WithNodes(nodes, (_, services) =>
+        {
+            var raft = services.AddRaft(_ => { }, new ServiceCluster.Counter()).ServeClients();
+            register?.Invoke(raft);
+        });
+
+    public static Swarm WithCounterClients(this Swarm swarm, int count) =>
+        swarm.WithClients(count, services => services.AddRaftClient(_ => { }, new ServiceCluster.Counter()));
+
+    public static Task<int> IncrementAsync(IServiceProvider services) =>
+        services.GetRequiredService<IRaftClient<int, int, int>>().ProposeAsync(1);
+
+    /// <summary>Returns a trouble that lasts in every seed.</summary>
+    public static Trouble MakeLasting(Trouble trouble) => new(trouble.Name, incident =>
+    {
+        trouble.Begin(incident);
+        incident.Duration = null;
+    })
+    {
+        Targets = trouble.Targets,
+        Alarms = trouble.Alarms,
+    };
+
+    public static SwarmFailure AssertBreaks(SwarmJudge judge, string rule, Action<Swarm> configure)
+    {
+        var failure = Assert.Single(Swarm.Evaluate(seed: 1, configure).Failures);
+        Assert.Equal((judge, rule), (failure.Judge, failure.Rule));
+        return failure;
+    }
+}

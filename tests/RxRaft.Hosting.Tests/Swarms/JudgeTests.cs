@@ -1,0 +1,169 @@
+using System.IO;
+using System.Linq;
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Testing;
+using static RxRaft.Hosting.Swarms.CounterSwarm;
+
+namespace RxRaft.Hosting.Swarms;
+
+/// <summary>Each rule of the three judges can fail.</summary>
+public sealed class JudgeTests
+{
+    private static readonly Trouble Leak = MakeLasting(new("leak", _ => { }));
+
+    [Fact]
+    public void Always_fails_as_soon_as_it_is_false() => Assert.Equal(
+        7 * Second,
+        AssertBreaks(SwarmJudge.Safety, "early", swarm => swarm.WithCounter().Always("early", () => swarm.Now < 7 * Second)).At);
+
+    [Fact]
+    public void Condition_that_throws_breaks_its_rule() =>
+        AssertBreaks(SwarmJudge.Safety, "reads", swarm => swarm.WithCounter().Always("reads", () => throw new IOException()));
+
+    [Fact]
+    public void Assertion_of_a_request_ends_the_run() => AssertBreaks(SwarmJudge.Safety, "small", swarm =>
+        swarm.WithCounter().WithRequests(async services => swarm.Assert("small", await IncrementAsync(services) < 3)));
+
+    [Fact]
+    public void Assertion_of_the_test_framework_is_no_failed_request() =>
+        AssertBreaks(SwarmJudge.Safety, "the assertions of requests hold", swarm =>
+            swarm.WithCounter().With(Leak).WithRequests(async services => Assert.NotEqual(55, await IncrementAsync(services))));
+
+    [Fact]
+    public void Request_must_not_throw_without_a_trouble() =>
+        AssertBreaks(SwarmJudge.Progress, "requests succeed while nothing fails", swarm =>
+            swarm.WithCounter().WithRequests(async services => _ = 1 / (await IncrementAsync(services) - 9)));
+
+    [Fact]
+    public void Trouble_that_throws_is_a_failure() => AssertBreaks(SwarmJudge.Safety, "the code of the test does not throw", swarm =>
+        swarm.WithCounter().With(new Trouble("clumsy", _ => throw new IOException())));
+
+    [Fact]
+    public void Description_that_throws_does_not_hide_its_rule() =>
+        AssertBreaks(SwarmJudge.Safety, "never", swarm => swarm.WithCounter().Always("never", () => false, () => throw new IOException()));
+
+    [Fact]
+    public void Restart_does_not_hide_leader_work_that_always_fails() =>
+        AssertBreaks(SwarmJudge.Honesty, "nothing is reported when nothing is wrong", swarm =>
+            swarm.WithCounter(register: raft => raft.AddLeaderService<FailingLeader>()));
+
+    [Fact]
+    public void Eventually_may_be_false_during_the_troubles_and_within_its_limit() =>
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().Eventually("late", () => swarm.Now > 100 * Second, within: 45 * Second));
+
+    [Fact]
+    public void Work_that_waits_for_the_end_of_all_troubles_is_no_progress() => AssertBreaks(SwarmJudge.Progress, "dry", swarm =>
+        swarm.WithCounter().With(Leak).Eventually("dry", () => IsCalm(swarm), within: 200 * Second));
+
+    [Fact]
+    public void Eventually_must_keep_holding() => AssertBreaks(SwarmJudge.Progress, "goes on", swarm =>
+        swarm.WithCounter().Eventually("goes on", () => swarm.Now < 70 * Second, within: 30 * Second));
+
+    [Fact]
+    public void Request_that_hangs_is_no_progress() => AssertBreaks(SwarmJudge.Progress, "requests are answered", swarm =>
+        swarm.WithCounter().WithRequests(_ => new TaskCompletionSource().Task));
+
+    [Fact]
+    public void Host_that_cannot_start_is_reported_with_its_error()
+    {
+        var failure = AssertBreaks(SwarmJudge.Progress, "the application starts", swarm =>
+            swarm.WithCounter(register: raft => raft.Services.AddHostedService<Failing>(_ => throw new IOException("no database"))));
+
+        Assert.Equal("S1 has ended after IOException: no database", failure.Detail);
+    }
+
+    [Fact]
+    public void Slow_crash_loop_is_reported_with_its_error()
+    {
+        var failure = AssertBreaks(SwarmJudge.Progress, "healthy processes keep running", swarm =>
+            swarm.WithCounter(register: raft => raft.Services.AddHostedService<Failing>()));
+
+        Assert.EndsWith("S1 has ended after IOException: broken", failure.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Log_stops_growing_without_requests() =>
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().WithRequests(IncrementAsync).WithIdleEnd(() => { }));
+
+    [Fact]
+    public void Idle_log_must_not_grow() => AssertBreaks(SwarmJudge.Progress, "an idle log stops growing", swarm =>
+        swarm.WithCounter(register: raft => raft.Services.AddHostedService<Restless>()).WithIdleEnd(() => { }));
+
+    [Theory]
+    [InlineData("The Roof leaks", 0)]
+    [InlineData("It is not waterproof", 1)]
+    public void Broken_promise_needs_a_report_that_names_its_subject(string report, int failures)
+    {
+        var result = Swarm.Evaluate(seed: 1, swarm => swarm
+            .WithCounter(register: raft => AddCheck(raft, () => IsCalm(swarm) ? null : report))
+            .With(Leak)
+            .HoldsOrIsReported("dry", () => IsCalm(swarm), subject: "roof"));
+
+        Assert.Equal(Enumerable.Repeat((SwarmJudge.Honesty, "dry"), failures), result.Failures.Select(one => (one.Judge, one.Rule)));
+    }
+
+    [Fact]
+    public void Report_must_not_outlast_its_trouble() =>
+        AssertBreaks(SwarmJudge.Honesty, "nothing is reported when nothing is wrong", swarm =>
+            swarm.WithCounter(register: raft => AddCheck(raft, () => swarm.Incidents is [] ? null : "It has leaked")).With(Leak));
+
+    [Fact]
+    public void Sick_voter_must_be_reported() => AssertBreaks(SwarmJudge.Honesty, "a sick voter is reported", swarm =>
+        swarm.WithCounter(nodes: 3).With(MakeLasting(new("secret", incident => incident.MustBeReported = true) { Targets = _ => true })));
+
+    [Fact]
+    public void Process_whose_commands_fail_must_not_be_healthy()
+    {
+        var result = Swarm.Evaluate(seed: 1, swarm =>
+            swarm.WithCounter().WithRequests(_ => throw new RaftRequestException(new RequestOutcome.Unknown())));
+
+        Assert.Contains("a process that the cluster does not serve says so", result.Failures.Select(failure => failure.Rule));
+    }
+
+    [Fact]
+    public void Remedy_ends_an_alarm()
+    {
+        var result = Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(MakeLasting(Troubles.WrongClock)));
+
+        Assert.Contains(AlarmKind.WallClockDisagrees, result.Alarms);
+        Assert.Empty(result.Failures);
+    }
+
+    [Fact]
+    public void Remedy_that_misses_the_cause_is_reported() =>
+        AssertBreaks(SwarmJudge.Honesty, "the remedy for WallClockDisagrees works", swarm =>
+            swarm.WithCounter(nodes: 3).With(MakeLasting(Troubles.WrongClock with { Alarms = [] })));
+
+    private static bool IsCalm(Swarm swarm) => !swarm.Incidents.Any(incident => incident.IsActive);
+
+    private static void AddCheck(RaftBuilder raft, Func<string?> findProblem) => raft.Services.AddHealthChecks()
+        .AddCheck("house", () => findProblem() is { } problem ? HealthCheckResult.Degraded(problem) : HealthCheckResult.Healthy());
+
+    private sealed class Failing(TimeProvider time) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await Task.Delay(25 * Second, time, stoppingToken);
+            throw new IOException("broken");
+        }
+    }
+
+    private sealed class FailingLeader : ILeaderService
+    {
+        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => throw new IOException();
+    }
+
+    private sealed class Restless(IScheduler scheduler, IServiceProvider services) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            scheduler.SchedulePeriodic(10 * Second, () => IncrementAsync(services));
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,130 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Disposables;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting.Simulation;
+using RxRaft.Testing;
+using static RxRaft.Hosting.Swarms.CounterSwarm;
+
+namespace RxRaft.Hosting.Swarms;
+
+/// <summary>Repetitions, stories, and the mistakes of a test.</summary>
+public sealed class SwarmTests
+{
+    private static readonly Trouble[] Harmless = [.. "abcdefg".Select(name => new Trouble($"harmless {name}", _ => { }))];
+
+    private static readonly WorkloadDefinition<int, int, int> Workload = new(new ServiceCluster.Counter(), (_, _, _) => 1);
+
+    [Fact]
+    public void Seed_repeats_its_trace()
+    {
+        var first = Trace(seed: 2);
+
+        Assert.Equal(first, Trace(seed: 2));
+        Assert.NotEqual(first, Trace(seed: 3));
+
+        static List<string> Trace(ulong seed)
+        {
+            List<string> lines = [];
+            Swarm.Evaluate(seed, swarm => swarm.WithCounter().WithRequests(IncrementAsync).With(Troubles.Kill, Troubles.Pause), lines.Add);
+            return lines;
+        }
+    }
+
+    [Fact]
+    public void Story_has_only_the_troubles_that_matter()
+    {
+        var story = Assert.Throws<SwarmFailedException>(() => Swarm.Run(seed: 6, FailAfterTwoTroubles)).Message;
+
+        Assert.Contains(Swarm.Evaluate(seed: 6, FailAfterTwoTroubles).Troubles, name => name is not ("spark" or "gas"));
+        Assert.Matches("""^Seed 6 breaks "nothing burns"\. 2 of its \d+ troubles are enough:""", story);
+        Assert.Contains("s  it smells", story, StringComparison.Ordinal);
+        Assert.DoesNotContain("harmless", story, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Repetition_without_a_trouble_keeps_the_others()
+    {
+        var rest = Swarm.Evaluate(seed: 6, FailAfterTwoTroubles).RepeatWithout("spark");
+
+        Assert.Empty(rest.Failures);
+        Assert.Contains("gas", rest.Troubles);
+    }
+
+    [Fact]
+    public void Fake_that_outlives_a_run_is_named_as_the_reason_for_a_long_story()
+    {
+        var checks = 0;
+
+        var failure = Assert.Throws<SwarmFailedException>(() =>
+            Swarm.Run(seed: 1, swarm => swarm.WithCounter().Always("few", () => ++checks < 9)));
+
+        Assert.Contains("Create all fakes within the function", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Resource_lives_until_the_end_of_its_run()
+    {
+        using var resource = new BooleanDisposable();
+
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().Always("it lives", () => !resource.IsDisposed).Use(resource));
+
+        Assert.True(resource.IsDisposed);
+    }
+
+    [Fact]
+    public void Workload_reports_a_state_machine_that_is_not_deterministic()
+    {
+        var workload = new WorkloadDefinition<Guid, int, int>(new RandomStateMachine(), (_, _, _) => 1);
+
+        var failure = Assert.Throws<SwarmFailedException>(() => Swarm.Run(seed: 1, swarm => swarm.WithWorkload(workload)));
+
+        Assert.StartsWith("Seed 1 breaks \"Determinism\"", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Swarm_without_nodes_is_refused() => AssertRefused("call WithNodes", swarm => swarm.WithCounterClients(1));
+
+    [Fact]
+    public void Async_function_is_refused() => Assert.Throws<ArgumentException>(() => Swarm.Run(seed: 1, async _ => await Task.Yield()));
+
+    [Fact]
+    public void Second_set_of_nodes_is_refused() => AssertRefused("only once", swarm => swarm.WithCounter().WithCounter());
+
+    [Fact]
+    public void Rule_that_a_workload_would_ignore_is_refused() =>
+        AssertRefused("call it alone", swarm => swarm.WithWorkload(Workload).Always("never", () => false));
+
+    [Fact]
+    public void Client_with_a_node_is_refused() =>
+        AssertRefused("call AddRaftClient", swarm => swarm.WithCounter().WithClients(1, services => services.AddRaft(_ => { })));
+
+    [Fact]
+    public void Rule_that_is_added_during_the_run_is_refused() =>
+        AssertRefused("The run has started", swarm => swarm.WithCounter(register: _ => swarm.Eventually("late", () => false, Second)));
+
+    private static void AssertRefused(string advice, Action<Swarm> configure) =>
+        Assert.Contains(advice, Assert.Throws<InvalidOperationException>(() => Swarm.Run(1, configure)).Message, StringComparison.Ordinal);
+
+    private static void FailAfterTwoTroubles(Swarm swarm)
+    {
+        var (hasSpark, hasGas) = (false, false);
+        var spark = new Trouble("spark", _ => hasSpark = true) { Weight = 1_000 };
+        var gas = new Trouble("gas", Leak) { Weight = 1_000 };
+        swarm.WithCounter().With([.. Harmless, spark, gas]).Always("nothing burns", () => !(hasSpark && hasGas));
+
+        void Leak(Incident _)
+        {
+            hasGas = true;
+            swarm.Note("it smells");
+        }
+    }
+
+    private sealed class RandomStateMachine : JsonStateMachine<Guid, int, int>
+    {
+        public override Guid InitialState => Guid.Empty;
+
+        public override (Guid State, int Result) Apply(Guid state, int command, ApplyContext context) => (Guid.NewGuid(), 0);
+    }
+}

@@ -1,0 +1,102 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Testing;
+using static RxRaft.Hosting.Swarms.CounterSwarm;
+
+namespace RxRaft.Hosting.Swarms;
+
+public sealed class TroubleTests
+{
+    public static TheoryData<string> Survivable =>
+        [.. Troubles.All.Except([Troubles.LowDisk, Troubles.FullDisk, Troubles.ReusedAddress]).Select(trouble => trouble.Name)];
+
+    [Theory, MemberData(nameof(Survivable))]
+    [Trait(Category.Name, Category.Slow)]
+    public void Trouble_changes_the_run_of_a_correct_application_and_breaks_no_rule(string name)
+    {
+        var trouble = Troubles.All.Single(one => one.Name == name);
+
+        var result = Swarm.Evaluate(seed: 2, swarm =>
+            swarm.WithCounter(nodes: 3).WithCounterClients(1).WithRequests(IncrementAsync).With(trouble));
+
+        Assert.Empty(result.Failures);
+        Assert.NotEqual(result.RepeatWithout(name).EffectCount, result.EffectCount);
+    }
+
+    [Fact]
+    public void Burst_lasts_while_its_requests_get_answers() => Swarm.Run(seed: 2, swarm =>
+    {
+        var queue = Task.CompletedTask;
+        swarm.WithCounter().With(Troubles.Burst).WithRequests(services => queue = ServeAsync(services.GetRequiredService<TimeProvider>()));
+
+        async Task ServeAsync(TimeProvider time)
+        {
+            await queue;
+            await Task.Delay(Second / 5, time);
+        }
+    });
+
+    [Fact]
+    public void Each_request_of_a_burst_needs_an_answer() => AssertBreaks(SwarmJudge.Progress, "requests are answered", swarm =>
+    {
+        var count = 0;
+        swarm.WithCounter().With(Troubles.Burst).WithRequests(_ => ++count == 500 ? new TaskCompletionSource().Task : Task.CompletedTask);
+    });
+
+    [Fact]
+    public void Only_a_majority_and_one_client_are_healed()
+    {
+        var plagues = "abcdefg".Select(name => MakeLasting(new($"{name}", _ => { }) { Targets = process => process.IsHealthy }));
+        List<bool>? healthy = null;
+
+        Swarm.Run(seed: 6, swarm => swarm.WithCounter(nodes: 3).WithCounterClients(2).With([.. plagues]).Eventually("seen", () =>
+        {
+            healthy ??= [.. swarm.Processes.Where(process => process.IsHealthy).Select(process => process.IsNode)];
+            return true;
+        }, Second));
+
+        Assert.Equal([true, true, false], healthy);
+    }
+
+    [Fact]
+    public void Restore_loses_only_what_was_acknowledged_since_the_reported_time()
+    {
+        List<(TimeSpan At, int Count)> answers = [];
+        var (kept, answersBefore) = (0, 0);
+
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(Troubles.Restore)
+            .WithRequests(async services =>
+            {
+                var count = await IncrementAsync(services);
+                answers.Add((swarm.Now, count));
+            })
+            .DataLosses.Subscribe(since => (kept, answersBefore) = (answers.Count(answer => answer.At < since), answers.Count)));
+
+        Assert.InRange(answers[answersBefore..].Min(answer => answer.Count), kept + 1, answersBefore);
+    }
+
+    [Fact]
+    public void Copy_has_the_data_of_the_original_but_its_own_fakes() => AssertBreaks(SwarmJudge.Safety, "it begins with 1", swarm =>
+    {
+        List<int> counts = [];
+        swarm.WithCounter().With(Troubles.CopyForTests)
+            .WithRequests(async services => counts.Add(await IncrementAsync(services)))
+            .AlwaysInCopy("it begins with 1", () => counts is [] or [1, ..]);
+    });
+
+    [Fact]
+    public void Upgrade_reaches_the_nodes_first_and_then_lifts_their_limit()
+    {
+        List<string> starts = [];
+
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().WithCounterClients(1).With(Troubles.Upgrade).Always("seen", () =>
+        {
+            starts.AddRange(swarm.Processes.Where(one => one.HasNextRelease).Select(one => $"{one}, limit {one.FeatureLevelLimit}"));
+            return true;
+        }));
+
+        Assert.Equal(["S1, limit 1", "client 1, limit 1", "S1, limit "], starts.Distinct());
+    }
+}
