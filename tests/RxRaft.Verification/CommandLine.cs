@@ -10,6 +10,7 @@ internal static class CommandLine
         CheckCommand.Create(),
         SwarmCommand.Create(),
         Network.NetworkCommand.Create(),
+        Application.SystemCommand.Create(),
         Workers.WorkersCommand.Create(),
         DeployCommand.Create(),
         OrdersCommand.Create(),

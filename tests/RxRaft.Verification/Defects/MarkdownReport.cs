@@ -104,7 +104,7 @@ internal static class MarkdownReport
 
     private static string GetDefaultExplanation(Detector detector) => detector.Name switch
     {
-        "swarm" or "network" or "workers" => "not with these seeds",
+        "swarm" or "network" or "system" => "not with these seeds",
         "checker" => "not within these bounds",
         _ => "no test fails",
     };

@@ -1,0 +1,48 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>Holds the workers to the table in their guide whenever a trouble comes alone: its effect and its time are known then.</summary>
+internal sealed class HandoverCheck(Shop shop, Indexers indexers)
+{
+    /// <summary>After this time, no lease and no pause before a restart is left of an earlier trouble.</summary>
+    private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
+
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1 + Store.MaxStopSeconds);
+    private static readonly TimeSpan DeathLimit = TimeSpan.FromSeconds(12), JoinLimit = TimeSpan.FromSeconds(5);
+
+    /// <summary>The group just before the current trouble; null if it was not balanced.</summary>
+    private (int Starts, Dictionary<SwarmProcess, int> Shares)? before;
+
+    public string Problem { get; private set; } = "";
+
+    public bool Check()
+    {
+        var recent = shop.FindRecent(CalmTime).ToList();
+        if (recent is [var incident] && before is var (starts, shares) && !shop.IsIdle)
+            Problem = FindProblem(incident, indexers.Starts - starts, shares) ?? "";
+        else
+            before = recent is [] && indexers.IsBalanced ? (indexers.Starts, indexers.Shares) : null;
+        return Problem == "";
+    }
+
+    private string? FindProblem(Incident incident, int moves, Dictionary<SwarmProcess, int> shares)
+    {
+        var (trouble, now) = (incident.Trouble, shop.Swarm.Now);
+        if (trouble == Troubles.LeadershipTransfer) return Expect(0);
+        if (trouble != Troubles.Stop && trouble != Troubles.Kill && trouble != Troubles.Crash) return null;
+
+        var hasQuorum = shop.Swarm.Processes.Count(process => process is { IsNode: true, IsRunning: true }) >= 2;
+        if (incident.Process.IsNode) return hasQuorum && !shares.ContainsKey(incident.Process) ? Expect(0) : null;
+
+        var leftBy = incident.StartedAt + (trouble == Troubles.Stop ? StopLimit : DeathLimit);
+        if (shares.Count == 1 || now < leftBy || incident.EndedAt < leftBy) return null;
+        if (incident.IsActive) return Expect(shares[incident.Process]);
+        return now < incident.EndedAt + JoinLimit ? null : Expect(shares[incident.Process] + shares.Values.Sum() / shares.Count);
+
+        string? Expect(int expected) => moves == expected && indexers.IsBalanced
+            ? null
+            : $"{moves} partitions have moved, and {expected} should. The shares are {string.Join(", ", indexers.Shares.Values)}";
+    }
+}

@@ -1,0 +1,63 @@
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.DistributedLock;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>Locks, as in guides/locks.md: one that all take in turns, one that a process keeps, and one for each process.</summary>
+internal sealed class Invoicers(Shop shop)
+{
+    private const string InTurns = "the lock 'invoices'", Kept = "the lock 'import'";
+
+    /// <summary>A lease may end a lifetime after a trouble, and a write of a slow disk 25 s after it.</summary>
+    private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
+
+    private string? needlessLoss;
+    private TimeSpan lastTurn;
+
+    private Store Store => shop.Store;
+
+    public static void AddTo(Shop shop) => new Invoicers(shop).AddRules();
+
+    private void AddRules()
+    {
+        shop.Register((_, raft) => raft.AddLocks());
+        Store.AddTroubles();
+        shop.AddJob(shop.HasWork, job => job.RepeatAsync(1, end => KeepAsync(job, Kept, end)));
+        shop.AddJob(shop.HasWork, job => job.RepeatAsync(1, end => KeepAsync(job, $"the lock of {job.Process}", end)));
+        var waiters = shop.AddJob(shop.HasWork, job => job.RepeatAsync(1, end => TakeTurnAsync(job, end)));
+        shop.ExpectProgress("waiters get the lock", waiters, job => job.HasWaitedFor(20) && Store.CanBeServed(InTurns));
+        shop.Swarm
+            .Eventually("a free lock gets a holder", () => Store.IsServed(Kept) || !Store.CanBeServed(Kept), Shop.RecoveryLimit)
+            .Eventually("a holder keeps its lock while nothing fails", () => needlessLoss is null, TimeSpan.Zero, () => needlessLoss!)
+            .HoldsOrIsReported("a lock that nobody gets is reported", () => IsInUse() || !waiters.Any(), subject: "lock");
+    }
+
+    private bool IsInUse() => shop.Swarm.Now - lastTurn < TimeSpan.FromSeconds(5) || !Store.CanBeServed(InTurns);
+
+    private async Task TakeTurnAsync(Job job, CancellationToken end)
+    {
+        await using var handle = await job.Get<RaftLockProvider>().CreateLock(InTurns).AcquireAsync(cancellationToken: end);
+        lastTurn = job.ServedAt = shop.Swarm.Now;
+        using var turn = new CancellationTokenSource(TimeSpan.FromSeconds(1.5), job.Get<TimeProvider>());
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken, turn.Token, end);
+        await Store.RunAsync(new(job, InTurns, handle.FencingToken, stop.Token));
+    }
+
+    private async Task KeepAsync(Job job, string name, CancellationToken end)
+    {
+        await using var handle = await job.Get<RaftLockProvider>().CreateLock(name).AcquireAsync(cancellationToken: end);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken, end);
+        using var watching = handle.HandleLostToken.Register(() => OnLost(job));
+        await Store.RunAsync(new(job, name, handle.FencingToken, stop.Token));
+    }
+
+    private void OnLost(Job job)
+    {
+        shop.Swarm.Note($"{job.Process} loses a lock");
+        Trouble[] harmless = [Troubles.Burst, Troubles.LeadershipTransfer, Troubles.Snapshots, Troubles.WrongClock, Troubles.CopyForTests];
+        if (!job.IsStopping && shop.FindRecent(CalmTime).All(incident => harmless.Contains(incident.Trouble)))
+            needlessLoss ??= $"{job.Process} has lost it";
+    }
+}

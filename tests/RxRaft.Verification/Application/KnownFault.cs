@@ -1,0 +1,52 @@
+using System.Linq;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>A fault of RxRaft that is not mended yet. Delete its entry together with the fault.</summary>
+/// <param name="Causes">The names of troubles. Any of them can cause it.</param>
+/// <param name="Rules">The rules that it can be the first to break, for any of the three judges.</param>
+internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
+{
+    private const string Uptime = "healthy processes keep running", Requests = "requests are answered";
+    private const string Procedures = "the operator's procedures succeed";
+    private const string Readiness = "a process that the cluster does not serve says so";
+    private const string Waiters = "waiters get the lock", FreeLock = "a free lock gets a holder";
+    private const string LockReport = "a lock that nobody gets is reported";
+    private const string Tasks = "tasks serve all partitions", Observables = "observables serve all partitions";
+    private const string TasksReport = "tasks that do not run are reported", ObservablesReport = "observables that do not run are reported";
+
+    /// <summary>What breaks when no node applies commands any more.</summary>
+    private static readonly string[] NothingApplied = [Uptime, Requests, Procedures, Readiness, LockReport];
+
+    private static readonly string[] LostState = ["acknowledged commands stay", "no node halts"];
+
+    public static readonly KnownFault[] All =
+    [
+        new("setting-typo-stops-cluster", ["invalid setting"], [Uptime, Requests, Procedures, "leader work that fails is reported"]),
+        new("main-rollback-loses-data", ["rollback of a first state machine"], LostState),
+        new("main-canary-is-not-replicated", ["upgrade to a first state machine"], LostState),
+        new("limit-locks-first-then-main",
+            ["upgrade to a main state machine beside parts", "rollback of a main state machine beside parts"], NothingApplied),
+        new("limit-rollback-of-unused-part", ["rollback without a limit"], NothingApplied),
+        new("upgrade-limit-ignores-part", ["rollback of a new level of a part", "rollback of a new part"], NothingApplied),
+        new("migration-stops-all-nodes", ["upgrade to a migration that throws", "rollback of a migration that throws"],
+            [.. NothingApplied, "the remedy for ApplyStopped works"]),
+        new("reused-address", ["reused address"],
+        [
+            "acknowledged commands stay", "acknowledged commands of a part stay", "settings never go back", "one compare-and-set wins",
+            "work ends before it starts elsewhere", "fencing tokens grow",
+        ]),
+        new("limit-leader-low-disk-stops-workers", ["low disk", "full disk"], [Requests, Readiness, LockReport]),
+        new("follower-full-disk-blocks-lock", ["full disk"], [Waiters, FreeLock, LockReport]),
+        new("follower-stalled-blocks-lock", ["stalled Apply"], [Waiters, FreeLock, LockReport]),
+        new("load-batch-loses-own-lock", ["burst of requests"], ["a holder keeps its lock while nothing fails"]),
+        new("group-error-ends-all-but-healthy", ["store is down", "work throws on a partition", "work throws in a process"],
+            [Observables, ObservablesReport, "members have equal shares"]),
+        new("sick-member", ["work throws in a process"], [Tasks]),
+        new("stuck-after-outage", ["work hangs on a partition", "work ignores its token on a partition"], [Tasks]),
+        new("group-crash-loop-starves-others", ["crash loop"], [Tasks, Observables, TasksReport, ObservablesReport]),
+        new("members-end-while-apply-is-stopped", ["damaged snapshot"], ["members see each other"]),
+    ];
+
+    public bool MayExplain(SwarmFailure failure, SwarmResult run) => Rules.Contains(failure.Rule) && Causes.Intersect(run.Troubles).Any();
+}

@@ -1,0 +1,72 @@
+using System.Collections.Generic;
+using System.IO;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Hosting;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>The two receivers of the outbox, as in guides/outbox.md. One of them can fail, which must not delay the other.</summary>
+internal sealed class MailServers(Shop shop)
+{
+    private const string Reliable = "mail-a", Unreliable = "mail-b";
+
+    /// <summary>A call is cancelled after a minute, and the pause before the next one grows to a minute.</summary>
+    private static readonly TimeSpan RetryLimit = TimeSpan.FromSeconds(130);
+
+    private readonly Dictionary<string, long> ordersByKey = [];
+    private readonly System.Collections.Generic.HashSet<long> sent = [];
+    private readonly List<(long Order, TimeSpan Since)> expected = [];
+    private bool refuses, hangs;
+
+    public static string GetReceiver(long order) => order % 2 == 0 ? Unreliable : Reliable;
+
+    public void AddRules(Func<bool> isDeployed)
+    {
+        shop.Swarm.DataLosses.Subscribe(since => expected.RemoveAll(mail => mail.Since >= since));
+        shop.Swarm
+            .With(Create("mail server is down", isOn => refuses = isOn), Create("mail server hangs", isOn => hangs = isOn))
+            .Eventually("mails are sent", () => IsOnTime(Reliable), Shop.RecoveryLimit)
+            .Eventually("mails are sent after an outage", () => refuses || hangs || IsOnTime(Unreliable), RetryLimit)
+            .HoldsOrIsReported("late mails are reported", () => IsOnTime(Unreliable), Unreliable)
+            .AlwaysInCopy("a copy for tests sends no mail", () => sent.Count == 0);
+
+        bool IsOnTime(string receiver) => !isDeployed()
+            || !expected.Any(mail => GetReceiver(mail.Order) == receiver && shop.Swarm.Now - mail.Since > TimeSpan.FromSeconds(10));
+    }
+
+    /// <summary>Takes an order with a mail that the cluster has acknowledged.</summary>
+    public void Expect(long order)
+    {
+        if (!sent.Contains(order)) expected.Add((order, shop.Swarm.Now));
+    }
+
+    private static Trouble Create(string name, Action<bool> set) => new(name, incident =>
+    {
+        set(true);
+        incident.OnEnd(() => set(false));
+    })
+    {
+        CanLast = true,
+        Alarms = [AlarmKind.OutboxStuck],
+    };
+
+    private async Task SendAsync(OutboxItem<long> item, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var isUnreliable = GetReceiver(item.Value) == Unreliable;
+        await Task.Delay(hangs && isUnreliable ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(50), time, cancellationToken);
+        if (refuses && isUnreliable) throw new IOException("The mail server refuses the connection");
+
+        ordersByKey.TryAdd(item.Key, item.Value);
+        shop.Swarm.Assert("a key stands for one mail", ordersByKey[item.Key] == item.Value, item.Key);
+        sent.Add(item.Value);
+        expected.RemoveAll(mail => mail.Order == item.Value);
+    }
+
+    internal sealed class Sender(MailServers servers, TimeProvider time) : IOutboxHandler<long>
+    {
+        public Task HandleAsync(OutboxItem<long> item, Term term, CancellationToken cancellationToken) =>
+            servers.SendAsync(item, time, cancellationToken);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Verification.Application;
+
+/// <param name="Placed">The ids of all orders: a mask of 64 bits for each 64 ids, which keeps snapshots small.</param>
+/// <param name="Lines">The number of imported lines of each file.</param>
+/// <param name="Reminders">The earliest first.</param>
+/// <param name="Mistake">The first command that should never have been applied; empty if there is none.</param>
+internal sealed record Book(
+    long Count, ImmutableDictionary<long, long> Placed, ImmutableDictionary<string, long> Lines, ImmutableList<Reminder> Reminders,
+    Outbox<long> Mails, string Mistake);
+
+internal sealed record Reminder(long Order, TimeSpan At, DateTimeOffset Date);
+
+[JsonDerivedType(typeof(Place), "place")]
+[JsonDerivedType(typeof(Import), "import")]
+[JsonDerivedType(typeof(Remind), "remind")]
+[JsonDerivedType(typeof(MarkSent), "sent")]
+internal abstract record BookCommand
+{
+    /// <summary>Returns the number of orders.</summary>
+    public sealed record Place(long Order, bool HasMail, bool HasReminder) : BookCommand;
+
+    /// <param name="Line">Counted from 0.</param>
+    public sealed record Import(string File, long Line) : BookCommand;
+
+    public sealed record Remind(long Order) : BookCommand;
+
+    public sealed record MarkSent(string Key) : BookCommand;
+}
+
+/// <param name="NextReminder">The order whose timer is the next; 0 if there is none.</param>
+internal sealed record BookSummary(long Count, long NextReminder, string Mistake);
+
+/// <summary>The main state machine of the shop.</summary>
+/// <param name="usesDates">Whether its timers wait for dates instead of durations.</param>
+/// <param name="release">Null for the first one.</param>
+internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMachine<Book, BookCommand, long>
+{
+    public static readonly RaftQuery<Book, BookSummary> Summary =
+        new("summary", book => new(book.Count, book.Reminders.FirstOrDefault()?.Order ?? 0, book.Mistake));
+
+    private static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
+
+    public override Book InitialState => new(0, [], [], [], new("mails"), "");
+
+    public override int MaxFeatureLevel => release is Release.NewLevel or Release.ThrowingMigration ? 2 : 1;
+
+    /// <remarks>The migration that throws works for an empty state, so that only real data shows its mistake.</remarks>
+    public override Book UpgradeState(Book book, int featureLevel) => release == Release.ThrowingMigration && book.Count > 0
+        ? throw new ArgumentException("An item with the same key has already been added")
+        : book with { Lines = book.Lines.SetItem("migrated", featureLevel) };
+
+    public override Option<Timer<BookCommand>> GetNextTimer(Book book) => book.Reminders.FirstOrDefault() switch
+    {
+        null => None,
+        var next when usesDates => At(next.Date, new BookCommand.Remind(next.Order)),
+        var next => At(next.At, new BookCommand.Remind(next.Order)),
+    };
+
+    public override (Book State, long Result) Apply(Book book, BookCommand command, ApplyContext context)
+    {
+        var next = command switch
+        {
+            BookCommand.Place place => Place(book, place, context),
+            BookCommand.Import(var file, var line) when line == book.Lines.GetValueOrDefault(file) =>
+                book with { Lines = book.Lines.SetItem(file, line + 1) },
+            BookCommand.Import => Complain(book, $"{command} is out of order"),
+            BookCommand.Remind(var order) => Remind(book, order, context),
+            BookCommand.MarkSent(var key) => book with { Mails = book.Mails.Remove(key) },
+            _ => throw new ArgumentOutOfRangeException(nameof(command)),
+        };
+        return (next, next.Count);
+    }
+
+    private static Book Complain(Book book, string mistake) => book.Mistake == "" ? book with { Mistake = mistake } : book;
+
+    private static Book Place(Book book, BookCommand.Place place, ApplyContext context)
+    {
+        var (group, bit) = (place.Order / 64, 1L << (int)(place.Order % 64));
+        var mask = book.Placed.GetValueOrDefault(group);
+        if ((mask & bit) != 0) book = Complain(book, $"order {place.Order} is applied twice");
+
+        var reminder = new Reminder(place.Order, context.ElapsedTime + ReminderDelay, context.WallClock + ReminderDelay);
+        return book with
+        {
+            Count = book.Count + 1,
+            Placed = book.Placed.SetItem(group, mask | bit),
+            Reminders = place.HasReminder ? book.Reminders.Add(reminder) : book.Reminders,
+            Mails = place.HasMail ? book.Mails.Add(place.Order, context, receiver: MailServers.GetReceiver(place.Order)) : book.Mails,
+        };
+    }
+
+    private Book Remind(Book book, long order, ApplyContext context) => book.Reminders.Find(reminder => reminder.Order == order) switch
+    {
+        null => book,
+        var early when usesDates && early.Date > context.WallClock => book,        // a date can go back
+        var early when !usesDates && early.At > context.ElapsedTime => Complain(book, $"the timer of order {order} is early"),
+        var due => book with { Reminders = book.Reminders.Remove(due) },
+    };
+}

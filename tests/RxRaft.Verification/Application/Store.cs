@@ -1,0 +1,154 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>The database outside the cluster. It knows which work really runs, checks its tokens, and can make it sick.</summary>
+internal sealed class Store(Shop shop)
+{
+    /// <summary>What the guides allow for work that has lost its lease: 5 % of the lifetime.</summary>
+    public const double MaxStopSeconds = 0.5;
+
+    private static readonly TimeSpan MaxWritePause = TimeSpan.FromSeconds(3);
+
+    private readonly Dictionary<string, Work> latest = [];
+    private readonly Dictionary<string, TimeSpan> writtenAt = [];
+    private readonly List<Work> running = [];
+    private readonly List<(Sickness Kind, SwarmProcess? Process, string? Resource)> sicknesses = [];
+
+    public IEnumerable<Work> Running => running.Where(work => work.Job.IsAlive);
+
+    private Swarm Swarm => shop.Swarm;
+
+    /// <summary>Adds the troubles of the whole store, and those of the work in one process.</summary>
+    public void AddTroubles()
+    {
+        Swarm.With(Create("store is down", Sickness.Throws, _ => (null, null)) with { Weight = 2 });
+        foreach (var kind in Enum.GetValues<Sickness>())
+            Swarm.With(Create($"{Describe(kind)} in a process", kind, incident => (incident.Process, null)) with { Targets = _ => true });
+    }
+
+    public void AddTroubles(IReadOnlyList<string> partitions)
+    {
+        foreach (var kind in Enum.GetValues<Sickness>())
+            Swarm.With(Create($"{Describe(kind)} on a partition", kind, incident =>
+            {
+                incident.Detail = partitions[incident.Random.NextInt(partitions.Count)];
+                return (null, incident.Detail);
+            }) with { Weight = 3 });
+    }
+
+    public bool IsServed(string resource) => Swarm.Now - writtenAt.GetValueOrDefault(resource) <= MaxWritePause;
+
+    /// <summary>False if the work fails in every process, or if it cannot move because it does not end.</summary>
+    public bool CanBeServed(string resource) =>
+        !Has(Sickness.Throws, process: null, resource) && !Has(Sickness.Hangs, process: null, resource)
+        && !Running.Any(work => work.Resource == resource && work.IsStuck);
+
+    /// <summary>Whether work hangs although its token is not cancelled. RxRaft cannot know of that.</summary>
+    public bool HangsUnnoticed(string resource) =>
+        Running.Any(work => work.Resource == resource && work.IsStuck && !work.Stop.IsCancellationRequested);
+
+    /// <param name="process">Null to find only a sickness that affects every process.</param>
+    public bool Has(Sickness kind, SwarmProcess? process, string resource) => sicknesses.Exists(sickness =>
+        sickness.Kind == kind && (sickness.Process ?? process) == process && (sickness.Resource ?? resource) == resource);
+
+    /// <summary>Writes once a second until the work is stopped, unless it is sick.</summary>
+    /// <exception cref="StoreException">The store refuses this work.</exception>
+    public async Task RunAsync(Work work, double maxStopSeconds = MaxStopSeconds)
+    {
+        if (work.Stop.IsCancellationRequested) return;
+
+        using var ownership = Begin(work);
+        while (true)
+        {
+            var hangs = Has(Sickness.Hangs, work.Job.Process, work.Resource);
+            work.IsStuck = hangs || Has(Sickness.IgnoresToken, work.Job.Process, work.Resource);
+            if (work.Stop.IsCancellationRequested && !work.IsStuck) break;
+
+            if (!hangs) Write(work);
+            await work.Job.WaitAsync(1, work.IsStuck ? CancellationToken.None : work.Stop);
+            work.HasOverrun |= work.IsStuck && work.Stop.IsCancellationRequested;
+        }
+        await work.Job.WaitAsync(shop.Random.NextBetween(0, maxStopSeconds), CancellationToken.None);
+    }
+
+    /// <returns>Ends the work.</returns>
+    public IDisposable Begin(Work work)
+    {
+        running.RemoveAll(old => !old.Job.IsAlive);
+        var earlier = running.Find(other => other.Resource == work.Resource && !IsExcused(other));
+        var before = latest.GetValueOrDefault(work.Resource);
+        var isRestart = work.Token == before?.Token && work.Job.Process == before.Job.Process;
+        var isNewest = before is null || work.Token > before.Token || isRestart;
+        if (!WasPaused(work.Job.Process))
+        {
+            Swarm.Assert("work ends before it starts elsewhere", earlier is null, $"{work} begins during {earlier}");
+            Swarm.Assert("fencing tokens grow", isNewest, $"{work} begins after {before}");
+        }
+        if (isNewest) latest[work.Resource] = work;
+        running.Add(work);
+        return System.Reactive.Disposables.Disposable.Create(() => running.Remove(work));
+    }
+
+    /// <summary>A write with an old token has no effect. It fails the run, unless the work was paused or ignores its token.</summary>
+    /// <exception cref="StoreException">The store refuses this work.</exception>
+    public void Write(Work work)
+    {
+        if (Has(Sickness.Throws, work.Job.Process, work.Resource)) throw new StoreException();
+
+        if (work.Token == latest[work.Resource].Token) writtenAt[work.Resource] = Swarm.Now;
+        else Swarm.Assert("work ends before it starts elsewhere", IsExcused(work), $"{work} still writes");
+    }
+
+    private static string Describe(Sickness kind) =>
+        kind == Sickness.Throws ? "work throws" : kind == Sickness.Hangs ? "work hangs" : "work ignores its token";
+
+    private Trouble Create(string name, Sickness kind, Func<Incident, (SwarmProcess?, string?)> choose) => new(name, incident =>
+    {
+        var (process, resource) = choose(incident);
+        sicknesses.Add((kind, process, resource));
+        incident.OnEnd(() => sicknesses.Remove((kind, process, resource)));
+    })
+    {
+        CanLast = true,
+        Alarms = [AlarmKind.LeaderWorkStuck],
+    };
+
+    /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>
+    private bool IsExcused(Work work) =>
+        work.HasOverrun || (work.IsStuck && work.Stop.IsCancellationRequested) || WasPaused(work.Job.Process);
+
+    /// <remarks>A simulated suspend of 3 s also delays the timers of leases by that time.</remarks>
+    public bool WasPaused(SwarmProcess process) => Was(Troubles.Pause, process, 0.1) || Was(Troubles.Suspend, process, 6.1);
+
+    private bool Was(Trouble trouble, SwarmProcess process, double secondsAgo) => shop
+        .FindRecent(TimeSpan.FromSeconds(secondsAgo + MaxStopSeconds))
+        .Any(incident => incident.Trouble == trouble && incident.Process == process);
+}
+
+/// <summary>One run of work under a lease: on a partition, with a lock, or at the leader.</summary>
+internal sealed class Work(Job job, string resource, long token, CancellationToken stop)
+{
+    public Job Job => job;
+
+    public string Resource => resource;
+
+    public long Token => token;
+
+    public CancellationToken Stop => stop;
+
+    /// <summary>Whether it ignores its token at the moment.</summary>
+    public bool IsStuck { get; set; }
+
+    /// <summary>Whether it has ignored a cancellation.</summary>
+    public bool HasOverrun { get; set; }
+
+    public override string ToString() => $"the work of {job.Process} on {resource} with token {token}";
+}
+
+internal enum Sickness { Throws, Hangs, IgnoresToken }
+
+internal sealed class StoreException() : Exception("The store does not answer");

@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using System.IO;
+using System.Linq;
+using System.Threading;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>The subcommand that runs the swarm of the <see cref="Shop"/>.</summary>
+internal static class SystemCommand
+{
+    private const string Description = """
+        Runs a whole application under troubles of machines, of its own code and of its operator, in virtual time.
+        Judges safety, progress, and the honesty of alarms and health checks. A single seed also prints the stories of its failures.
+        Exit codes: 0 no failure, 1 a failure, with its seed, 2 invalid arguments.
+        """;
+
+    private static readonly Cli.Option<SeedRange> Seeds = CommandOptions.Create(
+        "--seeds A..B", "Seeds to run, both inclusive, or one seed (default 1..100).", SeedRange.Parse, "a number, or a range like 1..100");
+
+    private static readonly Cli.Option<int> Threads =
+        CommandOptions.CreateNumber("--threads N", "Seeds that run at once (default: one for each core).", 1, 1_024);
+
+    private static readonly Cli.Option<bool> AllowsKnown =
+        CommandOptions.CreateFlag("--allow-known", "Count the faults in KnownFault.cs, but fail only for others.");
+
+    private static readonly Cli.Option<bool> StopsEarly = CommandOptions.CreateFlag("--first", "Stop at the first failure.");
+    private static readonly Cli.Option<bool> Explains = CommandOptions.CreateFlag("--shrink", "Print the story of each failure.");
+    private static readonly Cli.Option<bool> Traces = CommandOptions.CreateFlag("--trace", "Print all events of one seed.");
+
+    public static Cli.Command Create()
+    {
+        var command = new Cli.Command("system", Description) { Seeds, Threads, AllowsKnown, StopsEarly, Explains, Traces };
+        command.SetAction(Run);
+        return command;
+    }
+
+    private static int Run(Cli.ParseResult input)
+    {
+        var seeds = input.Find(Seeds).IfNone(new SeedRange(1, 100));
+        var output = TextWriter.Synchronized(input.InvocationConfiguration.Output);
+        Action<string>? trace = input.GetValue(Traces) ? output.WriteLine : null;
+        if (trace is not null && seeds.Count > 1)
+            return CommandLine.Reject("--trace needs a single seed, such as --seeds 42", input.InvocationConfiguration.Error);
+
+        var (allowsKnown, stopsEarly) = (input.GetValue(AllowsKnown), input.GetValue(StopsEarly));
+        var explains = input.GetValue(Explains) || (seeds.Count == 1 && trace is null);
+        var report = new SystemReport();
+        var hasFailed = false;
+        var wanted = seeds.Seeds.TakeWhile(_ => !(stopsEarly && hasFailed));
+        var remaining = Partitioner.Create(wanted, EnumerablePartitionerOptions.NoBuffering);
+
+        // Not on the thread pool, which the simulated hosts need.
+        var threads = remaining.GetPartitions(input.Find(Threads).IfNone(Environment.ProcessorCount)).Select(share => new Thread(() =>
+        {
+            while (share.MoveNext()) RunSeed(share.Current);
+        })).ToList();
+        threads.ForEach(thread => thread.Start());
+        threads.ForEach(thread => thread.Join());
+        report.Write(output);
+        return hasFailed ? ExitCode.Failure : ExitCode.Success;
+
+        void RunSeed(ulong seed)
+        {
+            var result = Swarm.Evaluate(seed, Shop.Configure, trace);
+            var diagnoses = Diagnosis.Make(result, KnownFault.All);
+            lock (report) report.Add(seed, result, diagnoses);
+            foreach (var diagnosis in diagnoses.Where(diagnosis => diagnosis.Known is null || !allowsKnown))
+            {
+                hasFailed = true;
+                var (run, failure, known) = diagnosis;
+                var details = explains ? run.Explain(failure)
+                    : $"  {failure.Detail}\n  repeat: dotnet run -c Release --project tests/RxRaft.Verification -- system --seeds {seed}";
+                output.WriteLine($"FAILED seed {seed}, {failure.Rule}: {known?.Name ?? "a new kind"}\n{details}");
+            }
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.IO;
+using System.Linq;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>Sums up the seeds of the <see cref="SystemCommand"/>. Not thread-safe.</summary>
+internal sealed class SystemReport
+{
+    private readonly Stopwatch watch = Stopwatch.StartNew();
+    private readonly List<string> troubles = [];
+    private readonly List<AlarmKind> alarms = [];
+    private readonly List<(string Kind, ulong Seed, bool IsNew)> failures = [];
+    private TimeSpan virtualTime;
+    private ulong seedCount, hash;
+
+    public void Add(ulong seed, SwarmResult result, List<Diagnosis> diagnoses)
+    {
+        seedCount++;
+        virtualTime += result.Duration;
+        hash += Randomness.Combine(seed, (ulong)result.EffectCount, (ulong)result.Duration.Ticks);     // a sum has no order
+        troubles.AddRange(result.Troubles);
+        alarms.AddRange(result.Alarms);
+        failures.AddRange(diagnoses.Select(diagnosis => (diagnosis.Kind, seed, diagnosis.Known is null)).Distinct());
+    }
+
+    public void Write(TextWriter output)
+    {
+        WriteTable("Troubles", troubles.CountBy(name => name).Select(trouble => (trouble.Key, trouble.Value)));
+        WriteTable("Alarms", Enum.GetValues<AlarmKind>().Select(kind => ($"{kind}", alarms.Count(raised => raised == kind))));
+        WriteTable("Failures by kind", failures.GroupBy(failure => failure.Kind, failure => failure.Seed)
+            .Select(seeds => ($"{seeds.Key} (first seeds: {string.Join(", ", seeds.Order().Take(3))})", seeds.Count())));
+
+        var newCount = failures.Where(failure => failure.IsNew).DistinctBy(failure => failure.Seed).Count();
+        output.WriteLine($"{virtualTime.TotalHours:0.0} h of virtual time in {(int)watch.Elapsed.TotalSeconds} s, hash {hash:x16}");
+        output.WriteLine($"{newCount} seeds have a failure of a new kind");
+        output.WriteLine($"{seedCount} seeds, {failures.DistinctBy(failure => failure.Seed).Count()} failed");
+
+        void WriteTable(string title, IEnumerable<(string Name, int Count)> rows)
+        {
+            output.WriteLine(title);
+            foreach (var (name, count) in rows.OrderBy(row => row.Name, StringComparer.Ordinal)) output.WriteLine($"{count,7}  {name}");
+            output.WriteLine();
+        }
+    }
+}
