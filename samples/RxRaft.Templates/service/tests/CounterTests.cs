@@ -23,10 +23,24 @@ public sealed class CounterTests
         Assert.Equal(2, IncrementAt(cluster, survivor));
     }
 
+    // Each seed has other crashes, pauses, cut links and restarts. A failure tells which of them matter.
+    [Theory]
+    [InlineData(1), InlineData(2), InlineData(3)]
+    public void Counter_works_whatever_fails(ulong seed) => Swarm.Run(seed, swarm =>
+    {
+        var counts = new List<long>();
+        swarm.WithNodes(services => services.AddRaft(_ => { }, new CounterStateMachine()))
+            .WithRequests(async services => counts.Add(await IncrementAsync(services)))
+            .Always("no count is given out twice", () => counts.Distinct().Count() == counts.Count)
+            .Eventually("100 visits are counted", () => counts.Count >= 100, within: TimeSpan.FromMinutes(2));
+    });
+
+    private static Task<long> IncrementAsync(IServiceProvider services) =>
+        services.GetRequiredService<IRaftClient<CounterState, Increment, long>>().ProposeAsync(new Increment("visits"));
+
     private static long IncrementAt(SimulatedCluster cluster, NodeId node)
     {
-        var count = cluster.Invoke(node, services =>
-            services.GetRequiredService<IRaftClient<CounterState, Increment, long>>().ProposeAsync(new Increment("visits")));
+        var count = cluster.Invoke(node, IncrementAsync);
 
         // The time is virtual: it passes only here, and as fast as the nodes can compute.
         return cluster.Await(count);
