@@ -23,7 +23,7 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
         if (recent is [var incident] && before is var (starts, shares) && !shop.IsIdle)
             Problem = FindProblem(incident, indexers.Starts - starts, shares) ?? "";
         else
-            before = recent is [] && indexers.IsBalanced ? (indexers.Starts, indexers.Shares) : null;
+            before = recent is [] && indexers.IsBalanced && indexers.AreListsCurrent ? (indexers.Starts, indexers.Shares) : null;
         return Problem == "";
     }
 
@@ -41,8 +41,8 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
         if (incident.IsActive) return Expect(shares[incident.Process]);
         return now < incident.EndedAt + JoinLimit ? null : Expect(shares[incident.Process] + shares.Values.Sum() / shares.Count);
 
-        string? Expect(int expected) => moves == expected && indexers.IsBalanced
-            ? null
+        string? Expect(int expected) => !indexers.AreListsCurrent ? "a list of the members is out of date"
+            : moves == expected && indexers.IsBalanced ? null
             : $"{moves} partitions have moved, and {expected} should. The shares are {string.Join(", ", indexers.Shares.Values)}";
     }
 }

@@ -39,6 +39,8 @@ internal sealed class Indexers
 
     public bool IsBalanced => Shares.Values is var shares && shares.Sum() == partitions.Length && shares.Max() - shares.Min() <= 1;
 
+    public bool AreListsCurrent => members.All(SeesAllMembers);
+
     private Store Store => shop.Store;
 
     private IEnumerable<string> Unserved => partitions.Where(partition => !Store.IsServed(partition));
