@@ -67,9 +67,12 @@ internal sealed class Indexers
             .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
             .Always("a single change moves only what it must, in time", handovers.Check, () => handovers.Problem);
         shop.ExpectProgress("members see each other", members, job => !HasTroubles() && !SeesAllMembers(job));
+        shop.ExpectProgress("healthy members join again", members, job => seenMembers.ContainsKey(job) && !SeesItself(job));
     }
 
     private bool HasTroubles() => shop.FindRecent(TimeSpan.Zero).Any();
+
+    private bool SeesItself(Job job) => seenMembers[job].Any(member => member.Value == job.Process.Name);
 
     private bool SeesAllMembers(Job job) => seenMembers.GetValueOrDefault(job, []).Select(member => member.Value)
         .Order(StringComparer.Ordinal).SequenceEqual(members.Select(member => member.Process.Name).Order(StringComparer.Ordinal));

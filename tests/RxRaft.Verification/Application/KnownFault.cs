@@ -43,7 +43,8 @@ internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
         new("group-error-ends-all-but-healthy", ["store is down", "work throws on a partition", "work throws in a process"],
             [Observables, ObservablesReport, "members have equal shares"]),
         new("sick-member", ["work throws in a process"], [Tasks]),
-        new("stuck-after-outage", ["work hangs on a partition", "work ignores its token on a partition"], [Tasks]),
+        new("stuck-after-outage", ["work hangs on a partition", "work ignores its token on a partition"],
+            [Tasks, "healthy members join again"]),
         new("group-crash-loop-starves-others", ["crash loop"], [Tasks, Observables, TasksReport, ObservablesReport]),
         new("members-end-while-apply-is-stopped", ["damaged snapshot"], ["members see each other"]),
     ];
