@@ -33,11 +33,13 @@ internal sealed class Store(Shop shop)
     public void AddTroubles(IReadOnlyList<string> partitions)
     {
         foreach (var kind in Enum.GetValues<Sickness>())
-            Swarm.With(Create($"{Describe(kind)} on a partition", kind, incident =>
-            {
-                incident.Detail = partitions[incident.Random.NextInt(partitions.Count)];
-                return (null, incident.Detail);
-            }) with { Weight = 3 });
+            Swarm.With(Create($"{Describe(kind)} on a partition", kind, ChoosePartition) with { Weight = 3 });
+
+        (SwarmProcess?, string?) ChoosePartition(Incident incident)
+        {
+            incident.Detail = partitions[incident.Random.NextInt(partitions.Count)];
+            return (null, incident.Detail);
+        }
     }
 
     public bool IsServed(string resource) => Swarm.Now - writtenAt.GetValueOrDefault(resource) <= MaxWritePause;
