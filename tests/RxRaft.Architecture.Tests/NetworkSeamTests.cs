@@ -36,7 +36,7 @@ public sealed class NetworkSeamTests
         var reducers = Repository.Files("*.cs", "src").Where(file => Find(new(@": IReducer<"), file).Any()).ToList();
 
         Assert.NotEmpty(reducers);
-        Assert.All(reducers, file => Assert.StartsWith("src/RxRaft.Core/Links/", file.Path, StringComparison.Ordinal));
+        Assert.All(reducers, file => Assert.StartsWith("src/RxRaft.Core/", file.Path, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -1,5 +1,5 @@
 using LanguageExt.ClassInstances;
-using Next = RxRaft.Links.Decision<RxRaft.Links.Admission, RxRaft.Links.AdmissionEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.Admission, RxRaft.Links.AdmissionEffect>;
 
 namespace RxRaft.Links;
 

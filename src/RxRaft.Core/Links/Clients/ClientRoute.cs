@@ -1,5 +1,5 @@
 using static RxRaft.Links.LinkCondition;
-using Next = RxRaft.Links.Decision<RxRaft.Links.ClientRoute, RxRaft.Links.RouteEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.ClientRoute, RxRaft.Links.RouteEffect>;
 
 namespace RxRaft.Links;
 

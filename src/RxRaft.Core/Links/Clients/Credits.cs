@@ -1,4 +1,4 @@
-using Next = RxRaft.Links.Decision<RxRaft.Links.Credits, RxRaft.Links.CreditEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.Credits, RxRaft.Links.CreditEffect>;
 
 namespace RxRaft.Links;
 

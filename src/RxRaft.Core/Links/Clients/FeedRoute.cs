@@ -1,6 +1,6 @@
 using static RxRaft.Links.FeedInput;
 using static RxRaft.Links.FeedPhase;
-using Next = RxRaft.Links.Decision<RxRaft.Links.FeedRoute, RxRaft.Links.FeedEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.FeedRoute, RxRaft.Links.FeedEffect>;
 
 namespace RxRaft.Links;
 

@@ -1,4 +1,4 @@
-using Next = RxRaft.Links.Decision<RxRaft.Links.NodeWatch, RxRaft.Links.WatchEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.NodeWatch, RxRaft.Links.WatchEffect>;
 
 namespace RxRaft.Links;
 

@@ -1,4 +1,4 @@
-using Next = RxRaft.Links.Decision<RxRaft.Links.Dialing, RxRaft.Links.DialEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.Dialing, RxRaft.Links.DialEffect>;
 
 namespace RxRaft.Links;
 

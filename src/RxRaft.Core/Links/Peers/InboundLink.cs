@@ -1,4 +1,4 @@
-using Next = RxRaft.Links.Decision<RxRaft.Links.InboundLink, RxRaft.Links.InboundEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.InboundLink, RxRaft.Links.InboundEffect>;
 
 namespace RxRaft.Links;
 

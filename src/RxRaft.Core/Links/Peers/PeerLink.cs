@@ -1,7 +1,7 @@
 using static RxRaft.Links.LinkEffect;
 using static RxRaft.Links.LinkInput;
 using static RxRaft.Links.LinkPhase;
-using Next = RxRaft.Links.Decision<RxRaft.Links.PeerLink, RxRaft.Links.LinkEffect>;
+using Next = RxRaft.Decision<RxRaft.Links.PeerLink, RxRaft.Links.LinkEffect>;
 
 namespace RxRaft.Links;
 

@@ -1,4 +1,4 @@
-namespace RxRaft.Links;
+namespace RxRaft;
 
 /// <summary>Operations on the short sequences in a state. Those of LanguageExt are lazy, and would pile up from step to step.</summary>
 internal static class StrictSeq

@@ -1,4 +1,4 @@
-namespace RxRaft.Links;
+namespace RxRaft;
 
 /// <summary>Exponential backoff with jitter.</summary>
 /// <param name="Min">The delay after the first failure.</param>

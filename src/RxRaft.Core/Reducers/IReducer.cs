@@ -1,6 +1,6 @@
-namespace RxRaft.Links;
+namespace RxRaft;
 
-/// <summary>The immutable state of a pure decision about connections. Like <c>Raft.Step</c>, it gets the time with each input.</summary>
+/// <summary>The immutable state of a pure decision. Like <c>Raft.Step</c>, it gets the time with each input.</summary>
 internal interface IReducer<TState, in TInput, TEffect>
 {
     /// <summary>When it needs its next tick. An earlier tick does no harm.</summary>

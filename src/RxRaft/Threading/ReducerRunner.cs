@@ -5,9 +5,9 @@ using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Runtime.ExceptionServices;
 
-namespace RxRaft.Transport;
+namespace RxRaft;
 
-/// <summary>Runs a reducer of <c>RxRaft.Links</c> under <c>Scan</c>, carries out its effects, and ticks at its deadline.</summary>
+/// <summary>Runs a reducer under <c>Scan</c>, carries out its effects, and ticks at its deadline.</summary>
 /// <remarks>Use it on its loop. Any thread may read <see cref="State"/>.</remarks>
 internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where TState : class, IReducer<TState, TInput, TEffect>
 {

@@ -1,5 +1,4 @@
 using System.Linq;
-using RxRaft.Links;
 
 namespace RxRaft.Tests;
 
