@@ -4,14 +4,17 @@ using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Runtime.ExceptionServices;
+using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Runs a reducer under <c>Scan</c>, carries out its effects, and ticks at its deadline.</summary>
-/// <remarks>Use it on its loop. Any thread may read <see cref="State"/>.</remarks>
+/// <summary>Runs a reducer under <c>Scan</c>, carries out its effects, and ticks at its deadline. Thread-safe.</summary>
+/// <remarks>A step and its effects run within a lock, on the thread that has brought the input.</remarks>
 internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where TState : class, IReducer<TState, TInput, TEffect>
 {
-    private readonly IEventLoop loop;
+    private readonly Lock gate = new();
+    private readonly IScheduler timers;
+    private readonly Func<MonotonicTime> now;
     private readonly Func<TInput> createTick;
     private readonly Action<TEffect> execute;
     private readonly Subject<TInput> inputs = new();
@@ -19,33 +22,57 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
     private readonly Queue<TInput> waiting = new();
     private readonly SerialDisposable timer = new();
     private MonotonicTime timerDue = MonotonicTime.Never;
+    private List<Action>? deferred;
 
-    /// <param name="loop">Has the clock and the timers.</param>
+    /// <summary>Creates a runner with the clock and the timers of a loop.</summary>
+    public ReducerRunner(IEventLoop loop, TState start, Func<TInput> createTick, Action<TEffect> execute)
+        : this(loop, () => loop.Time, start, createTick, execute) { }
+
+    /// <param name="timers">Runs the ticks, and gets the exception of a defect.</param>
+    /// <param name="now">The clock.</param>
     /// <param name="start">The first state.</param>
     /// <param name="createTick">Creates the input for a deadline.</param>
-    /// <param name="execute">Carries out one effect.</param>
-    public ReducerRunner(IEventLoop loop, TState start, Func<TInput> createTick, Action<TEffect> execute)
+    /// <param name="execute">Carries out one effect. It must not block.</param>
+    public ReducerRunner(IScheduler timers, Func<MonotonicTime> now, TState start, Func<TInput> createTick, Action<TEffect> execute)
     {
-        (this.loop, State, this.createTick, this.execute) = (loop, start, createTick, execute);
+        (this.timers, this.now, State, this.createTick, this.execute) = (timers, now, start, createTick, execute);
         inputs
-            .Scan(new Decision<TState, TEffect>(start), (last, input) => last.State.Step(input, loop.Time))
+            .Scan(new Decision<TState, TEffect>(start), (last, input) => last.State.Step(input, now()))
             .Subscribe(CarryOut);
-        SetTimer();
+        lock (gate) SetTimer();
     }
 
-    public TState State { get; private set; }
+    public TState State { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>The current state, and then that after the effects of each step. Subscribe on the loop, outside a step.</summary>
+    /// <summary>The current state, and then that after the effects of each step. Subscribe while no step can run.</summary>
     public IObservable<TState> States => Observable.Defer(() => states.StartWith(State));
 
     /// <summary>Makes a step. An input that an effect causes waits for the other effects of its step.</summary>
     public void Step(TInput input)
     {
-        if (timer.IsDisposed) return;
+        List<Action>? actions;
+        lock (gate)
+        {
+            if (timer.IsDisposed) return;
 
-        waiting.Enqueue(input);
-        if (waiting.Count > 1) return;
+            waiting.Enqueue(input);
+            if (waiting.Count > 1) return;
 
+            StepWaiting();
+            (actions, deferred) = (deferred, null);
+        }
+
+        actions?.ForEach(static action => action());
+    }
+
+    /// <summary>Lets an effect run code that takes other locks. It runs on the same thread, when this lock is free again.</summary>
+    public void Defer(Action action) => (deferred ??= []).Add(action);
+
+    /// <summary>Ends the steps and their effects.</summary>
+    public void Dispose() => timer.Dispose();
+
+    private void StepWaiting()
+    {
         try
         {
             while (!timer.IsDisposed && waiting.TryPeek(out var next))
@@ -58,12 +85,9 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
         {
             // The owner of the loop must learn of it. A reader that has called this would only close its connection.
             Dispose();
-            loop.Schedule(ExceptionDispatchInfo.Capture(defect).Throw);
+            timers.Schedule(ExceptionDispatchInfo.Capture(defect).Throw);
         }
     }
-
-    /// <summary>Ends the steps and their effects.</summary>
-    public void Dispose() => timer.Dispose();
 
     private void CarryOut(Decision<TState, TEffect> decision)
     {
@@ -79,12 +103,12 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
         if (due == timerDue) return;
 
         timerDue = due;
-        timer.Disposable = due == MonotonicTime.Never ? null : loop.Schedule(Scheduler.Normalize(due - loop.Time), Tick);
+        timer.Disposable = due == MonotonicTime.Never ? null : timers.Schedule(Scheduler.Normalize(due - now()), Tick);
     }
 
     private void Tick()
     {
-        timerDue = MonotonicTime.Never;
+        lock (gate) timerDue = MonotonicTime.Never;
         Step(createTick());
     }
 }

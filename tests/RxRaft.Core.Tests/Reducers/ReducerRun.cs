@@ -1,9 +1,8 @@
 using System.Collections.Generic;
-using RxRaft.Links;
 
 namespace RxRaft.Tests;
 
-/// <summary>Steps a reducer of connections, with a clock that starts at 0. Times are milliseconds.</summary>
+/// <summary>Steps a reducer, with a clock that starts at 0. Times are milliseconds.</summary>
 internal sealed class ReducerRun<TState, TInput, TEffect>(TState start, TInput tick) where TState : IReducer<TState, TInput, TEffect>
 {
     private MonotonicTime now;
